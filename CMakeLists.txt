@@ -114,7 +114,7 @@ function(zabd_group_files target)
     endif()
 endfunction()
 
-set(folders base wire znode session zab core storage tls sasl net server client recipes admin/http admin zabd)
+set(folders base wire znode session zab core storage tls sasl net server client recipes scaling admin/http admin zabd)
 if(NOT ZABD_SANITIZE)
     list(APPEND folders testing zabctl)     # which are nothing but the client's users
 endif()
@@ -127,7 +127,7 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client http net program sasl server tls)
+    foreach(target admin asio client http net program sasl scaling server tls)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 endif()

@@ -85,6 +85,7 @@ struct Admin::Impl final : public RuntimeObserver {
         add_session_routes(router, services);
         add_lock_routes(router, services);
         add_ensemble_routes(router, services);
+        add_member_routes(router, services);
         add_key_routes(router, services);
         add_running_routes(router, services);
         add_history_routes(router, services);
@@ -199,11 +200,17 @@ struct Admin::Impl final : public RuntimeObserver {
     }
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
     void on_stages(const StageTimes& times) override { stages.add(times); }
+    void on_members(const zab::Configuration& members) override {
+        asio::post(io, [this, members] {
+            config.set_members(members);
+            if (config.client_port != 0) clients.move_to(config.client_address, config.client_port);
+        });
+    }
     void on_hangup() override { audit->reopen(); }
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
     // that are still suspended are destroyed with the io_context, not resumed.
-    const Config config;
+    Config config;  // its members and client port follow a reconfig
     std::unique_ptr<AuditLog> audit;
     StageHistograms stages;
     asio::io_context io{1};

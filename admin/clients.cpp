@@ -119,6 +119,13 @@ Clients::~Clients() { stop(); }
 
 void Clients::set_port(std::uint16_t port) { impl_->port = port; }
 
+void Clients::move_to(const std::string& address, std::uint16_t port) {
+    if (address == impl_->address && port == impl_->port) return;
+    impl_->address = address;
+    impl_->port = port;
+    impl_->entries.clear();  // each session ends with its last operation
+}
+
 std::shared_ptr<client::Client> Clients::of(const Caller& caller) {
     if (impl_->stopped || impl_->port == 0) return nullptr;
     const auto found = impl_->entries.find(caller.digest);

@@ -44,6 +44,8 @@ public:
 
     /// Sets a client port that the system chose. Call it before the first of().
     void set_port(std::uint16_t port);
+    /// The server listens elsewhere now. Later calls of of() get new sessions.
+    void move_to(const std::string& address, std::uint16_t port);
 
     /// The caller's session; it is opened if necessary. It may still be connecting: operations wait for that. Keep the
     /// pointer while an operation runs. Null: all kSessionsMax sessions are in use, or the port is not known.

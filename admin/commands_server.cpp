@@ -224,7 +224,7 @@ CommandAnswer zab_state_command(Services& services) {
     fields["quorum_address"] = addresses(own.host, own.quorum_port);
     fields["election_address"] = addresses(own.host, own.election_port);
     fields["client_address"] = client_address(services.config, ensemble.self);
-    fields["voting"] = !own.observer;
+    fields["voting"] = ensemble.membership.votes(ensemble.self);
     fields["last_zxid"] = hex(state.status.zxid_applied);
     fields["zab_epoch"] = state.status.zxid_applied.epoch();
     fields["zab_counter"] = state.status.zxid_applied.counter();

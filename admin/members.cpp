@@ -103,10 +103,7 @@ std::optional<ServerId> parse_conf(std::string_view text) {
 }
 
 Endpoint client_endpoint(const EnsembleServer& member, std::uint16_t own_client_port) {
-    if (!member.client) return {member.host, own_client_port};
-    const auto& host = member.client->host;
-    const bool any = host.empty() || host == "0.0.0.0" || host == "::";
-    return {any ? member.host : host, member.client->port};
+    return member.for_clients().value_or(Endpoint{member.host, own_client_port});
 }
 
 std::map<ServerId, Endpoint> client_endpoints(const Ensemble& ensemble, std::uint16_t own_client_port) {
@@ -174,6 +171,10 @@ void Members::ask_all() {
 Members::Members(asio::io_context& io, std::map<ServerId, Endpoint> members)
     : impl_(std::make_shared<Impl>(io, std::move(members))) {}
 Members::~Members() = default;
+
+void Members::set_others(std::map<ServerId, Endpoint> others) {
+    if (others != impl_->members) impl_ = std::make_shared<Impl>(impl_->io, std::move(others));
+}
 
 asio::awaitable<std::map<ServerId, MemberReport>> Members::reports() {
     const auto impl = impl_;

@@ -73,6 +73,8 @@ public:
     Members(const Members&) = delete;
     Members& operator=(const Members&) = delete;
 
+    /// For later reports.
+    void set_others(std::map<ServerId, Endpoint> others);
     /// A report of each server, at most kAgeMax old when it was asked for.
     [[nodiscard]] boost::asio::awaitable<std::map<ServerId, MemberReport>> reports();
 

@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstddef>
+#include <string>
 
 namespace zabd {
 
@@ -26,6 +27,7 @@ struct HardState {
     /// that were open in this time accept passwords as ZooKeeper makes them.
     Zxid mixed_from{};
     Zxid mixed_until{};
+    std::string members{};  // with dynamic reconfiguration: zab::Members::stored()
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

@@ -69,13 +69,20 @@ void Core::Impl::expire_sessions(Outputs& out) {
     }
 }
 
+bool Core::Impl::may_reap() const {
+    return member_.available() && member_.leads() && pipeline_.has_room(0, options_.log_reserve_bytes);
+}
+
+void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
+    pipeline_.submit({.time = now_.wall}, wire::OpCode::kDeleteContainer, wire::encoded(wire::PathRequest{path}), out);
+}
+
 void Core::Impl::reap(Outputs& out) {
-    while (member_.available() && member_.leads() && pipeline_.has_room(0, options_.log_reserve_bytes)) {
+    while (may_reap()) {
         const auto path = reaper_.next(pipeline_.state().tree, now_);
         if (!path) return;
-        const auto body = wire::encoded(wire::PathRequest{*path});
         const auto zxid = pipeline_.zab().next_zxid();
-        pipeline_.submit({.time = now_.wall}, wire::OpCode::kDeleteContainer, body, out);
+        submit_reaping(*path, out);
         out.items.emplace_back(Event{Event::Kind::kReaped, SessionId::kNone, zxid, *path});
     }
 }
@@ -84,9 +91,7 @@ void Core::Impl::reap(Outputs& out) {
 /// elected.
 void Core::Impl::on(const RenewKey& renew, Outputs& out) {
     pipeline_.step_zab(renew, out);
-    if (!member_.available() || !member_.leads() || !pipeline_.has_room(0, options_.log_reserve_bytes)) return;
-    pipeline_.submit({.time = now_.wall}, wire::OpCode::kDeleteContainer,
-                     wire::encoded(wire::PathRequest{"/zookeeper"}), out);
+    if (may_reap()) submit_reaping("/zookeeper", out);
 }
 
 // --- the log and snapshots -------------------------------------------------------------------------------------------
@@ -152,6 +157,7 @@ void Core::Impl::settle(Outputs& out) {
     clients_.release_syncs(out);
     member_.answer_learners(out);
     clients_.take_up_held(out);
+    member_.note_requests_handled();
 }
 
 }  // namespace zabd::core

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] Zxid zxid_applied() const;
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;
+    [[nodiscard]] const zab::Members& members() const;
+    [[nodiscard]] bool is_connected(ConnectionId connection) const;
     /// Whether this server leads and a follower could take its place.
     [[nodiscard]] bool can_step_down() const;
     /// Why RenewKey must not be given now; empty: it may.

@@ -52,6 +52,8 @@ struct Core::Impl {
     void start(Outputs& out);
     void expire_sessions(Outputs& out);
     void reap(Outputs& out);
+    [[nodiscard]] bool may_reap() const;
+    void submit_reaping(std::string_view path, Outputs& out);
 
     Options options_;
     Now now_;

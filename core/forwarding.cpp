@@ -14,12 +14,6 @@ using wire::ErrorCode;
 using wire::OpCode;
 using wire::PacketType;
 
-/// As a standalone server answers, whether the operation is switched on or off.
-ErrorCode refusal_of_reconfig(std::string_view body, const Options& options) {
-    if (!wire::decoded<wire::ReconfigRequest>(body)) return ErrorCode::kMarshallingError;
-    return options.reconfig_enabled ? ErrorCode::kUnimplemented : ErrorCode::kReconfigDisabled;
-}
-
 }  // namespace
 
 // --- for our own clients ---------------------------------------------------------------------------------------------
@@ -177,7 +171,7 @@ void Member::propose(const Asker& asker, OpCode op, std::string_view body, Outpu
         case OpCode::kCreateSession:
             return pipeline.submit_create_session(asker, Millis(wire::decoded<std::int32_t>(body).value()), out);
         case OpCode::kCloseSession: return pipeline.submit_close_session(asker, out);
-        case OpCode::kReconfig: return pipeline.submit_error(asker, refusal_of_reconfig(body, core_.options), out);
+        case OpCode::kReconfig: return propose_reconfig(asker, body, out);
         default: return pipeline.submit(asker, op, body, out);
     }
 }

@@ -55,7 +55,8 @@ void Member::carry_out(zab::SendPacket& send, Outputs& out) {
     auto& counters = core_.status.counters;
     if (type == wire::PacketType::kDiff || type == wire::PacketType::kTrunc) ++counters.syncs_log;
     if (type == wire::PacketType::kSnap) ++counters.syncs_snapshot;
-    if (type != wire::PacketType::kCommit && type != wire::PacketType::kInform) return;
+    using enum wire::PacketType;
+    if (type != kCommit && type != kInform && type != kCommitAndActivate && type != kInformAndActivate) return;
     learners_.note_committed(send.link, send.packet.zxid);
     if (learners_.is_zookeeper(send.link)) answer_learners(out);
 }
@@ -130,7 +131,7 @@ void Member::begin_serving() {
     serving_ = true;
     if (!core_.pipeline.alone()) {
         count_served();
-        core_.pipeline.set_config(core_.options.config_text, core_.now.wall);
+        core_.pipeline.set_config(core_.now.wall);
     }
     if (leads()) {
         sessions_.begin_leading(core_.pipeline.sessions(), core_.now.monotonic);
@@ -147,6 +148,7 @@ void Member::stop_serving() {
     sessions_.stop();
     syncs_.clear();
     forwarded_.clear();
+    changing_members_ = false;
 }
 
 bool Member::available() const { return serving_ && core_.zab().serving() && (!leads() || core_.zab().accepts()); }

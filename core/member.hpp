@@ -50,6 +50,7 @@ public:
     void carry_out(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
     void carry_out(zab::OpenSnapshot& open, Outputs& out) { out.items.emplace_back(open); }
     void carry_out(zab::StreamSnapshot& stream, Outputs& out) { out.items.emplace_back(stream); }
+    void carry_out(zab::MembersChanged& changed, Outputs& out) { out.items.emplace_back(changed); }
     void carry_out(zab::CloseLink& close, Outputs& out) { peers_.close(close.link, std::move(close.reason), out); }
     void carry_out(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out); }
     void carry_out(zab::SendPacket& send, Outputs& out);
@@ -104,6 +105,8 @@ public:
     /// Handles requests of learners that came while nothing could be proposed.
     void handle_deferred(Outputs& out);
     void answer_learners(Outputs& out);
+    /// Call when all requests are handled that waited while nothing could be proposed.
+    void note_requests_handled() { changing_members_ = changing_members_ && core_.zab().members().proposed(); }
     /// Leader: sessions whose clients have been silent for too long.
     [[nodiscard]] std::vector<SessionId> expired_sessions() { return sessions_.expired(core_.now.monotonic); }
 
@@ -129,6 +132,9 @@ private:
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, LinkId link);
 
+    // Leader (reconfig.cpp).
+    void propose_reconfig(const Asker& asker, std::string_view body, Outputs& out);
+
     CoreContext core_;
     ClientsSide clients_;
     Peers peers_;
@@ -144,6 +150,7 @@ private:
     Instant looking_since_;
     Instant leader_known_at_;
 
+    bool changing_members_ = false;  // leader: requests that it handles now came before its last reconfig was committed
     Zxid sync_bound_;  // leader: what was proposed when it asked its quorum for the confirmation under way
     std::deque<zab::PacketForCore> deferred_;  // leader: from learners, while nothing could be proposed
     /// Learner: requests that the leader has and whose transactions have not come. They come in this order.

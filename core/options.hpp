@@ -28,7 +28,7 @@ struct Options {
     /// Recent watch events, kept for clients with persistent watches that reconnect. 0: none.
     std::size_t event_history_bytes_max = 8 << 20;
     std::size_t identities_max = 1000;  // per connection
-    bool reconfig_enabled = false;      // reconfig is refused: as unimplemented if set, else as disabled
+    bool reconfig_enabled = false;      // the members may change; a standalone server answers Unimplemented
     std::string super_digest;           // "user:base64(hash(user:password))"; empty: nobody is super
     std::string super_certificate;      // subject of the client certificate that is super; empty: none is
     bool digest_auth_enabled = true;
@@ -53,7 +53,9 @@ struct Options {
 
     // The ensemble. Without other members this server is standalone, and leads.
     zab::Membership membership{{ServerId{1}}};
-    std::string config_text;        // the membership as text, for peers and /zookeeper/config
+    std::string config_text;     // the membership as text, for peers and /zookeeper/config. Empty: standalone
+    std::size_t voters_min = 2;  // after a reconfig
+    std::uint8_t leader_priority = 0;
     bool may_form_ensemble = true;  // this server may form a new ensemble with others if none of them has a history
     int init_limit = 10;            // ticks
     int sync_limit = 5;             // ticks

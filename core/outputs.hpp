@@ -69,6 +69,7 @@ struct SendElection {
 
 using zab::CloseLink;
 using zab::DialLeader;
+using zab::MembersChanged;
 
 // --- snapshots -------------------------------------------------------------------------------------------------------
 
@@ -110,6 +111,7 @@ struct Event {
         kWarning,   // about other servers, or the lack of them
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
+        kReconfigRefused,  // `detail` says why
     } kind;
     SessionId session = SessionId::kNone;
     Zxid zxid;
@@ -130,7 +132,7 @@ struct Audited {
 
 using Output = std::variant<SendToClient, CloseClient, PauseClient, CheckSaslToken,                //
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
-                            SendToPeer, SendElection, DialLeader, CloseLink,                       //
+                            SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
                             Event, Audited>;
 

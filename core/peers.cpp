@@ -11,11 +11,12 @@ namespace zabd::core {
 namespace {
 
 bool is_proposal(const wire::QuorumPacket& packet) {
-    return packet.type == wire::PacketType::kProposal || packet.type == wire::PacketType::kInform;
+    return packet.type == wire::PacketType::kProposal || packet.type == wire::PacketType::kInform ||
+           packet.type == wire::PacketType::kInformAndActivate;
 }
 
 bool holds_transaction(const wire::QuorumPacket& packet) {
-    wire::Decoder in(packet.data.view());
+    wire::Decoder in(txn_in(packet));
     wire::TxnHeader header;
     wire::decode(in, header);
     return !in.failed() && header.zxid == packet.zxid && znode::decodes(header, in.rest());

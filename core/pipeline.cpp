@@ -3,9 +3,9 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "wire/zookeeper_txn.hpp"
+#include "znode/path.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
@@ -32,20 +32,12 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
             .silence = options.silence,
             .counter_max = options.counter_max,
             .window_bytes_max = options.window_bytes_max,
-            .zookeeper_delay = [&sessions, time = renewal_time(options)] {
-                return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
-            }};
-}
-
-/// The version that a configuration's text states in its line "version=<hexadecimal>"; 0 if it has none.
-Zxid version_of(std::string_view config_text) {
-    constexpr std::string_view kKey = "version=";
-    Zxid version;
-    const auto at = config_text.rfind(kKey);
-    if (at == std::string_view::npos) return version;
-    const auto number = config_text.substr(at + kKey.size());
-    std::from_chars(number.data(), number.data() + number.size(), version.value, 16);
-    return version;
+            .zookeeper_delay =
+                [&sessions, time = renewal_time(options)] {
+                    return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
+                },
+            .reconfigurable = options.reconfig_enabled && !options.config_text.empty(),
+            .priority = options.leader_priority};
 }
 
 }  // namespace
@@ -57,7 +49,7 @@ Pipeline::Pipeline(const Options& options, Recovered recovered, OnApplied on_app
                                              .log_begin = recovered.log_begin,
                                              .hard_state = recovered.hard_state,
                                              .epoch_ends = std::move(recovered.epoch_ends)}),
-      alone_(options.membership.voters() == std::set{options.server} && options.membership.observers().empty()),
+      alone_(zab_options(options, sessions_).alone()),
       preparer_(state_, options.prepare),
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)),
@@ -75,6 +67,11 @@ bool Pipeline::knows(SessionId session) const { return sessions_.is_open(session
 
 void Pipeline::submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
     preparer_.prepare(op, body, begin_txn(asker), txn_);
+    propose(out);
+}
+
+void Pipeline::submit_reconfig(const Asker& asker, std::string_view members, Outputs& out) {
+    preparer_.prepare_reconfig(members, begin_txn(asker), txn_);
     propose(out);
 }
 
@@ -289,14 +286,17 @@ void Pipeline::finish_replacement() {
     if (zab_.hard_state().mixed()) accept_zookeeper_passwords();
 }
 
-void Pipeline::set_config(std::string_view text, WallTime time) {
-    constexpr std::string_view kPath = "/zookeeper/config";
-    const auto* node = state_.tree.find(kPath);
+void Pipeline::set_config(WallTime time) {
+    const auto& members = zab_.members().committed();
+    const std::string_view text = members.text;
+    if (members.version() > std::max(zxid_applied_, start_of(zab_.hard_state().current_epoch)))
+        return;  // their transaction is still to be applied
+    const auto* node = state_.tree.find(znode::kConfigPath);
     if (!node || (!node->data.null() && node->data.view() == text)) return;
-    const auto& changed = state_.tree.set_data({.path = kPath,
+    const auto& changed = state_.tree.set_data({.path = znode::kConfigPath,
                                                 .data = Bytes::copy_of(text),
                                                 .version = -1,
-                                                .zxid = version_of(text),
+                                                .zxid = wire::version_in(text),
                                                 .time_ms = static_cast<std::int64_t>(time)});
     images_.nodes.push_back({.record = state_.tree.record_of(changed), .data_changed = true, .data = changed.data});
     images_due_ = true;

@@ -54,6 +54,7 @@ public:
     // Each of these prepares one transaction and proposes it. Call them only while zab accepts proposals. If the
     // operation fails, an error transaction is proposed instead.
     void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void submit_reconfig(const Asker& asker, std::string_view members, Outputs& out);
     void submit_error(const Asker& asker, wire::ErrorCode error, Outputs& out);
     void submit_create_session(const Asker& asker, Millis timeout, Outputs& out);
     /// accepts(session) is false from now on.
@@ -76,9 +77,9 @@ public:
     /// once it is durable there.
     void begin_replacement(Replacement replacement, Outputs& out);
     void finish_replacement();
-    /// Sets /zookeeper/config. Every server writes this node for itself, so it is part of neither the history nor the
-    /// digest.
-    void set_config(std::string_view text, WallTime time);
+    /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
+    /// this for itself, and the node is no part of the digest.
+    void set_config(WallTime time);
 
     [[nodiscard]] const znode::State& state() const { return state_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }

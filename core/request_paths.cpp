@@ -1,6 +1,7 @@
 #include "core/request_paths.hpp"
 
 #include "wire/requests.hpp"
+#include "znode/path.hpp"
 
 namespace zabd::core {
 namespace {
@@ -52,6 +53,7 @@ std::vector<Operation> operations_of_multi(std::string_view body) {
 
 std::vector<Operation> operations_of(OpCode op, std::string_view body) {
     if (op == OpCode::kMulti || op == OpCode::kMultiRead) return operations_of_multi(body);
+    if (op == OpCode::kReconfig) return {{op, znode::kConfigPath}};
     wire::Decoder in(body);
     const auto path = next_path(op, in);
     if (in.failed()) return {};

@@ -53,6 +53,8 @@ Status Core::status() const {
 std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
 Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
+const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }
+bool Core::is_connected(ConnectionId connection) const { return impl_->clients_.all().contains(connection); }
 std::string Core::why_key_stays() const {
     if (impl_->clients_.accepts_former_key())
         return "the key was just renewed, and clients may still need the former one";

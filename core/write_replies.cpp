@@ -23,6 +23,7 @@ void encode_result(OpCode op, const znode::OperationResult& result, wire::Encode
         case OpCode::kCreateTtl: return wire::encode(out, wire::PathStatReply{result.path, result.stat});
         case OpCode::kSetData:
         case OpCode::kSetAcl: return wire::encode(out, wire::StatReply{result.stat});
+        case OpCode::kReconfig: return wire::encode(out, wire::DataReply{result.data, result.stat});
         default: return;  // header only
     }
 }

@@ -1,13 +1,16 @@
 #include "net/peer_election.hpp"
 
 #include "base/assert.hpp"
+#include "base/config_number.hpp"
 #include "base/host_port.hpp"
+#include "base/text.hpp"
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
 #include "net/peer_timer.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/frame.hpp"
 #include "wire/jute.hpp"
+#include "wire/server_lines.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <sys/socket.h>
@@ -27,6 +30,16 @@ namespace asio = boost::asio;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
+/// Where the sender of a hello listens for elections; nullopt: it does not say.
+std::optional<PeerAddress> address_in(const wire::Hello& hello) {
+    const auto server = server_id(hello.server);
+    const auto parts = hello.addresses.empty() ? std::nullopt : split_host_port(hello.addresses.front());
+    if (!server || !parts || parts->size() != 2 || parts->front() != printable(parts->front())) return std::nullopt;
+    const auto port = config_number(parts->back()).value_or(0);
+    if (port == 0 || !std::in_range<std::uint16_t>(port) || wire::is_wildcard(parts->front())) return std::nullopt;
+    return PeerAddress{.server = *server, .host = parts->front(), .election_port = static_cast<std::uint16_t>(port)};
+}
+
 }  // namespace
 
 struct PeerElection::Impl {
@@ -38,6 +51,9 @@ struct PeerElection::Impl {
          PeerEvents& mesh_events, std::function<void()> ask_for_turn, std::function<bool()> is_reachable);
     ~Impl();
 
+    void follow_options();
+    Peer& peer_at(const PeerAddress& address);
+    void admit(const wire::Hello& received);
     void accept(const Accepted& accepted);
     void on_hello(Incoming& incoming, const wire::Hello& hello, const std::string& rest);
     void drop(Incoming& incoming);
@@ -93,6 +109,11 @@ public:
     /// The peer has dialled us from there, so that is where it is, whatever DNS says.
     void note_address(const std::string& address);
     void flush();
+    void move_to(const PeerAddress& address);
+    [[nodiscard]] bool guest() const {
+        return std::ranges::count(mesh_.options.peers, address_.server, &PeerAddress::server) == 0;
+    }
+    [[nodiscard]] bool idle() const { return !link_ && !dial_; }
 
 private:
     void connect();
@@ -107,7 +128,7 @@ private:
     void on_lost() override;
 
     Impl& mesh_;
-    const PeerAddress& address_;
+    PeerAddress address_;
     const bool we_have_larger_id_;
     std::unique_ptr<Asking> asking_;
     std::unique_ptr<PeerSocket> link_;
@@ -170,6 +191,7 @@ void PeerElection::Impl::Incoming::on_bytes(std::string_view bytes) {
 
 void PeerElection::Impl::Peer::connect() {
     if (link_ || dial_ || pause_timer_.running() || (!next_message_ && !call_back_due_)) return;
+    if (guest() && !std::exchange(call_back_due_, false)) return next_message_.reset();
     if (!mesh_.reachable()) return connect_later();
     dial_ = std::make_unique<PeerDial>(mesh_.io, mesh_.known, address_.host, address_.election_port,
                                        mesh_.options.election_dial_timeout, mesh_.options.tls,
@@ -214,7 +236,15 @@ void PeerElection::Impl::Peer::call_back() {
     connect();
 }
 
+void PeerElection::Impl::Peer::move_to(const PeerAddress& address) {
+    if (address.host == address_.host && address.election_port == address_.election_port) return;
+    address_ = address;
+    dial_.reset();
+    connect();
+}
+
 void PeerElection::Impl::Peer::note_address(const std::string& address) {
+    if (guest()) return;
     auto& dialled_from = mesh_.known.dialled_from[address_.host];
     if (std::exchange(dialled_from, address) != address) dial_.reset();  // it may be waiting for the old address
 }
@@ -278,16 +308,36 @@ PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& m
       events(mesh_events),
       schedule_turn(std::move(ask_for_turn)),
       reachable(std::move(is_reachable)) {
+    follow_options();
+}
+
+/// Servers that have left stay as guests.
+void PeerElection::Impl::follow_options() {
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
         if (address.server == options.self) {
             hello =
                 wire::encoded_hello({.server = id, .addresses = {host_port_text(address.host, address.election_port)}});
         } else {
-            peers.emplace(id, std::make_unique<Peer>(*this, address));
+            peer_at(address).move_to(address);
         }
     }
     ZABD_ASSERT(!hello.empty());
+}
+
+PeerElection::Impl::Peer& PeerElection::Impl::peer_at(const PeerAddress& address) {
+    auto& peer = peers[static_cast<std::int64_t>(address.server)];
+    if (!peer) peer = std::make_unique<Peer>(*this, address);
+    return *peer;
+}
+
+/// The sender may be a member, or have moved, by a change that we have missed.
+void PeerElection::Impl::admit(const wire::Hello& received) {
+    const auto address = address_in(received);
+    if (!address) return;
+    std::erase_if(peers, [](const auto& entry) { return entry.second->guest() && entry.second->idle(); });
+    if (peers.contains(received.server) || peers.size() < options.peers.size() + options.incoming_max)
+        peer_at(*address).move_to(*address);
 }
 
 PeerElection::Impl::~Impl() = default;
@@ -303,12 +353,13 @@ void PeerElection::Impl::drop(Incoming& one) {
 
 void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, const std::string& rest) {
     const auto self = static_cast<std::int64_t>(options.self);
-    const auto found = peers.find(received.server);
     if (received.server == self) {
         one.warn(PeerWarning::Kind::kOurId, "server=" + std::to_string(self),
                  "this server has the same id: check the myid files of both");
         return drop(one);
     }
+    if (options.admits_guests) admit(received);
+    const auto found = peers.find(received.server);
     if (found == peers.end()) {
         one.warn(PeerWarning::Kind::kNotConfigured, "server=" + std::to_string(received.server),
                  "it is not in the configuration");
@@ -330,11 +381,12 @@ PeerElection::~PeerElection() = default;
 
 void PeerElection::accept(const Accepted& accepted) { impl_->accept(accepted); }
 
+void PeerElection::follow_options() { impl_->follow_options(); }
+
 void PeerElection::send(ServerId to, std::string_view payload) {
     ZABD_ASSERT(!payload.empty() && payload.size() <= impl_->options.frame_bytes_max);
     const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
-    ZABD_ASSERT(found != impl_->peers.end());
-    found->second->send(payload);
+    if (found != impl_->peers.end()) found->second->send(payload);
 }
 
 void PeerElection::flush() {

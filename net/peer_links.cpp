@@ -7,6 +7,7 @@
 #include "net/peer_election.hpp"
 #include "net/peer_login.hpp"
 #include "net/peer_quorum.hpp"
+#include "net/peer_timer.hpp"
 #include "tls/endpoint.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -35,7 +36,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
           events(peer_events),
           election(
               io, options, known, events, [this] { schedule_turn(); },
-              [this] { return election_listener->listens() && quorum_listener->listens(); }),
+              [this] { return election_listener && election_listener->listens() && quorum_listener->listens(); }),
           quorum(io, options, known, events, [this] { schedule_turn(); }) {}
 
     void schedule_turn() {
@@ -103,10 +104,40 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
                                         host_port_text(accepted.address, accepted.port) + ": " + why});
     }
 
+    [[nodiscard]] PeerAddress own_address() const {
+        const auto own = std::ranges::find(options.peers, options.self, &PeerAddress::server);
+        ZABD_ASSERT(own != options.peers.end());
+        return *own;
+    }
+
+    Result<void> listen() {
+        const auto own = own_address();
+        const auto open = [&](std::uint16_t port, auto& to) {
+            return Listener::open_patiently(io, options.listen_on_all ? std::string() : own.host, port, -1,
+                                            [this, &to](const Accepted& accepted) { accept(accepted, to); });
+        };
+        auto for_election = open(own.election_port, election);
+        if (!for_election) return std::unexpected(for_election.error());
+        auto for_quorum = open(own.quorum_port, quorum);
+        if (!for_quorum) return std::unexpected(for_quorum.error());
+        election_listener = std::move(*for_election);
+        quorum_listener = std::move(*for_quorum);
+        return {};
+    }
+
+    void listen_anew() {
+        election_listener.reset();
+        quorum_listener.reset();
+        listen_timer.stop();
+        const auto listening = listen();
+        listen_error = listening ? "" : listening.error().where;
+        if (!listening) listen_timer.start(options.redial_max, [this] { listen_anew(); });
+    }
+
     [[nodiscard]] std::string obstacle() const {
         for (const auto* listener : {election_listener.get(), quorum_listener.get()})
             if (listener != nullptr && !listener->obstacle().empty()) return listener->obstacle();
-        return {};
+        return listen_error;
     }
 
     void flush() {
@@ -115,7 +146,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     }
 
     boost::asio::io_context& io;
-    const PeerLinksOptions options;
+    PeerLinksOptions options;
     PeerEvents& events;
     KnownAddresses known;
     bool turn_scheduled = false;
@@ -125,6 +156,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     PeerQuorum quorum;
     std::unique_ptr<Listener> election_listener;
     std::unique_ptr<Listener> quorum_listener;
+    PeerTimer listen_timer{io};
+    std::string listen_error;
 };
 
 PeerLinks::PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, PeerEvents& events)
@@ -132,23 +165,13 @@ PeerLinks::PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, Peer
 
 PeerLinks::~PeerLinks() = default;
 
-Result<void> PeerLinks::listen() {
-    const auto& options = impl_->options;
-    const auto self = std::ranges::find(options.peers, options.self, &PeerAddress::server);
-    ZABD_ASSERT(self != options.peers.end());
-    const auto address = options.listen_on_all ? std::string() : self->host;
-    const auto impl = impl_.get();  // outlives the callbacks: it owns the listeners
+Result<void> PeerLinks::listen() { return impl_->listen(); }
 
-    auto election =
-        Listener::open_patiently(impl->io, address, self->election_port, -1,
-                                 [impl](const Accepted& accepted) { impl->accept(accepted, impl->election); });
-    if (!election) return std::unexpected(election.error());
-    auto quorum = Listener::open_patiently(impl->io, address, self->quorum_port, -1,
-                                           [impl](const Accepted& accepted) { impl->accept(accepted, impl->quorum); });
-    if (!quorum) return std::unexpected(quorum.error());
-    impl->election_listener = std::move(*election);
-    impl->quorum_listener = std::move(*quorum);
-    return {};
+void PeerLinks::set_peers(std::vector<PeerAddress> peers) {
+    const auto own = impl_->own_address();
+    impl_->options.peers = std::move(peers);
+    impl_->election.follow_options();
+    if (own != impl_->own_address()) impl_->listen_anew();
 }
 
 std::string PeerLinks::obstacle() const { return impl_->obstacle(); }

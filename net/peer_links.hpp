@@ -5,6 +5,7 @@
 //           message is queued per peer, and a newer message replaces it. A message that the old connection has taken is
 //           not repeated on a new one, because it may be out of date: on on_election_link(peer, true), send the current
 //           vote. Only servers of the configuration are accepted and dialled.
+// Guests    With admits_guests, up to incoming_max other servers get a connection, too, whenever they ask for one.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
 // Turns     Sent bytes are collected and written once per turn of the event loop.
 // Threads   Everything runs on the thread of the io_context, except name lookups, which are repeated for each
@@ -47,6 +48,7 @@ struct PeerAddress {
     std::string host{};  // host name or address; IPv6 without brackets
     std::uint16_t quorum_port = 0;
     std::uint16_t election_port = 0;
+    friend bool operator==(const PeerAddress&, const PeerAddress&) = default;
 };
 
 /// TLS between servers. Both sides show certificates.
@@ -86,6 +88,7 @@ struct PeerLinksOptions {
     int leader_attempts = 5;
     PeerTls tls{};
     PeerSasl sasl{};
+    bool admits_guests = false;  // servers that shall join, or that know newer members
 
     /// Of all peers.
     [[nodiscard]] std::vector<std::string> hosts() const;
@@ -148,6 +151,10 @@ public:
     Result<void> listen();
     /// Why it does not listen yet; empty: it does.
     [[nodiscard]] std::string obstacle() const;
+
+    /// The configuration has changed; this server is among `peers`. Connections stay. If our own address is another
+    /// one, the server listens there, and tries again every second while that fails.
+    void set_peers(std::vector<PeerAddress> peers);
 
     /// Queues a message for a server of the configuration. Without a connection it dials until one is up.
     void send_election(ServerId to, std::string_view payload);

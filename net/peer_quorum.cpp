@@ -46,7 +46,7 @@ struct PeerQuorum::Impl {
     std::map<LinkId, std::unique_ptr<Link>> links;
     std::uint64_t serial_last = 0;
 
-    const PeerAddress* leader = nullptr;  // the leader to connect to
+    PeerAddress leader;  // the leader to connect to
     int attempts = 0;
     std::unique_ptr<PeerDial> dialling;
     PeerTimer retry_timer;
@@ -182,7 +182,7 @@ void PeerQuorum::Impl::open(const Accepted& accepted, bool dialled) {
 }
 
 void PeerQuorum::Impl::attempt() {
-    dialling = std::make_unique<PeerDial>(io, known, leader->host, leader->quorum_port, options.leader_dial_timeout,
+    dialling = std::make_unique<PeerDial>(io, known, leader.host, leader.quorum_port, options.leader_dial_timeout,
                                           options.tls, [this](const DialOutcome& outcome) { on_dialled(outcome); });
     if (options.sasl.login != nullptr) dialling->log_in(options, {});
 }
@@ -194,7 +194,7 @@ void PeerQuorum::Impl::on_dialled(const DialOutcome& outcome) {
         return retry_timer.start(options.leader_retry_pause, [this] { attempt(); });
     }
     schedule_turn();
-    events.on_peer_warning(unreachable(leader->server, outcome));
+    events.on_peer_warning(unreachable(leader.server, outcome));
     events.on_peer_unreachable();
 }
 
@@ -235,9 +235,13 @@ void PeerQuorum::accept(const Accepted& accepted) {
 void PeerQuorum::dial(ServerId leader) {
     const auto& peers = impl_->options.peers;
     const auto found = std::ranges::find(peers, leader, &PeerAddress::server);
-    ZABD_ASSERT(found != peers.end());
+    if (found == peers.end()) {  // it has just left the configuration
+        impl_->dialling.reset();
+        return impl_->retry_timer.start({},
+                                        [&impl = *impl_] { impl.schedule_turn(), impl.events.on_peer_unreachable(); });
+    }
     impl_->retry_timer.stop();
-    impl_->leader = &*found;
+    impl_->leader = *found;
     impl_->attempts = 0;
     impl_->attempt();
 }

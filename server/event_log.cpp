@@ -20,7 +20,8 @@ void log_event(const core::Event& event) {
         case kClientAhead:
         case kTooManyLogins:
         case kOtherEnsemble:
-        case kAuthenticationRefused: return;  // refused_clients.hpp
+        case kReconfigRefused:
+        case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
         case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
         case kSlowRequest:
@@ -36,6 +37,9 @@ void log_event(const core::Event& event) {
 
 void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind != core::Event::Kind::kSlowRequest || may_log_slow_request()) log_event(event);
+    if (event.kind == core::Event::Kind::kReconfigRefused)
+        recurring_.warn(Recurring::kReconfigRefused, event.detail,
+                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
     if (const auto refusal = refusal_of(event))
         recurring_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
 }

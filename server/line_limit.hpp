@@ -29,6 +29,7 @@ enum class Recurring : std::uint8_t {
     kClientAuthentication,
     kClientLogin,  // by SASL
     kClientLoginLimit,
+    kReconfigRefused,
     kOwnName,  // does not lead to this machine yet
     kPeerUnreachable,
     kPeerNotAServer,     // something else than a server connected to the election port

@@ -17,13 +17,24 @@ constexpr int kLeaderAttempts = 20;
 /// Longer than the longest pause between two attempts to reach a member.
 constexpr std::chrono::seconds kObstacleAge{60};
 
+/// A server listens at its former address until the change is committed.
+std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble,
+                                           const std::optional<zab::Configuration>& proposed) {
+    auto servers = ensemble.servers;
+    servers.emplace(ensemble.self, ensemble.own());
+    if (proposed) servers.insert(proposed->lines.servers.begin(), proposed->lines.servers.end());
+    std::vector<net::PeerAddress> addresses;
+    addresses.reserve(servers.size());
+    for (const auto& [id, server] : servers)
+        addresses.push_back({id, server.host, server.quorum_port, server.election_port});
+    return addresses;
+}
+
 net::PeerLinksOptions links_options(const Ensemble& ensemble, net::PeerLinksOptions options) {
     options.self = ensemble.self;
     options.listen_on_all = ensemble.listen_on_all_ips;
     options.leader_attempts = kLeaderAttempts;
-    for (const auto& [id, server] : ensemble.servers) {
-        options.peers.push_back({id, server.host, server.quorum_port, server.election_port});
-    }
+    options.peers = addresses_of(ensemble, {});
     return options;
 }
 
@@ -48,6 +59,10 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
 }
 
 Result<void> PeerShell::listen() { return links_->listen(); }
+
+void PeerShell::set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed) {
+    if (links_) links_->set_peers(addresses_of(ensemble, proposed));
+}
 
 void PeerShell::stop() {
     links_.reset();

@@ -29,6 +29,7 @@ public:
 
     /// Listens on the quorum port and on the election port.
     Result<void> listen();
+    void set_members(const Ensemble& ensemble, const std::optional<zab::Configuration>& proposed);
     /// Closes all links. From now on the core gets no more inputs from here, not even PeerClosed for these links.
     void stop();
 

@@ -5,6 +5,7 @@
 #include "server/config/derived_options.hpp"
 #include "server/core_feed.hpp"
 #include "server/event_log.hpp"
+#include "server/members_export.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
 #include "server/query_queue.hpp"
@@ -22,6 +23,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 #include <sys/wait.h>
 
@@ -116,12 +118,15 @@ private:
     void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
     void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
     void carry_out(core::CheckSaslToken& output) {
-        if (core_->inspect().connection(output.connection)) security_.carry_out(output);  // it may have just closed
+        if (core_->is_connected(output.connection)) security_.carry_out(output);  // it may have just closed
     }
     void carry_out(core::SendToPeer& output) { peers_->send(output.link, bytes_of(output)); }
     void carry_out(core::SendElection& output) { peers_->send_election(output.to, bytes_of(output)); }
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
+    void carry_out(core::MembersChanged& output);
+    void move_client_port();
+    void join_ensemble();
     void carry_out(core::Audited& output) {
         if (observer_) observer_->on_audited(std::move(output));
     }
@@ -147,7 +152,7 @@ private:
     void close_once_drained();
     void finish();
 
-    const Config config_;
+    Config config_;  // its members and client port follow a reconfig
     asio::io_context io_{1};
     std::optional<core::Core> core_;
     core::Outputs outputs_;
@@ -162,7 +167,10 @@ private:
     SecurityShell security_{io_, config_, *this, recurring_};
     std::optional<net::ClientServer> server_;
     StorageShell storage_{io_, config_, *this};
-    std::optional<PeerShell> peers_;  // in an ensemble only
+    std::optional<PeerShell> peers_;               // in an ensemble only
+    std::optional<MembersExport> members_export_;  // only where they may change
+    std::optional<Zxid> members_reported_;         // their version
+    bool client_port_moves_ = false;               // the server does not listen where `config_` says
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     asio::signal_set hangups_{io_, SIGHUP};
     asio::signal_set restarts_{io_, SIGUSR2};
@@ -243,12 +251,22 @@ Result<void> Runtime::Impl::recover() {
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
-    if (config_.ensemble) peers_.emplace(io_, *config_.ensemble, security_.for_peers(), *this, storage_, recurring_);
+    if (config_.ensemble) join_ensemble();
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
                  status.nodes, status.sessions, records, storage_.torn_bytes());
     return {};
+}
+
+void Runtime::Impl::join_ensemble() {
+    auto links = security_.for_peers();
+    if (config_.reconfig_enabled) {
+        config_.set_members(core_->members().committed());
+        members_export_.emplace(config_);
+        links.admits_guests = true;
+    }
+    peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_);
 }
 
 /// A member's name may begin to lead to its machine after the member has started, as that of a container does.
@@ -269,6 +287,7 @@ void Runtime::Impl::start_ticking() {
         service_manager_.alive();
         storage_.on_tick();
         warn_of_own_name();
+        move_client_port();
         recurring_.log_counts();
         start_ticking();
     });
@@ -344,6 +363,29 @@ void Runtime::Impl::carry_out(core::Event& output) {
     stages_.cancel();
     proposals_ = {};
     role_since_ = steady_clock::now();
+}
+
+void Runtime::Impl::carry_out(core::MembersChanged&) {
+    const auto& members = core_->members().committed();
+    const auto listens_at = std::pair(config_.client_address, config_.client_port);
+    config_.set_members(members);
+    peers_->set_members(*config_.ensemble, core_->members().proposed());
+    if (std::exchange(members_reported_, members.version()) == members.version()) return;
+    client_port_moves_ = client_port_moves_ || listens_at != std::pair(config_.client_address, config_.client_port);
+    move_client_port();
+    members_export_->write(members.lines);
+    if (observer_) observer_->on_members(members);
+    const bool member = members.lines.servers.contains(config_.ensemble->self);
+    spdlog::info("members {}{}", fmt::join(wire::list_items(members.text), " "),
+                 member ? "" : ". This server is not one of them, and follows without a vote");
+}
+
+/// Connected clients stay.
+void Runtime::Impl::move_client_port() {
+    if (!client_port_moves_ || draining_ || successor_) return;
+    const auto moved = server_->listen(config_.client_address, config_.client_port);
+    client_port_moves_ = !moved;
+    if (!moved) recurring_.warn(Recurring::kOwnName, "", [&] { return moved.error().where + ". Trying again"; });
 }
 
 /// Outputs for the storage and for the peers.
@@ -518,7 +560,7 @@ void Runtime::Impl::finish() {
 
 void Runtime::Impl::on_successor(Successor successor) {
     if (draining_ || successor_) return successor.refuse("it is stopping already");
-    if (!core_->status().serving || !server_->obstacle().empty())
+    if (!core_->status().serving || !server_->obstacle().empty() || client_port_moves_)
         return successor.refuse("it does not serve clients now");
     if (!service_manager_.would_follow(successor.process()))
         return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");

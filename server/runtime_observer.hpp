@@ -25,6 +25,8 @@ public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
     virtual void on_audited(core::Audited audited) = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
+    /// Other members are committed.
+    virtual void on_members(const zab::Configuration& members) = 0;
     /// SIGHUP: another program has renamed the log files. Open them anew under their names.
     virtual void on_hangup() = 0;
 

@@ -1,6 +1,7 @@
 #include "storage/hard_state.hpp"
 
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"
 
@@ -20,6 +21,11 @@ std::string file_content(const HardStateSlot& slot) {
     std::string content(kHardStateSlots * kHardStateSlotBytes, '\0');
     return content.replace(slot.write % kHardStateSlots * kHardStateSlotBytes, kHardStateSlotBytes, encode_slot(slot));
 }
+
+constexpr const char* kMembersFile = "members";
+
+/// The first line of the file of the members.
+std::string members_heading(std::string_view members) { return "crc32c " + hex(crc32c(members)) + "\n"; }
 
 }  // namespace
 
@@ -82,7 +88,24 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     if (!file) return std::unexpected(file.error());
     std::unique_ptr<HardStateFile> hard_state(new HardStateFile(files, path, std::move(*file)));
     if (auto read = hard_state->read(); !read) return std::unexpected(read.error());
+    if (std::ranges::binary_search(*names, std::string(kMembersFile)))
+        if (auto read = hard_state->read_members(); !read) return std::unexpected(read.error());
     return hard_state;
+}
+
+Result<void> HardStateFile::read_members() {
+    const auto path = path_.parent_path() / kMembersFile;
+    const auto file = files_.open(path);
+    if (!file) return std::unexpected(file.error());
+    const auto content = read_whole(**file);
+    if (!content) return std::unexpected(content.error());
+    current_.members = content->substr(content->find('\n') + 1);
+    if (!content->starts_with(members_heading(current_.members)))
+        return failure(ErrorKind::kDamaged,
+                       path.string() +
+                           ": damaged or edited: it is unknown who the members are. Start this member with "
+                           "an empty directory if a majority of the others is intact");
+    return files_.sync_directory(path.parent_path());  // its name may not be durable yet
 }
 
 Result<void> HardStateFile::read() {
@@ -110,6 +133,12 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     ZABD_ASSERT(state.accepted_epoch >= current_.accepted_epoch && state.current_epoch >= current_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
     ZABD_ASSERT(state.generation >= current_.generation);
+    if (state.members != current_.members) {
+        const auto content = members_heading(state.members) + state.members;
+        if (auto saved = replace_file(files_, path_.parent_path() / kMembersFile, content); !saved) return saved;
+        current_.members = state.members;
+        if (state == current_) return {};
+    }
     const HardStateSlot slot{.write = write_last_ + 1, .state = state};
     const auto saved = found_no_space_ ? replace(slot) : overwrite(slot);
     found_no_space_ = !saved && saved.error().code == ErrorKind::kNoSpace;

@@ -5,6 +5,7 @@
 // Format    Two slots in a file, each in a block of its own, are written in turn. A slot has a checksum and the number
 //           of its write (docs/storage.md). If a slot is invalid, the power went while it was written, and the other
 //           slot is the current state.
+// Members   have no fixed size. They are in a file of their own, which save() replaces in a step before the rest.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
 // Errors    ErrorKind::kDamaged if both slots are invalid, or if a file that must exist is missing. After a failed
 //           save() no function may be called any more, except if there was no space: nobody can know what reached the
@@ -49,6 +50,7 @@ private:
     HardStateFile(FileSystem& files, std::filesystem::path path, std::unique_ptr<File> file)
         : files_(files), path_(std::move(path)), file_(std::move(file)) {}
     Result<void> read();
+    Result<void> read_members();
     Result<void> overwrite(const HardStateSlot& slot);
     Result<void> replace(const HardStateSlot& slot);
 

@@ -38,6 +38,7 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.misses_leader = (flags & kFlagMissesLeader) != 0;
     zabd.asks = (flags & kFlagAsks) != 0;
     zabd.disk_full = (flags & kFlagDiskFull) != 0;
+    zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     return extension.failed() ? std::nullopt : std::optional(zabd);
 }
 
@@ -96,7 +97,8 @@ std::string encoded_notification(const Notification& notification) {
         encoder.put_raw(kExtensionMark);
         encoder.put_long(static_cast<std::int64_t>(zabd->ensemble));
         encoder.put_int((zabd->established ? kFlagEstablished : 0) | (zabd->misses_leader ? kFlagMissesLeader : 0) |
-                        (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0));
+                        (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0) |
+                        zabd->priority << kPriorityShift);
     }
     return out;
 }

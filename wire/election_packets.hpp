@@ -27,6 +27,7 @@ struct NotificationExtension {
     bool misses_leader = false;  // the sender has not heard the leader that it follows for a while
     bool asks = false;           // the sender wants to know whether the receiver hears its leader
     bool disk_full = false;      // of the sender
+    std::uint8_t priority = 0;   // the sender's zabd.leaderPriority
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;
 };

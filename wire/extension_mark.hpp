@@ -7,5 +7,7 @@
 namespace zabd::wire {
 
 inline constexpr std::string_view kExtensionMark = "zabd";
+/// The third byte of the flags after the mark is the sender's zabd.leaderPriority.
+inline constexpr int kPriorityShift = 16;
 
 }  // namespace zabd::wire

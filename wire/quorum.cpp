@@ -16,6 +16,7 @@ constexpr std::int32_t kFlagFormsNew = 16;
 constexpr std::int32_t kFlagIntact = 32;
 constexpr std::int32_t kFlagKnowsAlive = 64;
 constexpr std::int32_t kFlagNoSecret = 128;
+constexpr std::int32_t kFlagReconfigures = 256;
 constexpr std::int32_t kProtocolOldest = 1;
 
 void put_extension(Encoder& out, std::int32_t flags) {
@@ -47,6 +48,11 @@ void encode(std::string& out, const QuorumPacket& packet) {
     encode(encoder, packet.identities);
 }
 
+std::string_view txn_in(const QuorumPacket& packet) {
+    const auto data = packet.data.view();
+    return packet.type == PacketType::kInformAndActivate ? data.substr(std::min(kDesignatedBytes, data.size())) : data;
+}
+
 Bytes encoded_info(const LearnerInfo& info) {
     std::string out;
     Encoder encoder(out);
@@ -56,7 +62,8 @@ Bytes encoded_info(const LearnerInfo& info) {
     if (info.zabd) {
         put_extension(encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) |
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
-                                   (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0));
+                                   (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
+                                   (info.reconfigures ? kFlagReconfigures : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
     }
     return Bytes::copy_of(out);
@@ -87,6 +94,8 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.provisional = (flags & kFlagProvisional) != 0;
     info.intact = (flags & kFlagIntact) != 0;
     info.knows_alive = (flags & kFlagKnowsAlive) != 0;
+    info.reconfigures = (flags & kFlagReconfigures) != 0;
+    info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
     return info;

@@ -42,7 +42,8 @@ enum class PacketType : std::int32_t {
     kLeaderInfo = 17,
     kAckEpoch = 18,
     kInformAndActivate = 19,
-    kAlive = 0x7a616264,  // between zabd servers: the sender is alive. Without data
+    kAlive = 0x7a616264,    // between zabd servers: the sender is alive. Without data
+    kMembers = 0x7a616265,  // to a zabd learner that reconfigures: the committed members, as text
 };
 
 struct QuorumPacket {
@@ -52,6 +53,10 @@ struct QuorumPacket {
     std::optional<std::vector<Id>> identities{};  // "authinfo": identities of the client that sent a REQUEST
 };
 void encode(std::string& out, const QuorumPacket& packet);
+/// The data of COMMITANDACTIVATE and INFORMANDACTIVATE begin with the server that leads the new members.
+inline constexpr std::size_t kDesignatedBytes = 8;
+/// The transaction in PROPOSAL, INFORM or INFORMANDACTIVATE.
+[[nodiscard]] std::string_view txn_in(const QuorumPacket& packet);
 
 inline constexpr std::int32_t kQuorumProtocol = 0x10000;
 
@@ -69,6 +74,8 @@ struct LearnerInfo {
     bool intact = false;         // its disk has everything that it ever acknowledged, even if that is nothing
     bool knows_alive = false;    // it understands ALIVE, and answers it
     std::uint64_t ensemble = 0;  // ensemble of its history. 0: it has no history, or does not know
+    bool reconfigures = false;   // it follows changes of the members
+    std::uint8_t priority = 0;   // zabd.leaderPriority
 };
 /// LEADERINFO.
 struct LeaderInfo {

@@ -17,7 +17,7 @@ using wire::PeerState;
 
 constexpr Millis kBetterVotes{200};     // to wait for a better vote, from the last one on
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
-constexpr Millis kRoomCounts{1000};     // from the beginning of a round on
+constexpr Millis kMeritCounts{1000};    // from the beginning of a round on
 constexpr Millis kSendPauseFirst{200};
 constexpr Millis kSendPauseMax{3200};
 constexpr Millis kForeignPause{600'000};  // between two log lines about the same server
@@ -74,8 +74,8 @@ Election::Election(ServerId self, Membership membership, std::string config_text
 void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     part_ = Part::kTakes;
     state_ = PeerState::kLooking;
-    room_counts_until_ = now + kRoomCounts;
-    note_disk(self_, own.disk_full);
+    merit_counts_until_ = now + kMeritCounts;
+    merits_[number(self_)] = {.has_room = !own.disk_full, .priority = own.priority};
     established_ = false;
     if (round_ < std::numeric_limits<std::int64_t>::max()) ++round_;  // a peer may have sent any number
     standing_ = own.zxid ? Standing::kHistory : Standing::kNone;
@@ -92,7 +92,10 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
         const auto zxid = own.zxid ? static_cast<std::int64_t>(own.zxid->value) : -1;
         own_ = {number(self_), zxid, own.current_epoch};
     }
-    if (own.successor && own.zxid && membership_.votes(self_)) successor_ = {*own.successor, now + kSuccessorTime};
+    if (own.designated && own.zxid && membership_.may_lead(*own.designated))
+        return decide({number(*own.designated), static_cast<std::int64_t>(own.zxid->value), own.current_epoch});
+    if (own.successor && own.zxid && membership_.votes(self_) && membership_.may_lead(*own.successor))
+        successor_ = {*own.successor, now + kSuccessorTime};
     vote_ = first_choice();
     if (counted()) votes_[self_] = {vote_, round_, PeerState::kLooking};
     send_pause_ = kSendPauseFirst;
@@ -106,6 +109,14 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
 bool Election::counted() const {
     if (!membership_.votes(self_) || standing_ == Standing::kNone) return false;
     return standing_ != Standing::kSupports || vote_.leader != number(self_);
+}
+
+void Election::set_members(const Configuration& members) {
+    reconfigurable_ = true;
+    membership_ = members.membership;
+    config_text_ = members.text;
+    if (state_ == PeerState::kFollowing || state_ == PeerState::kObserving)
+        state_ = membership_.votes(self_) ? PeerState::kFollowing : PeerState::kObserving;
 }
 
 void Election::leave() {
@@ -123,7 +134,9 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     unreachable_.erase(message.from);
     abstaining_.erase(message.from);
     const auto& said = message.notification;
-    note_disk(message.from, said.zabd && said.zabd->disk_full);
+    const auto extension = said.zabd.value_or(wire::NotificationExtension{});
+    if (membership_.votes(message.from))
+        merits_[number(message.from)] = {.has_room = !extension.disk_full, .priority = extension.priority};
     if (said.state == PeerState::kLooking && said.leader == wire::kNoVote && membership_.votes(message.from)) {
         abstaining_.insert(message.from);
         votes_.erase(message.from);
@@ -135,6 +148,11 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     new_ensemble_.on(now, message);
     if (foreign(message.from)) report_foreign(now, message.from, out);
     if (!looking()) return check_superseded(message);
+    const bool leads = said.state == PeerState::kLeading && said.leader == number(message.from);
+    if (leads && reconfigurable_) {
+        if (!membership_.may_lead(self_) && !foreign(message.from)) return decide(vote_of(said));
+        settled_[message.from] = {vote_of(said), said.round, said.state};  // its quorum may not be enough without us
+    }
     update_standing(now, out);
     if (wants_votes(said)) {
         if (takes_part() && said.zxid != -1) handle_looking(now, message, out);
@@ -295,20 +313,15 @@ bool Election::beats(const Vote& vote, const Vote& other) const {
     const auto leader = server_id(vote.leader);
     if (!leader || !membership_.may_lead(*leader)) return false;
     const auto rank = [this](const Vote& one) {
-        return std::tuple(one.epoch, one.zxid, has_room(one.leader), one.leader);
+        return std::tuple(one.epoch, one.zxid, merit_counts_until_ ? merit_of(one.leader) : Merit{}, one.leader);
     };
     return rank(vote) > rank(other);
 }
 
-void Election::note_disk(ServerId server, bool full) {
-    if (full) {
-        full_disks_.insert(number(server));
-    } else {
-        full_disks_.erase(number(server));
-    }
+Election::Merit Election::merit_of(std::int64_t server) const {
+    const auto found = merits_.find(server);
+    return found == merits_.end() ? Merit{} : found->second;
 }
-
-bool Election::has_room(std::int64_t leader) const { return !room_counts_until_ || !full_disks_.contains(leader); }
 
 void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& out) {
     vote_ = vote;
@@ -369,8 +382,8 @@ void Election::tick(Instant now, std::vector<Output>& out) {
     if (!looking()) return;
     update_standing(now, out);
     if (successor_ && now >= successor_->until) drop_successor(now, out);
-    if (room_counts_until_ && now >= *room_counts_until_) {
-        room_counts_until_.reset();
+    if (merit_counts_until_ && now >= *merit_counts_until_) {
+        merit_counts_until_.reset();
         if (const auto best = best_vote(); takes_part() && best != vote_) change_vote(now, best, out);
     }
     look_for_quorum(now);
@@ -405,6 +418,7 @@ void Election::send_to_all(std::vector<Output>& out) const {
 }
 
 Notification Election::notification() const {
+    const auto merit = merit_of(number(self_));
     return {.state = state_,
             .leader = vote_.leader,
             .zxid = vote_.zxid,
@@ -412,8 +426,10 @@ Notification Election::notification() const {
             .epoch = vote_.epoch,
             .version = 2,
             .config = config_text_,
-            .zabd = wire::NotificationExtension{
-                .ensemble = ensemble_, .established = established_, .disk_full = full_disks_.contains(number(self_))}};
+            .zabd = wire::NotificationExtension{.ensemble = ensemble_,
+                                                .established = established_,
+                                                .disk_full = !merit.has_room,
+                                                .priority = merit.priority}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------

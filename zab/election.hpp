@@ -7,14 +7,16 @@
 //              reached. Only while a voter is missing do we wait for better votes. ZooKeeper always waits.
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to
 //              it while we have none (hazard Z-56).
-//           3. Between equal histories, a voter whose disk is full does not stand against one with room. After 1 s
-//              without a decision this no longer counts, as ZooKeeper's servers do not know it.
+//           3. Between equal histories, a voter whose disk is full does not stand against one with room, and then
+//              the higher priority wins. After 1 s without a decision neither counts, as ZooKeeper does not know them.
 // Disk      a voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
 // Successor a leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or
 //           until the link to that follower breaks. Then it votes as usual.
 // Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
 //           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: new_ensemble.hpp.
 // Foreign   a voter with a history follows no leader whose history is of another ensemble (ensemble_id.hpp).
+// Members   only the committed ones elect. During a change their leader needs servers that have no vote yet, so these
+//           follow a server as soon as it says that it leads.
 // Lifetime  one object for the whole process: it answers voters that look for a leader also while we do not.
 // Effects   none. Time is an argument.
 #pragma once
@@ -22,6 +24,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "wire/election_packets.hpp"
+#include "zab/configuration.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
 #include "zab/new_ensemble.hpp"
@@ -50,6 +53,8 @@ public:
         bool disk_is_new = true;     // without `zxid`: nothing on our disk says that there has ever been an ensemble
         std::uint64_t ensemble = 0;  // ensemble_id()
         bool disk_full = false;
+        std::uint8_t priority = 0;
+        std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
     };
     /// Begins a new round.
     void begin(Instant now, const Begin& own, std::vector<Output>& out);
@@ -60,6 +65,9 @@ public:
     void leave();
     /// Our disk does not let us vote: the others need not wait.
     void abstain(std::vector<Output>& out);
+
+    /// The committed members, where they may change. Not during a round.
+    void set_members(const Configuration& members);
 
     /// The leader elected in this round. Stays until the next round begins.
     [[nodiscard]] std::optional<ServerId> winner() const;
@@ -119,12 +127,18 @@ private:
     [[nodiscard]] bool all_heard() const;
     void decide(const Vote& vote);
     void send_to_all(std::vector<Output>& out) const;
-    void note_disk(ServerId server, bool full);
-    [[nodiscard]] bool has_room(std::int64_t leader) const;
+    /// What counts between equal histories.
+    struct Merit {
+        bool has_room = true;
+        std::uint8_t priority = 0;
+        friend auto operator<=>(const Merit&, const Merit&) = default;
+    };
+    [[nodiscard]] Merit merit_of(std::int64_t server) const;
 
     ServerId self_;
     Membership membership_;
     std::string config_text_;
+    bool reconfigurable_ = false;
 
     enum class Part : std::uint8_t { kTakes, kLeft, kAbstains } part_ = Part::kTakes;
     wire::PeerState state_ = wire::PeerState::kLooking;
@@ -151,10 +165,10 @@ private:
     std::map<ServerId, std::int64_t> looked_in_;  // last round in which a voter with a history was looking
     std::set<ServerId> unreachable_;
     std::set<ServerId> abstaining_;
-    std::set<std::int64_t> full_disks_;         // of voters, as they say, ourselves included
-    std::optional<Instant> room_counts_until_;  // nullopt: it does not count any more
-    std::optional<Instant> decide_at_;          // a quorum agrees, and we wait for better votes until then
-    Instant send_at_{};                         // when to send our vote again
+    std::map<std::int64_t, Merit> merits_;       // of voters, as they say, ourselves included
+    std::optional<Instant> merit_counts_until_;  // nullopt: it does not count any more
+    std::optional<Instant> decide_at_;           // a quorum agrees, and we wait for better votes until then
+    Instant send_at_{};                          // when to send our vote again
     Millis send_pause_{0};
 
     std::map<ServerId, Instant> foreign_reported_;

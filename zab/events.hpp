@@ -232,6 +232,8 @@ struct LearnerChanged {
     bool zabd = false;
     Zxid committed_known{};  // if up to date: it knows that all up to here is committed. COMMITs follow for the rest
 };
+/// The committed or the proposed members are others now: see Participant::members().
+struct MembersChanged {};
 /// Clients have not been served for a while. Comes again, ever more rarely.
 struct Unserved {
     std::string why;
@@ -245,6 +247,6 @@ struct Note {
 using Output =
     std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket, CloseLink,
                  SendNotification, OpenSnapshot, StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot,
-                 AnswerPing, PacketForCore, Confirmed, RoleChanged, LearnerChanged, Unserved, Note>;
+                 AnswerPing, PacketForCore, Confirmed, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note>;
 
 }  // namespace zabd::zab

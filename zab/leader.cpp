@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <tuple>
 #include <utility>
 
 namespace zabd::zab {
@@ -17,7 +18,8 @@ using wire::PacketType;
 namespace {
 
 constexpr Millis kDiskPatience{1000};     // with our own disk, while others could go on without us
-constexpr Millis kHandOverPause{10'000};  // after an attempt to step down because our disk is full
+constexpr Millis kHandOverPause{10'000};  // after an attempt to step down by ourselves
+constexpr Millis kProbation{3000};  // of a follower with a higher priority, which may be restarting again and again
 
 }  // namespace
 
@@ -27,8 +29,8 @@ Leader::Leader(Replica& replica, bool alone)
 void Leader::begin(Instant now, Outputs& out) {
     progress_at_ = ping_at_ = now;
     const auto& state = replica_.hard_state();
-    accepted_max_ =
-        std::max({state.accepted_epoch, state.current_epoch, history_initial_.epoch(), replica_.epoch_noted()});
+    accepted_max_ = std::max({state.accepted_epoch, state.current_epoch, history_initial_.epoch(),
+                              replica_.epoch_noted(), members().latest().version().epoch()});
     if (alone_) {
         phase_ = Phase::kServing;
         epoch_ = history_initial_.epoch();
@@ -73,6 +75,7 @@ void Leader::on(Instant now, const LinkClosed& closed, Outputs& out) {
     if (learner.phase == LearnerPhase::kUpToDate)
         out.emplace_back(LearnerChanged{.link = learner.link, .server = learner.server});
     if (phase_ == Phase::kServing) check_quorum(now);
+    if (phase_ == Phase::kServing && !learner.zabd && all_are_zabd()) set_mixed(false, out);  // it was no member
     check_confirmation(out);
 }
 
@@ -145,7 +148,7 @@ void Leader::handle(Instant now, Learner& learner, const wire::QuorumPacket& pac
 // --- broadcast -------------------------------------------------------------------------------------------------------
 
 bool Leader::accepts() const {
-    return may_serve() && !failure_ && !step_down_by_ &&
+    return may_serve() && !failure_ && !step_down_by_ && !members().proposed() && !removed() &&
            (alone_ || proposed_.counter() < replica_.options().counter_max);
 }
 
@@ -162,7 +165,9 @@ void Leader::on(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(alone_ || submit.zxid.epoch() == epoch_);
     proposed_ = submit.zxid;
     slow_commits_.proposed(now, submit.zxid);
-    replica_.append(now, {submit.zxid, submit.txn}, out);
+    const auto appended = replica_.append(now, {submit.zxid, submit.txn}, out);
+    ZABD_ASSERT(appended.has_value());
+    if (members().proposed()) follow_members(now);
     feed_all(now, out);
 }
 
@@ -172,7 +177,7 @@ void Leader::feed_all(Instant now, Outputs& out) {
 
 /// Sends the learner the records after its cursor, and NEWLEADER when it has caught up.
 void Leader::feed(Instant now, Learner& learner, Outputs& out) {
-    if (learner.phase < LearnerPhase::kCatchingUp || learner.reading != 0) return;
+    if (learner.phase < LearnerPhase::kCatchingUp || learner.reading != 0 || waits_for_change(learner)) return;
     const bool waits =
         learner.observes && (learner.phase == LearnerPhase::kNewLeader || learner.phase == LearnerPhase::kAcked);
     const auto target = learner.observes ? committed_for_learners() : replica_.history().last();
@@ -190,7 +195,9 @@ void Leader::feed(Instant now, Learner& learner, Outputs& out) {
     // Some ZooKeeper releases ACK NEWLEADER before the records that came without a COMMIT are durable.
     learner.newleader_at = learner.zabd ? learner.cursor : learner.committed_sent;
     learner.heard = now;
-    send(learner, PacketType::kNewLeader, start_of(epoch_), Bytes::copy_of(replica_.options().config_text), out);
+    learner.members_sent = members().latest().version();
+    send_members(learner, out);
+    send(learner, PacketType::kNewLeader, start_of(epoch_), Bytes::copy_of(members().latest().text), out);
 }
 
 void Leader::on(Instant now, const LogRead& read, Outputs& out) {
@@ -207,6 +214,7 @@ void Leader::on(Instant now, const LogRead& read, Outputs& out) {
                             ", which the log no longer has: it gets a snapshot when it reconnects",
                         out);
         }
+        if (waits_for_change(learner)) return;
         const auto target = learner.observes ? committed_for_learners() : replica_.history().last();
         for (const auto& record : read.records)
             if (record.zxid <= target) send_record(learner, record, out);
@@ -219,12 +227,12 @@ void Leader::send_record(Learner& learner, const LogRecord& record, Outputs& out
     learner.cursor = record.zxid;
     auto txn = learner.zabd ? record.txn : wire::txn_for_zookeeper(record.txn);
     if (learner.observes && learner.phase == LearnerPhase::kUpToDate)
-        return send(learner, PacketType::kInform, record.zxid, std::move(txn), out);
+        return send_inform(learner, record.zxid, std::move(txn), out);
     send(learner, PacketType::kProposal, record.zxid, std::move(txn), out);
     const bool commits_follow = learner.phase == LearnerPhase::kCatchingUp || learner.phase == LearnerPhase::kUpToDate;
     if (commits_follow && learner.uncommitted.empty() && record.zxid <= committed_for_learners()) {
         learner.committed_sent = record.zxid;
-        send(learner, PacketType::kCommit, record.zxid, {}, out);
+        send_commit(learner, record.zxid, out);
     } else {
         learner.uncommitted.push_back(record.zxid);
     }
@@ -238,7 +246,7 @@ void Leader::send_commits(Learner& learner, Outputs& out) {
         const auto zxid = waiting.front();
         waiting.pop_front();
         const bool last = waiting.empty() || waiting.front() > replica_.committed();
-        if (last || !learner.zabd) send(learner, PacketType::kCommit, zxid, {}, out);
+        if (last || !learner.zabd) send_commit(learner, zxid, out);
     }
 }
 
@@ -247,11 +255,13 @@ void Leader::commit(Instant now, Outputs& out) {
     const auto reached = membership().committed(durable_);
     ZABD_ASSERT(reached <= replica_.history().last());
     if (reached > replica_.committed()) {
-        replica_.commit(reached);
+        const bool changes = members().proposed() && members().proposed()->version() <= reached;
+        replica_.commit(reached, out);
+        if (changes) activate(now, out);
         if (auto line = slow_commits_.committed(now, reached)) out.emplace_back(Note{std::move(*line), true});
         for (auto& [link, learner] : learners_) {
             send_commits(learner, out);
-            if (learner.observes) feed(now, learner, out);
+            if (learner.observes || changes) feed(now, learner, out);
         }
     }
     replica_.deliver(out);
@@ -269,7 +279,7 @@ void Leader::on_disk(Instant now, Outputs& out) {
         begin_sync(now, out);
     }
     if (phase_ == Phase::kSyncing) count_newleader_acks(now, out);
-    if (phase_ != Phase::kServing) return;
+    if (phase_ != Phase::kServing || replica_.saving_members()) return;
     durable_[self()] = replica_.durable();
     slow_commits_.durable(now, self(), replica_.durable());
     commit(now, out);
@@ -281,8 +291,9 @@ void Leader::on_disk(Instant now, Outputs& out) {
 /// After the next election the ensemble has a new epoch.
 void Leader::hand_over() {
     const bool used_up = !alone_ && proposed_.counter() >= replica_.options().counter_max;
-    if (!used_up && !step_down_by_) return;
+    if (!used_up && !step_down_by_ && !removed()) return;
     if (replica_.delivered() != replica_.history().last()) return;
+    if (removed()) return fail("the members have changed, and this server may not lead them");
     if (step_down_by_) successor_ = best_successor();
     if (used_up) return fail("epoch " + std::to_string(epoch_) + " is used up");
     if (successor_) fail("stepping down in favour of " + server_name(*successor_));
@@ -304,13 +315,15 @@ bool Leader::could_succeed(const Learner& learner) const {
 }
 
 /// Of the followers with our whole history the one that would win an election: room on the disk counts first, then the
-/// server id.
+/// priority, then the server id.
 std::optional<ServerId> Leader::best_successor() const {
     const Learner* best = nullptr;
-    const auto rank = [](const Learner& learner) { return std::pair(!learner.disk_full, learner.server); };
+    const auto rank = [](const Learner& learner) {
+        return std::tuple(!learner.disk_full, learner.priority, learner.server);
+    };
     for (const auto& [link, learner] : learners_) {
         if (!could_succeed(learner) || learner.acked != replica_.history().last()) continue;
-        if (replica_.disk_full() && learner.disk_full) continue;
+        if ((replica_.disk_full() && learner.disk_full) || learner.priority < priority_wanted_) continue;
         if (!best || rank(learner) > rank(*best)) best = &learner;
     }
     return best ? std::optional(best->server) : std::nullopt;
@@ -376,8 +389,10 @@ void Leader::tick(Instant now, Outputs& out) {
         return;
     }
     check_quorum(now);
+    check_priorities(now, out);
     if (step_down_by_ && now >= *step_down_by_) {
         step_down_by_.reset();
+        priority_wanted_ = 0;
         out.emplace_back(Note{"not stepping down: no follower got our whole history within a tick"});
     }
     // Voters that came up to date since the round began may be needed for a quorum: begin again with all of them.
@@ -407,6 +422,19 @@ void Leader::check_disk(Instant now, Outputs& out) {
     hand_over_at_ = now + kHandOverPause;
     out.emplace_back(Note{"our disk is full, and a follower's is not: stepping down", true});
     on(now, StepDown{});
+}
+
+void Leader::check_priorities(Instant now, Outputs& out) {
+    if (now < hand_over_at_) return;
+    for (const auto& [link, learner] : learners_) {
+        if (learner.priority <= replica_.options().priority || !could_succeed(learner) || learner.disk_full) continue;
+        if (now - learner.up_to_date_at < kProbation || !accepts() || !why_not_ready(now, learner.server).empty())
+            continue;
+        hand_over_at_ = now + kHandOverPause;
+        priority_wanted_ = learner.priority;
+        out.emplace_back(Note{learner.name() + " has a higher zabd.leaderPriority: stepping down"});
+        return on(now, StepDown{});
+    }
 }
 
 /// A quorum of followers has on disk what our own disk has not finished.
@@ -491,7 +519,7 @@ std::string Leader::why_not_serving(Instant now) const {
 std::size_t Leader::synced(bool observers) const {
     return static_cast<std::size_t>(std::ranges::count_if(learners_, [&](const auto& entry) {
         const auto& learner = entry.second;
-        return learner.phase == LearnerPhase::kUpToDate && (observers ? learner.observes : learner.votes);
+        return learner.phase == LearnerPhase::kUpToDate && (observers ? is_observer(learner) : learner.votes);
     }));
 }
 
@@ -500,7 +528,7 @@ std::vector<LearnerStatus> Leader::learners() const {
     for (const auto& [link, learner] : learners_) {
         if (learner.phase == LearnerPhase::kNew) continue;
         all.push_back({.server = learner.server,
-                       .observes = learner.observes,
+                       .observes = is_observer(learner),
                        .up_to_date = learner.phase == LearnerPhase::kUpToDate,
                        .acked = learner.observes ? learner.cursor : learner.acked});
     }

@@ -1,4 +1,5 @@
-// A leader: discovery of the epoch and synchronisation of its learners (leader_sync.cpp), broadcast (leader.cpp).
+// A leader: discovery of the epoch and synchronisation of its learners (leader_sync.cpp), broadcast (leader.cpp),
+// changes of the members (leader_members.cpp).
 //
 // Discovery collects the accepted epochs of a quorum, takes the next epoch and saves it. Then a quorum must promise to
 //           follow in it. A learner without a history may have lost an earlier promise, and transactions that it
@@ -15,6 +16,9 @@
 //           sync_limit ticks (hazards Z-34, Z-48). After StepDown it is set when everything proposed is delivered and
 //           a follower has all of it.
 // Full disk we step down by ourselves as soon as a follower is up to date whose disk is not full.
+// Priority  the same if a follower with a higher priority has been up to date for a while.
+// Members   a reconfig commits with a quorum of the old members and one of the new. Nothing else is proposed until
+//           then, so each later transaction belongs to the new members alone (hazard Z-30).
 #pragma once
 
 #include "zab/replica.hpp"
@@ -71,6 +75,12 @@ public:
     [[nodiscard]] std::string why_key_stays() const;
     /// After we stepped down: the follower that has our whole history and shall lead next.
     [[nodiscard]] std::optional<ServerId> successor() const { return successor_; }
+    /// After a change that has removed us: the server that we named to our learners as their leader.
+    [[nodiscard]] std::optional<ServerId> designated() const;
+    [[nodiscard]] std::string why_unable(Instant now, const Membership& next) const;
+    [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
+    /// Members, old or new, that are not connected.
+    [[nodiscard]] std::vector<ServerId> absent() const;
     /// We have heard a quorum, ourselves included, within that time.
     [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
     /// Learners may still need the records after this one.
@@ -101,7 +111,7 @@ private:
         ServerId server{};  // from kInfo on
         Phase phase = Phase::kNew;
         bool votes = false;
-        bool observes = false;
+        bool observes = false;  // on this link: it gets INFORMs, and sends no ACKs
         bool zabd = false;
         bool exposed = false;  // see LinkOpened
         bool no_history = false;
@@ -109,6 +119,8 @@ private:
         bool provisional = false;
         bool knows_alive = false;  // we send it ALIVE, and it answers
         bool disk_full = false;
+        bool reconfigures = false;  // it is zabd, and follows changes of the members
+        std::uint8_t priority = 0;
         bool congested = false;
         Zxid last;                     // of its log, from ACKEPOCH
         Zxid cursor;                   // last record that it was sent, or had before
@@ -116,6 +128,8 @@ private:
         Zxid newleader_at;             // NEWLEADER followed this record; its ACK makes all up to here durable
         std::deque<Zxid> uncommitted;  // records sent without their COMMIT
         Zxid acked;
+        Zxid members_sent;  // the version in its NEWLEADER
+        Instant up_to_date_at{};
         Instant acked_at{};         // when `acked` last rose, or had reached the cursor
         std::uint64_t reading = 0;  // tag of a ReadLog for it; 0: none is pending
         Instant heard{};            // its last packet, or other progress
@@ -157,6 +171,19 @@ private:
     [[nodiscard]] bool could_succeed(const Learner& learner) const;
     [[nodiscard]] std::optional<ServerId> best_successor() const;
 
+    // Changes of the members.
+    void announce_first_version(Outputs& out);
+    void follow_members(Instant now);
+    void set_role(Instant now, Learner& learner);
+    void activate(Instant now, Outputs& out);
+    void send_members(const Learner& learner, Outputs& out) const;
+    void send_commit(const Learner& learner, Zxid zxid, Outputs& out) const;
+    void send_inform(const Learner& learner, Zxid zxid, Bytes txn, Outputs& out) const;
+    [[nodiscard]] bool waits_for_change(const Learner& learner) const;
+    [[nodiscard]] std::string why_not_ready(Instant now, ServerId server) const;
+    [[nodiscard]] bool removed() const { return !members().committed().membership.may_lead(self()); }
+    [[nodiscard]] bool is_observer(const Learner& learner) const;
+
     // Staying the leader.
     void ping(Learner& learner, Outputs& out);
     void begin_confirmation(Outputs& out);
@@ -164,6 +191,7 @@ private:
     void check_learners(Instant now, Outputs& out);
     void check_quorum(Instant now);
     void check_disk(Instant now, Outputs& out);
+    void check_priorities(Instant now, Outputs& out);
     void send_alive(Instant now, Outputs& out);
     [[nodiscard]] bool goes_on_without_us() const;
     void hear(Instant now, Learner& learner) const;
@@ -175,7 +203,8 @@ private:
     void drop(Instant now, const Learner& learner, const std::string& why, Outputs& out);
     void send(const Learner& learner, wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
     [[nodiscard]] Learner* find(LinkId link);
-    [[nodiscard]] const Membership& membership() const { return replica_.options().membership; }
+    [[nodiscard]] const Membership& membership() const { return members().joint(); }
+    [[nodiscard]] const Members& members() const { return replica_.members(); }
     [[nodiscard]] ServerId self() const { return replica_.options().self; }
     void fail(std::string why) {
         if (!failure_) failure_ = std::move(why);
@@ -207,10 +236,12 @@ private:
     Instant progress_at_{};             // before we serve
     Instant ping_at_{};
     Instant alive_at_{};
-    Instant hand_over_at_{};               // our disk is full: when to try again to step down
+    Instant hand_over_at_{};               // when we may try again to step down by ourselves
     Instant zookeeper_from_{};             // ZooKeeper servers may join from then on
     std::optional<Instant> step_down_by_;  // we are stepping down; if nobody can follow us by then, we continue to lead
     std::optional<ServerId> successor_;
+    std::uint8_t priority_wanted_ = 0;  // of the successor, at least
+    std::map<Zxid, ServerId> changes_;  // reconfigs that we have committed, and who leads after each
 
     // Confirm: a round of pings answers all requests that came before it began.
     std::map<LinkId, std::uint64_t> round_;  // number of the ping whose answer counts

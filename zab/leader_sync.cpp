@@ -54,7 +54,9 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
     }
     learner.server = *server;
     learner.observes = packet.type == PacketType::kObserverInfo;
-    learner.votes = !learner.observes && membership().votes(*server);
+    learner.reconfigures = info->reconfigures;
+    learner.priority = info->priority;
+    set_role(now, learner);
     learner.zabd = info->zabd;
     learner.knows_alive = info->knows_alive;
     learner.no_history = info->no_history && !(info->intact && history_initial_ == Zxid{});
@@ -66,11 +68,16 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
             return fail(learner.name() + " has a history, and we have none");
         return drop(now, learner, "has the history of another ensemble", out);
     }
+    if (!members().fixed() && std::cmp_greater(info->config_version, members().committed().version().value)) {
+        if (!established()) return fail(learner.name() + " knows newer members than we");
+        return drop(now, learner, "knows newer members than we", out);
+    }
     // Versions without ALIVE take a leader that sends no key for a ZooKeeper server.
     if (learner.zabd && learner.exposed && (info->no_history || !info->knows_alive))
         return drop(now, learner,
                     "needs the key of session passwords, but connects without TLS: set sslQuorum=true there", out);
-    const bool member = learner.votes || membership().observers().contains(*server);
+    // Where members may change, every learner may become one.
+    const bool member = learner.votes || membership().observers().contains(*server) || !members().fixed();
     const bool mixed_before = replica_.hard_state().mixed();
     if (member && (!info->zabd || info->mixed)) set_mixed(true, out);
     if (mixed_before != replica_.hard_state().mixed() && phase_ == Phase::kServing &&
@@ -134,6 +141,7 @@ void Leader::send_leader_info(Learner& learner, Outputs& out) {
 /// A member that missed the new key could become leader, and bring the former one back.
 std::string Leader::why_key_stays() const {
     if (replica_.hard_state().mixed()) return "a ZooKeeper server is a member, so passwords do not depend on the key";
+    if (members().proposed()) return "the members are changing";
     auto missing = membership().voters();
     missing.erase(self());
     for (const auto& [link, learner] : learners_) {
@@ -174,7 +182,10 @@ void Leader::handle_ack_epoch(Instant now, Learner& learner, const wire::QuorumP
     if (current == -1 || !learner.votes) return;
     const bool has_history = packet.zxid != kZxidUnknown && !learner.no_history;
     const auto epoch = static_cast<Epoch>(current);
-    if (has_history && std::tuple(epoch, packet.zxid) > std::tuple(own.current_epoch, history_initial_)) {
+    // What a voter of only the proposed members has beyond our history is not committed: before it acknowledges anything
+    // under these members alone it saves them as committed, and then we would have refused it.
+    const bool elects = members().committed().membership.may_lead(learner.server);
+    if (elects && has_history && std::tuple(epoch, packet.zxid) > std::tuple(own.current_epoch, history_initial_)) {
         if (history_initial_ == Zxid{} && packet.zxid != Zxid{})
             return fail(learner.name() + " has a history, and we have none");
         return drop(now, learner,
@@ -195,6 +206,7 @@ void Leader::begin_sync(Instant now, Outputs& out) {
     progress_at_ = now;
     proposed_ = start_of(epoch_);
     ZABD_ASSERT(proposed_ > history_initial_);
+    announce_first_version(out);
     auto state = replica_.hard_state();
     state.current_epoch = epoch_;
     state.has_history = true;
@@ -229,6 +241,7 @@ void Leader::on(Instant now, const SnapshotOpened& opened, Outputs& out) {
     learner->heard = progress_at_ = now;
     // Our checkpoint may still be a ZooKeeper leader's snapshot, which is consistent only with the records after it.
     const bool fuzzy = opened.zxid < replica_.hard_state().fuzzy_until;
+    send_members(*learner, out);
     send(*learner, PacketType::kSnap, opened.zxid, fuzzy ? Bytes::copy_of(kFuzzySnapshot) : Bytes{}, out);
     out.emplace_back(StreamSnapshot{learner->link});
 }
@@ -288,7 +301,10 @@ void Leader::count_newleader_acks(Instant now, Outputs& out) {
     if (!membership().has_quorum(newleader_acks_)) return;
     phase_ = Phase::kServing;
     durable_[self()] = replica_.durable();
-    replica_.commit(history_initial_);
+    replica_.members().commit_announced();
+    replica_.save_members(out);
+    replica_.commit(history_initial_, out);
+    follow_members(now);
     replica_.deliver(out);
     for (auto& [link, learner] : learners_)
         if (learner.phase == LearnerPhase::kAcked) finish_sync(now, learner, out);
@@ -299,6 +315,7 @@ void Leader::count_newleader_acks(Instant now, Outputs& out) {
 /// learners fail on a COMMIT there (hazards Z-03, Z-25).
 void Leader::finish_sync(Instant now, Learner& learner, Outputs& out) {
     learner.phase = LearnerPhase::kUpToDate;
+    learner.up_to_date_at = now;
     if (learner.votes) durable_[learner.server] = learner.acked;
     send(learner, PacketType::kUpToDate, kZxidUnknown, {}, out);
     send_commits(learner, out);
@@ -327,8 +344,10 @@ void Leader::set_mixed(bool mixed, Outputs& out) {
 /// All members are connected, and are zabd. An absent member may still be a ZooKeeper server.
 bool Leader::all_are_zabd() const {
     std::set<ServerId> seen{self()};
-    for (const auto& [link, learner] : learners_)
+    for (const auto& [link, learner] : learners_) {
+        if (!learner.zabd && learner.phase != LearnerPhase::kNew && !members().fixed()) return false;
         if (learner.zabd && learner.phase == LearnerPhase::kUpToDate) seen.insert(learner.server);
+    }
     const auto is_seen = [&](ServerId member) { return seen.contains(member); };
     return std::ranges::all_of(membership().voters(), is_seen) &&
            std::ranges::all_of(membership().observers(), is_seen);

@@ -20,6 +20,7 @@ Learner::Learner(Replica& replica, ServerId leader, Standing standing)
       leader_(leader),
       no_history_(standing.no_history),
       forms_new_(standing.forms_new),
+      observes_(is_observer()),
       commit_seen_(replica.committed()),
       acked_(replica.history().last()) {}
 
@@ -49,15 +50,19 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
     phase_ = Phase::kInfoSent;
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
-    const wire::LearnerInfo info{.server = self,
-                                 .zabd = true,
-                                 .no_history = no_history_,
-                                 .mixed = replica_.hard_state().mixed(),
-                                 .provisional = replica_.hard_state().provisional,
-                                 .intact = !no_history_ || forms_new_,
-                                 .knows_alive = true,
-                                 .ensemble = last == Zxid{} ? 0 : replica_.ensemble_id()};
-    send(observes() ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
+    const wire::LearnerInfo info{
+        .server = self,
+        .config_version = static_cast<std::int64_t>(replica_.members().committed().version().value),
+        .zabd = true,
+        .no_history = no_history_,
+        .mixed = replica_.hard_state().mixed(),
+        .provisional = replica_.hard_state().provisional,
+        .intact = !no_history_ || forms_new_,
+        .knows_alive = true,
+        .ensemble = last == Zxid{} ? 0 : replica_.ensemble_id(),
+        .reconfigures = !replica_.members().fixed(),
+        .priority = replica_.options().priority};
+    send(observes_ ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
          start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
 
@@ -155,7 +160,10 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
             handle_proposal(now, packet, out);
             if (!failure_) handle_commit(packet.zxid, out);
             return;
-        case PacketType::kNewLeader: return handle_newleader(packet.zxid, out);
+        case PacketType::kCommitAndActivate:
+        case PacketType::kInformAndActivate: return handle_activation(now, packet, out);
+        case PacketType::kMembers: return handle_members(packet, out);
+        case PacketType::kNewLeader: return handle_newleader(packet, out);
         case PacketType::kUpToDate: return handle_up_to_date(out);
         case PacketType::kPing:
             if (zabd_) replica_.set_mixed(!packet.data.view().empty(), out);
@@ -283,7 +291,9 @@ void Learner::handle_proposal(Instant now, const wire::QuorumPacket& packet, Out
         return fail_leader("proposed " + hex(packet.zxid) + " after " + hex(last) + ": a proposal is missing");
     if (packet.zxid.epoch() > epoch_)
         return fail_leader("proposed " + hex(packet.zxid) + ", which is above its epoch " + std::to_string(epoch_));
-    replica_.append(now, {packet.zxid, packet.data}, out);
+    if (const auto appended = replica_.append(now, {packet.zxid, packet.data}, out); !appended)
+        return fail_leader("proposed members that we cannot use: " + appended.error().where);
+    if (zabd_ && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
 }
 
 void Learner::handle_commit(Zxid zxid, Outputs& out) {
@@ -295,12 +305,47 @@ void Learner::handle_commit(Zxid zxid, Outputs& out) {
     }
     ZABD_ASSERT(commit_seen_ <= replica_.history().last());
     if (phase_ != Phase::kUpToDate) return;
-    replica_.commit(commit_seen_);
+    commit(out);
     replica_.deliver(out);
 }
 
-void Learner::handle_newleader(Zxid zxid, Outputs& out) {
-    if (phase_ != Phase::kSyncing || zxid != start_of(epoch_)) return fail_unexpected("NEWLEADER");
+void Learner::commit(Outputs& out) {
+    replica_.commit(commit_seen_, out);
+    if (designated_) return fail_leader("hands over to " + server_name(*designated_));
+    if (!zabd_ && !replica_.members().proposed() && observes_ != is_observer()) fail("our role has changed");
+}
+
+/// The commit of a reconfig, which names the leader of the new members.
+void Learner::handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out) {
+    wire::Decoder in(packet.data.view());
+    const auto designated = server_id(in.get_long());
+    if (in.failed() || !designated) return fail_unexpected("COMMITANDACTIVATE or INFORMANDACTIVATE");
+    if (packet.type == PacketType::kInformAndActivate)
+        handle_proposal(now, {PacketType::kInform, packet.zxid, Bytes::copy_of(txn_in(packet))}, out);
+    if (failure_) return;
+    if (designated != leader_) designated_ = designated;
+    handle_commit(packet.zxid, out);
+}
+
+/// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.
+void Learner::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
+    if (replica_.members().fixed()) return;
+    if (phase_ < Phase::kEpochAcked) return fail_unexpected("MEMBERS");
+    auto members = Configuration::parse(packet.data.view());
+    if (!members) return fail_leader("has members that we cannot use: " + members.error().where);
+    if (packet.type == PacketType::kMembers) {
+        replica_.members().learn(std::move(*members));
+    } else if (members->version() <=
+               std::max(start_of(epoch_), replica_.history().last())) {  // else a PROPOSAL follows
+        replica_.members().announce(std::move(*members));
+    }
+    replica_.save_members(out);
+}
+
+void Learner::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
+    if (phase_ != Phase::kSyncing || packet.zxid != start_of(epoch_)) return fail_unexpected("NEWLEADER");
+    handle_members(packet, out);
+    if (failure_) return;
     phase_ = Phase::kFlushing;
     flush_up_to_ = replica_.history().last();
     // We now have everything that a fuzzy snapshot needs, also if the leader fails now.
@@ -313,7 +358,9 @@ void Learner::handle_up_to_date(Outputs& out) {
     if (phase_ != Phase::kAcked) return fail_unexpected("UPTODATE");
     phase_ = Phase::kUpToDate;
     send(PacketType::kAck, start_of(epoch_), {}, out);
-    replica_.commit(commit_seen_);
+    replica_.members().commit_announced();
+    replica_.save_members(out);
+    commit(out);
     serve_from_ = replica_.committed();
     send_acks(out);
     replica_.deliver(out);
@@ -357,7 +404,7 @@ void Learner::save_epoch_when_durable(Outputs& out) {
 
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.
 void Learner::send_acks(Outputs& out) {
-    if (observes()) return;
+    if (observes_ || replica_.saving_members()) return;
     if (zabd_) {
         if (replica_.durable() > acked_) send(PacketType::kAck, replica_.durable(), {}, out);
         acked_ = std::max(acked_, replica_.durable());

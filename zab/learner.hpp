@@ -8,6 +8,8 @@
 // Timeouts  until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks. While we load, we send PINGs to a zabd leader to report progress.
 // Silence   a zabd leader sends ALIVE ten times a second, and we answer. misses_leader() says when that has stopped.
+// Role      a server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on
+//           the same link, by getting proposals. Under a ZooKeeper leader it connects again.
 #pragma once
 
 #include "zab/replica.hpp"
@@ -52,6 +54,8 @@ public:
     /// Whole sentences.
     [[nodiscard]] std::string why_not_serving(Instant now) const;
     [[nodiscard]] ServerId leader() const { return leader_; }
+    /// The server that the leader has named to lead the new members in its place.
+    [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] LinkId link() const { return link_; }
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
@@ -78,8 +82,11 @@ private:
     void handle_sync_start(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void handle_proposal(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void handle_commit(Zxid zxid, Outputs& out);
-    void handle_newleader(Zxid zxid, Outputs& out);
+    void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
+    void handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_members(const wire::QuorumPacket& packet, Outputs& out);
+    void commit(Outputs& out);
     /// `counts`: this is our promise. Else we promised the epoch before, perhaps to another leader.
     void send_ack_epoch(bool counts, Outputs& out);
     void send_acks(Outputs& out);
@@ -90,12 +97,16 @@ private:
     /// `what` continues a sentence that begins with the leader's name.
     void fail_leader(const std::string& what) { fail(server_name(leader_) + " " + what); }
     void fail_unexpected(const char* packet) { fail_leader(std::string("sent an unexpected or malformed ") + packet); }
-    [[nodiscard]] bool observes() const { return !replica_.options().membership.votes(replica_.options().self); }
+    [[nodiscard]] bool is_observer() const {
+        return replica_.members().joint().observers().contains(replica_.options().self);
+    }
 
     Replica& replica_;
     ServerId leader_;
     bool no_history_;
     bool forms_new_;
+    bool observes_;  // on this link: we get INFORMs, and send no ACKs
+    std::optional<ServerId> designated_;
     Phase phase_ = Phase::kDialling;
     LinkId link_ = LinkId::kNone;
     Epoch epoch_ = 0;

@@ -30,7 +30,17 @@ Membership::Membership(const std::map<ServerId, std::int64_t>& group_of_voter,
     ZABD_ASSERT(!groups_.empty());
 }
 
+Membership Membership::joint(const Membership& one, const Membership& other) {
+    Membership both(one.voters_, one.observers_);
+    both.voters_.insert(other.voters_.begin(), other.voters_.end());
+    both.observers_.insert(other.observers_.begin(), other.observers_.end());
+    std::erase_if(both.observers_, [&](ServerId server) { return both.votes(server); });
+    both.parts_ = {one, other};
+    return both;
+}
+
 bool Membership::may_lead(ServerId server) const {
+    if (!parts_.empty()) return parts_[0].may_lead(server) && parts_[1].may_lead(server);
     if (groups_.empty()) return votes(server);
     return std::ranges::any_of(groups_, [&](const auto& group) {
         const auto weight = group.second.weights.find(server);
@@ -39,6 +49,7 @@ bool Membership::may_lead(ServerId server) const {
 }
 
 bool Membership::has_quorum(const std::set<ServerId>& servers) const {
+    if (!parts_.empty()) return parts_[0].has_quorum(servers) && parts_[1].has_quorum(servers);
     if (groups_.empty()) {
         const auto votes = std::ranges::count_if(voters_, [&](ServerId voter) { return servers.contains(voter); });
         return static_cast<std::size_t>(votes) > voters_.size() / 2;
@@ -52,6 +63,7 @@ bool Membership::has_quorum(const std::set<ServerId>& servers) const {
 }
 
 Zxid Membership::committed(const std::map<ServerId, Zxid>& durable) const {
+    if (!parts_.empty()) return std::min(parts_[0].committed(durable), parts_[1].committed(durable));
     std::vector<std::pair<Zxid, ServerId>> reached;
     reached.reserve(voters_.size());
     for (const auto voter : voters_) {

@@ -11,6 +11,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace zabd::zab {
 
@@ -25,6 +26,9 @@ public:
     /// Every voter is in exactly one group. A voter missing in `weights` has weight 1. The sum of weights is above 0.
     Membership(const std::map<ServerId, std::int64_t>& group_of_voter, const std::map<ServerId, std::int64_t>& weights,
                std::set<ServerId> observers = {});
+
+    /// The members of both. A quorum is one of each.
+    static Membership joint(const Membership& one, const Membership& other);
 
     [[nodiscard]] const std::set<ServerId>& voters() const { return voters_; }
     [[nodiscard]] const std::set<ServerId>& observers() const { return observers_; }
@@ -44,6 +48,7 @@ private:
     std::set<ServerId> voters_;
     std::set<ServerId> observers_;
     std::map<std::int64_t, Group> groups_;  // empty: a quorum is a majority
+    std::vector<Membership> parts_;         // of a joint one
 };
 
 }  // namespace zabd::zab

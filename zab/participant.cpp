@@ -23,6 +23,10 @@ constexpr Millis kPauseFirst{50};
 constexpr Millis kPauseMax{3200};
 /// How long our disk may keep us from an election before we tell the others.
 constexpr Millis kVotePatience{100};
+/// How long a designated leader waits for its disk and for a quorum, before an election decides.
+constexpr Millis kDesignatedPatience{2000};
+constexpr Millis kTellPause{100};   // between two answers to servers that know older members
+constexpr Millis kCallPause{1000};  // between two calls of a leader to absent members
 
 /// A server without learners needs no records in memory for them.
 Options without_window(Options options) {
@@ -34,7 +38,7 @@ Options without_window(Options options) {
 
 struct Participant::Impl {
     Impl(const Options& options, const Recovered& recovered)
-        : alone(options.membership.voters() == std::set{options.self} && options.membership.observers().empty()),
+        : alone(options.alone()),
           replica(alone ? without_window(options) : options, recovered),
           election(options.self, options.membership, options.config_text, options.may_form_ensemble),
           missed_leader(options.self, options.membership) {}
@@ -91,6 +95,13 @@ struct Participant::Impl {
         return replica.hard_state().accepted_epoch == 0 && replica.history().last() == Zxid{};
     }
 
+    // --- the members ---
+    void follow_members();
+    /// True: the message had newer members, and we have left the election or the role that rested on the older ones.
+    bool compare_members(const ElectionMessage& message, Outputs& out);
+    void call_absent_members(Outputs& out);
+    [[nodiscard]] Role learner_role() const;
+
     // --- learners that connect while we look for a leader ---
     void refuse_early_learners(Outputs& out);
 
@@ -103,7 +114,12 @@ struct Participant::Impl {
     bool serving = false;
     std::optional<Leader> leader;
     std::optional<Learner> learner;
-    std::optional<ServerId> successor;  // chosen when we stepped down; we vote for it in the next election
+    std::optional<ServerId> successor;   // chosen when we stepped down; we vote for it in the next election
+    std::optional<ServerId> designated;  // by a leader that a change has removed: it leads next, without an election
+    std::optional<Instant> designated_until;
+    std::optional<Zxid> members_version;  // that the election has
+    Instant tell_at{};
+    Instant call_at{};
     MissedLeader missed_leader;
     UnservedReport unserved;
 
@@ -148,13 +164,14 @@ void Participant::Impl::on(const Logged& logged, Outputs& out) {
     ZABD_ASSERT(!started);
     replica.recover(logged);
     if (!alone) return replica.trim();
-    replica.commit(logged.zxid);
+    replica.commit(logged.zxid, out);
     replica.deliver(out);
 }
 
 void Participant::Impl::on(const Start&, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
+    replica.save_members(out);
     if (!alone) {
         look_again_at = now;
         return;
@@ -208,9 +225,10 @@ void Participant::Impl::on(const LogRead& read, Outputs& out) {
 
 void Participant::Impl::on(const LinkOpened& opened, Outputs& out) {
     if (leader && !opened.dialled) return leader->on(now, opened);
-    if (learner) return learner->on(now, opened, out);
-    const auto& options = replica.options();
-    const auto members = options.membership.voters().size() + options.membership.observers().size();
+    // Others may hear before us that a change makes us their leader.
+    const auto& membership = replica.members().joint();
+    if (learner && (opened.dialled || membership.may_lead(learner->leader()))) return learner->on(now, opened, out);
+    const auto members = membership.voters().size() + membership.observers().size();
     if (opened.dialled || abstains || early_learners.size() >= 4 * members) {
         out.emplace_back(CloseLink{opened.link, "this server does not lead"});
     } else {
@@ -239,7 +257,7 @@ void Participant::Impl::on(const LinkCongested& congested, Outputs& out) {
 
 void Participant::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
-    if (learner) return learner->on(now, packet, out);
+    if (learner && packet.link == learner->link()) return learner->on(now, packet, out);
     const auto waiting = early_learners.find(packet.link);
     if (waiting == early_learners.end()) return;
     if (!waiting->second.first_packet) {
@@ -282,6 +300,7 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 // --- election --------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
+    if (compare_members(message, out)) return;
     election.on(now, message, out);
     missed_leader.on(now, message);
     if (message.notification.zabd && message.notification.zabd->asks)
@@ -310,6 +329,7 @@ void Participant::Impl::check_leader(Outputs& out) {
 /// If our disk does not finish what was written in our last role, other voters and learners must not wait for us.
 void Participant::Impl::check_whether_we_can_vote(Outputs& out) {
     if (leader || learner || looking || abstains || !look_again_at || now < *look_again_at + kVotePatience) return;
+    if (designated) return;
     abstains = true;
     election.abstain(out);
     refuse_early_learners(out);
@@ -328,6 +348,12 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     if (leader) leader->tick(now, out);
     if (learner) learner->tick(now, out);
     if (looking) election.tick(now, out);
+    if (designated_until && now >= *designated_until) {
+        designated_until.reset();
+        designated.reset();
+        if (leader && leader->epoch() == 0) end_role("no quorum follows this server, which was named to lead", out);
+    }
+    call_absent_members(out);
     check_leader(out);
     check_whether_we_can_vote(out);
     if (!alone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
@@ -350,6 +376,7 @@ std::string Participant::Impl::why_not_serving() const {
 
 /// Changes of role that an input has brought about.
 void Participant::Impl::after_step(Outputs& out) {
+    follow_members();
     if (leader && leader->failure()) end_role(*leader->failure(), out);
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && election.superseded()) end_role("a quorum follows another server", out);
@@ -376,7 +403,9 @@ void Participant::Impl::begin_election(Outputs& out) {
          .successor = std::exchange(successor, std::nullopt),
          .disk_is_new = disk_is_new(),
          .ensemble = replica.ensemble_id(),
-         .disk_full = replica.disk_full()},
+         .disk_full = replica.disk_full(),
+         .priority = replica.options().priority,
+         .designated = std::exchange(designated, std::nullopt)},
         out);
 }
 
@@ -385,6 +414,7 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
     // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
     replica.note_epoch(election.epoch_reported());
     if (winner == replica.options().self) {
+        call_at = now;
         leader.emplace(replica, false);
         leader->begin(now, out);
         for (auto& [link, waiting] : std::exchange(early_learners, {})) {
@@ -406,7 +436,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
         changed.role = Role::kLeading;
         changed.epoch = leader->epoch();
     } else {
-        changed.role = replica.options().membership.votes(replica.options().self) ? Role::kFollowing : Role::kObserving;
+        changed.role = learner_role();
         changed.leader = learner->leader();
         changed.epoch = learner->epoch();
         changed.link = learner->link();
@@ -428,12 +458,59 @@ void Participant::Impl::end_role(std::string reason, Outputs& out) {
         successor = leader->successor();
     }
     if (learner) learner->end(out);
+    designated = leader ? leader->designated() : learner->designated();
+    designated_until = designated ? std::optional(now + kDesignatedPatience) : std::nullopt;
     leader.reset();
     learner.reset();
     election.leave();
     look_again_at = now + retry_pause;
     retry_pause = std::exchange(serving, false) ? Millis(0) : std::clamp(retry_pause * 2, kPauseFirst, kPauseMax);
     out.emplace_back(RoleChanged{.role = Role::kLooking, .reason = std::move(reason)});
+}
+
+// --- the members -----------------------------------------------------------------------------------------------------
+
+void Participant::Impl::follow_members() {
+    const auto& members = replica.members().committed();
+    if (replica.members().fixed() || std::exchange(members_version, members.version()) == members.version()) return;
+    election.set_members(members);
+    missed_leader = MissedLeader(replica.options().self, members.membership);
+}
+
+/// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
+bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
+    if (replica.members().fixed()) return false;
+    const auto& said = message.notification;
+    const auto theirs = wire::version_in(said.config);
+    const auto ours = replica.members().committed().version();
+    if (theirs < ours && now >= tell_at && (looking || leader || learner)) {
+        tell_at = now + kTellPause;
+        out.emplace_back(SendNotification{{message.from}, state_told(false)});
+    }
+    if (theirs <= ours || learner || (leader && leader->established())) return false;
+    if (said.zabd && replica.history().last() != Zxid{} && foreign(said.zabd->ensemble, replica.ensemble_id()))
+        return false;
+    auto members = Configuration::parse(said.config);
+    if (!members || members->version() != theirs) return false;
+    if (leader) end_role(server_name(message.from) + " knows newer members", out);
+    if (std::exchange(looking, false)) election.leave();
+    look_again_at = now;
+    replica.members().learn(std::move(*members));
+    replica.save_members(out);
+    return true;
+}
+
+/// A member that was away may know none of the others any more.
+void Participant::Impl::call_absent_members(Outputs& out) {
+    if (!leader || replica.members().fixed() || now < call_at) return;
+    call_at = now + std::min(kCallPause, replica.ticks(1));
+    if (auto absent = leader->absent(); !absent.empty())
+        out.emplace_back(SendNotification{std::move(absent), state_told(false)});
+}
+
+Role Participant::Impl::learner_role() const {
+    const bool observes = replica.members().committed().membership.observers().contains(replica.options().self);
+    return observes ? Role::kObserving : Role::kFollowing;
 }
 
 // --- status ----------------------------------------------------------------------------------------------------------
@@ -444,8 +521,7 @@ Zxid Participant::next_zxid() const { return impl_->leader->next_zxid(); }
 Role Participant::role() const {
     if (impl_->leader) return Role::kLeading;
     if (!impl_->learner) return Role::kLooking;
-    const auto& options = impl_->replica.options();
-    return options.membership.votes(options.self) ? Role::kFollowing : Role::kObserving;
+    return impl_->learner_role();
 }
 
 bool Participant::hears_quorum() const {
@@ -457,6 +533,14 @@ bool Participant::serving() const { return impl_->serving; }
 std::optional<ServerId> Participant::leader() const {
     if (impl_->leader) return impl_->replica.options().self;
     return impl_->learner ? std::optional(impl_->learner->leader()) : std::nullopt;
+}
+
+const Members& Participant::members() const { return impl_->replica.members(); }
+std::string Participant::why_unable(const Membership& next) const {
+    return impl_->leader->why_unable(impl_->now, next);
+}
+std::optional<ServerId> Participant::learner_with_fixed_members() const {
+    return impl_->leader->learner_with_fixed_members();
 }
 
 const HardState& Participant::hard_state() const { return impl_->replica.hard_state(); }

@@ -3,7 +3,7 @@
 // Source    Junqueira, Reed, Serafini: Zab (DSN 2011), in the form of ZooKeeper 3.5 and later: docs/zab.md.
 // Effects   none. Events come in through step(); work to be done goes out through `out`, in order (events.hpp).
 // Disk      packets that must wait for the disk are held back in here. The shell only carries outputs out in order.
-// Alone     a voter without other members leads from the start, on the same code path: its own disk is the quorum. It
+// Alone     a standalone server leads from the start, on the same code path: its own disk is the quorum. It
 //           keeps its epoch across restarts and continues to count; shortly before the counter runs out it goes on with
 //           counter 1 of the next epoch.
 // Errors    none returned. An invalid or unexpected packet closes the peer's link; a broken invariant aborts.
@@ -13,7 +13,7 @@
 
 #include "base/time.hpp"
 #include "zab/events.hpp"
-#include "zab/membership.hpp"
+#include "zab/members.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -45,6 +45,12 @@ struct Options {
     std::size_t catch_up_bytes = 1 << 20;     // read from the log at once, for learners that lag more
     /// Called when the first ZooKeeper server joins an ensemble that serves: how long to let it wait.
     std::function<Millis()> zookeeper_delay{};
+    bool reconfigurable = false;  // the members may change. The first ones are those of `config_text`
+    std::uint8_t priority = 0;    // of the voters that are up to date, one with the highest shall lead
+
+    [[nodiscard]] bool alone() const {
+        return !reconfigurable && membership.voters() == std::set{self} && membership.observers().empty();
+    }
 };
 
 /// The state of the disk at start.
@@ -71,7 +77,7 @@ public:
     /// Appends to `out`.
     void step(Instant now, const Input& input, std::vector<Output>& out);
 
-    /// Leader: Submit is allowed now. Not while the epoch or the leadership is being handed over.
+    /// Leader: Submit is allowed now. Not while the members change, or the epoch or the leadership is being handed over.
     [[nodiscard]] bool accepts() const;
     /// Leader: the zxid of the next Submit.
     [[nodiscard]] Zxid next_zxid() const;
@@ -83,6 +89,11 @@ public:
     /// The leader we follow, or ourselves; nullopt while looking.
     [[nodiscard]] std::optional<ServerId> leader() const;
     [[nodiscard]] const HardState& hard_state() const;
+    [[nodiscard]] const Members& members() const;
+    /// Leader: why these members could not go on now; empty: they could.
+    [[nodiscard]] std::string why_unable(const Membership& next) const;
+    /// Leader: a learner that would not follow a change of the members.
+    [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
     [[nodiscard]] Zxid zxid_proposed() const;  // last one in our log, durable or not
     [[nodiscard]] Zxid zxid_durable() const;
     [[nodiscard]] Zxid zxid_committed() const;

@@ -13,6 +13,7 @@ Replica::Replica(const Options& options, const Recovered& recovered)
     : options_(options),
       history_(recovered.log_begin, recovered.applied, recovered.epoch_ends),
       hard_state_(recovered.hard_state),
+      members_(options, hard_state_.members),
       durable_(recovered.applied),
       committed_(recovered.applied),
       delivered_(recovered.applied) {}
@@ -20,16 +21,21 @@ Replica::Replica(const Options& options, const Recovered& recovered)
 std::uint64_t Replica::ensemble_id() const { return zab::ensemble_id(hard_state_, history_.last()); }
 
 void Replica::recover(const Logged& logged) {
+    if (const auto valid = members_.log(logged.zxid, logged.txn.view()); !valid)
+        fatal("cannot read the members in transaction " + hex(logged.zxid) + ": " + valid.error().where);
     history_.append({logged.zxid, logged.txn});
     durable_ = logged.zxid;
     ++in_flight_;
 }
 
-void Replica::append(Instant now, LogRecord record, Outputs& out) {
+Result<void> Replica::append(Instant now, LogRecord record, Outputs& out) {
+    if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
+    save_members(out);
     if (settled()) progress_at_ = now;
     out.emplace_back(AppendToLog{record.zxid, record.txn});
     history_.append(std::move(record));
     ++in_flight_;
+    return {};
 }
 
 void Replica::truncate(Instant now, Zxid up_to, Outputs& out) {
@@ -43,6 +49,8 @@ void Replica::truncate(Instant now, Zxid up_to, Outputs& out) {
     for (auto at = delivered_; const auto* record = history_.next(at); at = record->zxid) ++in_flight_;
     ++rewrites_pending_;
     out.emplace_back(TruncateLog{up_to});
+    members_.truncate(up_to);
+    save_members(out);
 }
 
 void Replica::install(Instant now, Zxid zxid, Outputs& out) {
@@ -54,6 +62,8 @@ void Replica::install(Instant now, Zxid zxid, Outputs& out) {
     durable_ = std::min(durable_, zxid);
     ++rewrites_pending_;
     out.emplace_back(InstallSnapshot{zxid});
+    members_.truncate(Zxid{});
+    save_members(out);
 }
 
 void Replica::save(const HardState& state, Outputs& out) {
@@ -63,6 +73,16 @@ void Replica::save(const HardState& state, Outputs& out) {
     hard_state_ = state;
     ++saves_pending_;
     out.emplace_back(SaveHardState{state});
+}
+
+void Replica::save_members(Outputs& out) {
+    if (std::exchange(revision_saved_, members_.revision()) == members_.revision()) return;
+    if (!members_.fixed()) out.emplace_back(MembersChanged{});
+    auto state = hard_state_;
+    state.members = members_.stored();
+    if (state.members == hard_state_.members) return;
+    save(state, out);
+    saves_until_members_ = saves_pending_;
 }
 
 void Replica::set_mixed(bool mixed, Outputs& out) {
@@ -75,14 +95,17 @@ void Replica::set_mixed(bool mixed, Outputs& out) {
                                 : "no ZooKeeper server is a member any more: new sessions get keyed passwords"});
 }
 
-void Replica::commit(Zxid up_to) {
+void Replica::commit(Zxid up_to, Outputs& out) {
     ZABD_ASSERT(up_to <= history_.last());
     committed_ = std::max(committed_, up_to);
+    if (!members_.proposed()) return;
+    members_.commit(committed_);
+    save_members(out);
 }
 
 void Replica::deliver(Outputs& out) {
     const auto bound = std::min(committed_, durable_);
-    while (delivered_ < bound && reading_ == 0 && rewrites_pending_ == 0) {
+    while (delivered_ < bound && reading_ == 0 && rewrites_pending_ == 0 && !saving_members()) {
         if (const auto* record = history_.next(delivered_)) {
             deliver(*record, out);
             continue;
@@ -128,6 +151,7 @@ void Replica::on(Instant now, const SnapshotInstalled& installed) {
 void Replica::on(Instant now, const HardStateSaved&) {
     ZABD_ASSERT(saves_pending_ > 0);
     --saves_pending_;
+    if (saving_members()) --saves_until_members_;
     progress_at_ = now;
 }
 
@@ -138,7 +162,7 @@ bool Replica::on(const LogRead& read, Outputs& out) {
         fatal("the log has no records after " + hex(delivered_) + ", which are not in the checkpoint yet");
     for (const auto& record : read.records) {
         if (record.zxid <= delivered_) continue;
-        if (record.zxid > std::min(committed_, durable_)) break;
+        if (record.zxid > std::min(committed_, durable_) || saving_members()) break;
         deliver(record, out);
     }
     return true;

@@ -2,6 +2,8 @@
 //
 // Rule      a record is delivered when it is committed and durable in our own log, in zxid order (hazard Z-14).
 // Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
+// Members   when other members are committed, nothing is delivered or acknowledged until they are on disk. Else the
+//           checkpoint could pass their transaction, or a restart could leave us with the former ones.
 // Invariants delivered <= committed <= last of the history; durable <= last of the history.
 #pragma once
 
@@ -27,6 +29,8 @@ public:
     [[nodiscard]] const Options& options() const { return options_; }
     [[nodiscard]] const History& history() const { return history_; }
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
+    [[nodiscard]] const Members& members() const { return members_; }
+    [[nodiscard]] Members& members() { return members_; }  // call save_members() after a change
     [[nodiscard]] Zxid durable() const { return durable_; }
     [[nodiscard]] Zxid committed() const { return committed_; }
     [[nodiscard]] Zxid delivered() const { return delivered_; }
@@ -47,6 +51,7 @@ public:
     [[nodiscard]] bool rewriting() const { return rewrites_pending_ != 0; }
     /// A change of the hard state is pending.
     [[nodiscard]] bool saving() const { return saves_pending_ != 0; }
+    [[nodiscard]] bool saving_members() const { return saves_until_members_ != 0; }
     /// How long the disk has made no progress although writes are pending.
     [[nodiscard]] Millis stalled(Instant now) const { return settled() ? Millis(0) : now - progress_at_; }
     /// The disk has no room for new transactions.
@@ -55,15 +60,18 @@ public:
     void recover(const Logged& logged);
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
     void trim();
-    void append(Instant now, LogRecord record, Outputs& out);
+    /// Fails, and appends nothing, if the record is a reconfig with invalid members.
+    Result<void> append(Instant now, LogRecord record, Outputs& out);
     void truncate(Instant now, Zxid up_to, Outputs& out);
     /// Replaces the whole history by the snapshot that was received.
     void install(Instant now, Zxid zxid, Outputs& out);
     void save(const HardState& state, Outputs& out);
+    /// Saves and reports the members, if they have changed.
+    void save_members(Outputs& out);
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
     void set_mixed(bool mixed, Outputs& out);
     /// Everything up to here is committed. Never goes back.
-    void commit(Zxid up_to);
+    void commit(Zxid up_to, Outputs& out);
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.
     void note_epoch(Epoch accepted) { epoch_noted_ = std::max(epoch_noted_, accepted); }
     [[nodiscard]] Epoch epoch_noted() const { return epoch_noted_; }
@@ -93,6 +101,8 @@ private:
     Options options_;
     History history_;
     HardState hard_state_;
+    Members members_;
+    std::optional<std::uint64_t> revision_saved_;  // of the members
     Instant now_{};
     Instant lived_{};
     Zxid durable_;
@@ -100,6 +110,7 @@ private:
     Zxid delivered_;
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
     int saves_pending_ = 0;
+    int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
     int rewrites_pending_ = 0;  // truncations and installations. Until they are done, LogDurable is about the old log
     Instant progress_at_{};     // when the disk last finished a write, or got one after having none
     bool disk_full_ = false;

@@ -62,6 +62,8 @@ CommandFamily bench_commands();
 CommandFamily shell_commands();
 // Belongs to the family of bench.
 CommandEntry top_command();
+// Belongs to the family of the ensemble.
+CommandEntry members_command();
 
 /// All families, in the order of the help and the documentation.
 const std::vector<CommandFamily>& command_families();

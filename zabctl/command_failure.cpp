@@ -41,8 +41,9 @@ constexpr std::array kExplanations{
     Explanation{Errc::kReconfigDisabled, kNotAllowed,
                 "reconfiguration is disabled on the server (reconfigEnabled=false)"},
     Explanation{Errc::kReconfigInProgress, kFailed, "another reconfiguration is in progress; try again later"},
-    Explanation{Errc::kNewConfigNoQuorum, kFailed,
-                "too few members of the new configuration are up to date to form a quorum"},
+    Explanation{
+        Errc::kNewConfigNoQuorum, kFailed,
+        "too few members of the new configuration are up to date to form a quorum; the leader's log names the others"},
     Explanation{Errc::kAuthFailed, kNotAllowed, "the server rejected the credentials of --auth or addauth"},
     Explanation{Errc::kRequestTooLarge, kFailed, "the request for {} exceeds the server's size limit (jute.maxbuffer)"},
     Explanation{Errc::kConnectionLoss, kCannotConnect,

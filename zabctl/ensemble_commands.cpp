@@ -192,8 +192,10 @@ class ReconfigCommand : public Command {
         }
         if (!version_.empty()) change_.version = std::stoll(version_, nullptr, 16);
         auto* client = co_await context.root_client();
-        const std::string what = "the reconfiguration";
-        const auto node = co_await at(what, client->reconfig(change_));
+        const auto [error, node] = co_await client->reconfig(change_, kAsValue);
+        if (error == client::Errc::kBadArguments)
+            throw Failure(kFailed, "the new members are invalid; the leader's log says why");
+        if (error) throw failure_of(error, kConfigPath);
         Json value{{"config", node.data}};
         auto text = "Committed new configuration:\n" + node.data;
         if (with_stat_) {
@@ -217,8 +219,8 @@ CommandFamily ensemble_commands() {
             {
                 entry<Status>("status", "Shows the state of each server of the ensemble"),
                 entry<Config>("config", "Prints the configuration of the ensemble"),
-                entry<ReconfigCommand>(
-                    "reconfig", "Changes the members of an Apache ZooKeeper ensemble; zabd does not support it yet"),
+                members_command(),
+                entry<ReconfigCommand>("reconfig", "Changes the members of the ensemble by a single request"),
             }};
 }
 

@@ -96,6 +96,7 @@ std::optional<Operation> decode_alone(OpCode type, std::string_view body, Sessio
         case OpCode::kCloseSession:
             if (body.empty()) return CloseWithoutList{};
             return decode_as<wire::CloseSessionTxn>(body);
+        case OpCode::kReconfig: return decode_as<wire::SetDataTxn>(body);
         default: return decode_operation(type, body, session);
     }
 }
@@ -241,6 +242,7 @@ void Step::on(const wire::SetDataTxn& txn, OperationResult& result) {
         .time_ms = header_.time_ms,
     });
     result.stat = stat_of(node);
+    result.data = txn.data.value_or("");
     image_with_data(node);
     trigger(EventType::kNodeDataChanged, txn.path, node.acl);
     count(txn.path, {.bytes = static_cast<std::int64_t>(tree_.approximate_bytes() - bytes_before)});

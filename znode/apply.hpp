@@ -37,8 +37,9 @@ struct Trigger {
 struct OperationResult {
     wire::OpCode type = wire::OpCode::kError;  // of the (sub-)transaction; in a failed multi kError for all
     wire::ErrorCode error = wire::ErrorCode::kOk;
-    std::string_view path;  // creates: with the sequence number, if any
-    wire::Stat stat;        // creates, setData, setACL: after the operation
+    std::string_view path;    // creates: with the sequence number, if any
+    wire::Stat stat;          // creates, setData, setACL: after the operation
+    std::string_view data{};  // setData, reconfig
 };
 
 struct Changes {

@@ -143,6 +143,7 @@ public:
     ErrorCode run(RequestedOperation& operation, std::string& body) {
         return std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
     }
+    [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
 
 private:
     ErrorCode prepare(OpCode op, Creation& creation, std::string& body);
@@ -156,7 +157,6 @@ private:
     [[nodiscard]] ErrorCode check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
                                         const Creation& creation);
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
-    [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta) const;
     [[nodiscard]] bool ttl_over(const PendingNode& node) const;
     [[nodiscard]] std::int64_t time_ms() const { return static_cast<std::int64_t>(context_.time); }
@@ -384,6 +384,21 @@ void Preparer::prepare(OpCode op, std::string_view body, const WriteContext& con
     overlay_.rollback();
     txn.resize(begin);
     prepare_error(error, context, txn);
+}
+
+void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {
+    const HashedPath path(kConfigPath);
+    auto node = overlay_.find(path);
+    if (!node) return prepare_error(ErrorCode::kNoNode, context, txn);
+    if (!Checker(state_, overlay_, options_, context).may(wire::kWrite, *node))
+        return prepare_error(ErrorCode::kNoAuth, context, txn);
+    node->version = -1;
+    node->data_bytes = static_cast<std::int64_t>(members.size());
+    put_header(OpCode::kReconfig, context, txn);
+    put(wire::SetDataTxn{kConfigPath, members, node->version}, txn);
+    overlay_.begin(context.zxid);
+    overlay_.change(path, std::move(*node));
+    overlay_.commit();
 }
 
 void Preparer::prepare_error(ErrorCode error, const WriteContext& context, std::string& txn) {

@@ -50,6 +50,9 @@ public:
     /// deleteContainer is for the reaper only, with a PathRequest as body; the core refuses it from clients.
     void prepare(wire::OpCode op, std::string_view body, const WriteContext& context, std::string& txn);
 
+    /// Sets /zookeeper/config to the new members, if its ACL lets the client write.
+    void prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn);
+
     /// For a request that failed before it came here, for example because its session is closing.
     void prepare_error(wire::ErrorCode error, const WriteContext& context, std::string& txn);
 

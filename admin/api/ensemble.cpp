@@ -320,7 +320,8 @@ json quorum_of(const Config& config, const OwnState& own) {
     if (!leads(own.status)) return quorum;
     std::set<ServerId> in_touch{config.ensemble->self};
     for (const auto& learner : own.learners)
-        if (!learner.observer && learner.up_to_date) in_touch.insert(learner.server);
+        if (membership.votes(learner.server) && !learner.observer && learner.up_to_date)
+            in_touch.insert(learner.server);
     quorum["in_touch"] = in_touch.size();
     quorum["has"] = membership.has_quorum(in_touch);
     return quorum;
@@ -342,6 +343,7 @@ json elections_of(const History& history) {
 asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
     const auto& config = overview->services.config;
     overview->keep_sampling();
+    overview->members.set_others(Overview::others_of(config));
     const auto reports = co_await overview->members.reports();
     const auto own = co_await overview->read_state();
     const auto& status = own.status;
@@ -355,6 +357,7 @@ asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
               {"uptime_ms", status.uptime.count()},
               {"version", zabd_version_text()}};
     body["health"] = health_json(health_of(config, own, reports), overview->services.history);
+    body["reconfigurable"] = config.ensemble && config.reconfig_enabled;
     body["quorum"] = quorum_of(config, own);
     body["servers"] = config.ensemble ? rows_of(*overview, own, reports) : standalone_row(config, status);
     body["elections"] = elections_of(overview->services.history);

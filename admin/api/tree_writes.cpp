@@ -1,8 +1,8 @@
 // POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
 // port (clients.hpp), so they get the same checks, log and audit as those of any client.
 #include "admin/api/tree_reads.hpp"
+#include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
-#include "admin/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/clients.hpp"
 #include "admin/reply.hpp"
@@ -32,34 +32,6 @@ constexpr std::int64_t kVersionMax = std::numeric_limits<std::int32_t>::max();
 constexpr std::size_t kDeletedMax = 200'000;  // nodes per recursive delete
 constexpr std::size_t kBatchNodes = 100;      // nodes per transaction
 constexpr std::size_t kBatchBytes = 64 << 10;
-
-HttpResponse failure_reply(const std::error_code& error, std::string_view path) {
-    using enum client::Errc;
-    if (error == kNotSent || error == kTooManyRequests)
-        return error_reply(503, "NotServing", "the server accepts no writes at the moment; nothing was changed");
-    if (error == kRequestTooLarge)
-        return error_reply(413, "TooLarge", "the request is larger than the server allows (jute.maxbuffer)");
-    if (client::may_have_been_applied(error) || error.category() != client::category())
-        return error_reply(504, "Timeout", "no answer in time; the change may have been made nevertheless");
-    return error_reply(static_cast<wire::ErrorCode>(error.value()), path);
-}
-
-HttpResponse unable_reply() { return error_reply(503, "NotServing", "the server accepts no writes at the moment"); }
-
-/// Null: the server does not serve clients, or all sessions are in use. This is checked first, because a client would
-/// only notice after its timeout.
-asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller) {
-    auto query = [](QueryContext& context) { return context.core().status().serving; };
-    const bool serving = co_await ask(services.queries, std::move(query));
-    if (!serving) co_return nullptr;
-    auto writer = services.clients.of(caller);
-    if (!writer || !caller.digest.empty()) co_return writer;
-    // For the server this session has no user, so the audit log must be given the caller's name.
-    const auto [error] = co_await writer->connected(Clients::kOperationMax, kAsValue);
-    if (error) co_return nullptr;
-    services.audit.name_session(writer->session().id, caller.user);
-    co_return writer;
-}
 
 /// The path from the URL; throws BadRequest if it is invalid. A server does not check the path of a delete, and would
 /// answer NoNode.

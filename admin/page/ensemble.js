@@ -5,6 +5,7 @@ import { confirmAction, note } from './dialog.js';
 import { badge, empty, errorBox, flash, h, loading, panel } from './dom.js';
 import { ago, count, duration, figure, time, zxidParts } from './format.js';
 import * as live from './live.js';
+import { changeMembers } from './members.js';
 import { poll } from './poll.js';
 import { roleBadge } from './shell.js';
 import { Table } from './table.js';
@@ -20,6 +21,12 @@ export function open(shell, route, who) {
         { type: 'button', hidden: true, on: { click: () => stepDown().then((done) => done && reading.now()) } },
         'Step down',
     );
+    let members = [];
+    const change = h(
+        'button',
+        { type: 'button', hidden: true, on: { click: () => changeMembers(members).then(() => reading.now()) } },
+        'Change members',
+    );
     const servers = h('div.servers');
     const elections = electionTable();
     const quorum = h('div.quorum');
@@ -33,6 +40,8 @@ export function open(shell, route, who) {
                 body.replaceChildren(quorum, servers, panel('Elections and role changes', null, elections.element));
             drawn = true;
             step.hidden = !(who.can_write && ensemble.role === 'leader');
+            change.hidden = !(who.can_write && ensemble.reconfigurable);
+            members = ensemble.servers;
             state.replaceChildren(ensemble.serving ? badge('serving', 'good') : badge('not serving', 'bad'));
             drawQuorum(quorum, ensemble);
             drawServers(servers, ensemble);
@@ -44,7 +53,7 @@ export function open(shell, route, who) {
     const forget = live.on('role', () => reading.now());
     shell.setAddress('/api/v1/ensemble');
     shell.view.replaceChildren(
-        h('div.page', h('div.page-head', h('h1', 'Ensemble'), state, h('span.grow'), step), trouble, body),
+        h('div.page', h('div.page-head', h('h1', 'Ensemble'), state, h('span.grow'), change, step), trouble, body),
     );
     return {
         close() {
@@ -108,7 +117,8 @@ function drawServers(element, ensemble) {
         if (old && old.dataset.role !== card.dataset.role) flash(card);
         return card;
     });
-    if (cards.some((card, i) => card !== element.children[i])) element.replaceChildren(...cards);
+    const same = cards.length === before.size && cards.every((card, i) => card === element.children[i]);
+    if (!same) element.replaceChildren(...cards);
 }
 
 function drawServer(server) {

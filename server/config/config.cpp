@@ -146,6 +146,20 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
 
 }  // namespace
 
+void Config::set_members(const zab::Configuration& members) {
+    ensemble->own_former = ensemble->own();
+    ensemble->servers = members.lines.servers;
+    ensemble->membership = members.membership;
+    ensemble->config_text = members.text;
+    const auto& before = ensemble->own_former.client;
+    const auto& client = ensemble->own().client;
+    if (!client || client == before) return;
+    client_port = client->port;
+    // A line with only a port does not widen a clientPortAddress.
+    if (before ? before->host != client->host : !wire::is_wildcard(client->host))
+        client_address = listening_address(client->host);
+}
+
 ConfigReading parse_with_flags(std::string_view text, const std::string& name, const Overrides& overrides,
                                std::span<const JvmFlag> flags) {
     ConfigDraft draft;

@@ -146,6 +146,8 @@ struct Config {
 
     // The ensemble. Without one this server is standalone.
     std::optional<Ensemble> ensemble;
+    bool standalone_enabled = true;  // false: an ensemble may have a single participant
+    int leader_priority = 0;
     bool may_form_ensemble = true;     // may start a new ensemble with other empty servers
     milliseconds silence{700};         // after which zabd members miss each other; 0: only syncLimit counts
     milliseconds hold_max{2000};       // how long clients' requests wait for a leader
@@ -170,6 +172,8 @@ struct Config {
 
     [[nodiscard]] bool serves_tls() const { return secure_port || client_port_unified; }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
+    /// The ensemble has other members now. The client port follows if our line has another one than before.
+    void set_members(const zab::Configuration& members);
 };
 
 /// Values of the command line. They win over the file.

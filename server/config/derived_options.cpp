@@ -34,6 +34,8 @@ core::Options core_options(const Config& config, WallTime start) {
     options.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
     options.log_reserve_bytes = std::min<std::uint64_t>(options.log_reserve_bytes, config.log_segment_bytes / 4);
     options.reconfig_enabled = config.reconfig_enabled;
+    options.voters_min = config.standalone_enabled ? 2 : 1;
+    options.leader_priority = static_cast<std::uint8_t>(config.leader_priority);
     options.super_digest = config.super_digest;
     options.super_certificate = config.super_certificate;
     options.prepare.acl_schemes.x509 = config.serves_tls() || config.auth_providers.contains("x509");

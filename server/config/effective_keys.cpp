@@ -99,6 +99,7 @@ constexpr Row kRows[] = {
     {"sslQuorum", show<&Config::ssl_quorum>},
     {"portUnification", show<&Config::quorum_port_unified>},
     {"zabd.silenceMs", show<&Config::silence>},
+    {"zabd.leaderPriority", show<&Config::leader_priority>},
     {"zabd.holdMs", show<&Config::hold_max>, true},
     {"zabd.linearizableReads", show<&Config::linearizable_reads>},
     {"zabd.log.retainMiB", [](const Config& config) { return mebibytes(config.log_retain_bytes); }},
@@ -164,6 +165,7 @@ constexpr std::string_view kAsGiven[] = {"secureClientPort",
                                          "syncLimit",
                                          "quorumListenOnAllIPs",
                                          "standaloneEnabled",
+                                         "dynamicConfigFile",
                                          "zabd.admin.operatorTokenFile",
                                          "zabd.admin.readerTokenFile"};
 

@@ -35,9 +35,6 @@ inline KeyOutcome with_secret_value(KeyOutcome outcome) {
 
 // --- numbers ---------------------------------------------------------------------------------------------------------
 
-enum class Octal { kNever, kAfterZero };
-[[nodiscard]] std::optional<std::int64_t> number(std::string_view value, Octal octal = Octal::kNever);
-
 struct Range {
     std::int64_t min = 0;
     std::int64_t max = kIntMax;
@@ -64,7 +61,6 @@ KeyOutcome with_number(std::string_view value, const Range& range, const Set& se
 }
 
 /// nullopt: not a number from 0 to 65535.
-[[nodiscard]] std::optional<std::uint16_t> parse_port(std::string_view text);
 
 /// The address to bind to for `host`. Returns an empty string, which means all addresses, for 0.0.0.0 and ::, because
 /// Java accepts IPv4 and IPv6 with both.

@@ -164,7 +164,9 @@ constexpr ConfigKey kKeys[] = {
     {"initLimit", set_ticks<&ConfigDraft::init_limit>},
     {"syncLimit", set_ticks<&ConfigDraft::sync_limit>},
     {"quorumListenOnAllIPs", set_bool<&ConfigDraft::listen_on_all_ips>},
-    {"standaloneEnabled", set_bool<&ConfigDraft::standalone_enabled>},
+    {"standaloneEnabled", set_standalone},
+    {"dynamicConfigFile", set_dynamic_file},
+    {"zabd.leaderPriority", set_leader_priority},
     {"db.autocreate", set_flag<&Config::may_form_ensemble>},
     {"sslQuorum", set_own_flag<&Config::ssl_quorum>},
     {"portUnification", set_own_flag<&Config::quorum_port_unified>},
@@ -203,7 +205,6 @@ constexpr ConfigKey kKeys[] = {
 
     // Checked only: zabd works in one way.
     {"security.auth_to_local", keep_text},
-    {"dynamicConfigFile", refuse_dynamic_file},
     {"electionAlg", check_election},
     {"leaderServes", check_leader_serves},
     {"serverCnxnFactory", check_connection_factory},

@@ -30,7 +30,7 @@ struct ConfigDraft {
     int init_limit = 0;
     int sync_limit = 0;
     bool listen_on_all_ips = false;
-    bool standalone_enabled = true;  // false: one participant with observers is an ensemble
+    std::filesystem::path dynamic_file;
     std::optional<bool> peer_type_observer;
     std::optional<milliseconds> hold_max;
     bool admin_tls_wanted = false;

@@ -1,7 +1,9 @@
 #include "server/config/keys_ensemble.hpp"
 
+#include "base/config_number.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "server/config/dynamic_files.hpp"
 #include "server/config/key_values.hpp"
 
 #include <fmt/format.h>
@@ -16,50 +18,18 @@ namespace {
 
 constexpr milliseconds kSilenceMin{300};  // members say ten times a second that they are alive
 
-std::optional<ServerId> parse_server_number(std::string_view text) {
-    const auto result = number(text);
-    if (!result || *result < kServerNumberMin || *result > kServerNumberMax) return std::nullopt;
-    return static_cast<ServerId>(*result);
-}
-
-KeyOutcome invalid_server_number() {
-    return error(
-        fmt::format("has an invalid server number. Use a number from {} to {}", kServerNumberMin, kServerNumberMax));
+KeyOutcome add_line(ConfigDraft& draft, std::string key, std::string_view value) {
+    auto added = draft.ensemble.add(key.append(draft.suffix), value);
+    return added ? accepted() : error(std::move(added.error().where));
 }
 
 }  // namespace
 
 // --- single lines ----------------------------------------------------------------------------------------------------
 
-KeyOutcome add_server(ConfigDraft& draft, std::string_view value) {
-    const auto id = parse_server_number(draft.suffix);
-    if (!id) return invalid_server_number();
-    auto server = parse_server(value);
-    if (!server) return error(std::move(server.error().where));
-    draft.ensemble.servers.insert_or_assign(*id, std::move(*server));
-    return accepted();
-}
-
-KeyOutcome add_group(ConfigDraft& draft, std::string_view value) {
-    const auto group = number(draft.suffix);
-    if (!group) return error("has an invalid group number. Write a line such as group.1=1:2:3");
-    const auto items = split_host_port(value);
-    if (!items || items->empty())
-        return error("contains no servers. List their numbers, such as 1:2:3, or remove the line");
-    auto& servers = draft.ensemble.groups[*group];
-    for (const auto& item : *items) {
-        const auto id = parse_server_number(item);
-        if (!id) return error("is not a list of server numbers with colons, such as 1:2:3");
-        servers.insert(*id);
-    }
-    return accepted();
-}
-
-KeyOutcome set_weight(ConfigDraft& draft, std::string_view value) {
-    const auto id = parse_server_number(draft.suffix);
-    if (!id) return invalid_server_number();
-    return with_number(value, {}, [&](std::int64_t weight) { draft.ensemble.weights[*id] = weight; });
-}
+KeyOutcome add_server(ConfigDraft& draft, std::string_view value) { return add_line(draft, "server.", value); }
+KeyOutcome add_group(ConfigDraft& draft, std::string_view value) { return add_line(draft, "group.", value); }
+KeyOutcome set_weight(ConfigDraft& draft, std::string_view value) { return add_line(draft, "weight.", value); }
 
 KeyOutcome set_peer_type(ConfigDraft& draft, std::string_view value) {
     const bool observer = equal_but_for_case("observer", value);
@@ -90,10 +60,18 @@ KeyOutcome set_epoch_counter(ConfigDraft& draft, std::string_view value) {
                        [&](std::int64_t count) { draft.config.epoch_counter_max = static_cast<Counter>(count); });
 }
 
-KeyOutcome refuse_dynamic_file(ConfigDraft&, std::string_view) {
-    return error(
-        "needs dynamic reconfiguration, which zabd does not support yet. Copy the lines of that file into this file, "
-        "and remove this line");
+KeyOutcome set_standalone(ConfigDraft& draft, std::string_view value) {
+    return with_bool(value, [&](bool yes) { return draft.config.standalone_enabled = yes, accepted(); });
+}
+
+KeyOutcome set_dynamic_file(ConfigDraft& draft, std::string_view value) {
+    draft.dynamic_file = value;
+    return accepted();
+}
+
+KeyOutcome set_leader_priority(ConfigDraft& draft, std::string_view value) {
+    return with_number(value, {.max = 255},
+                       [&](std::int64_t priority) { draft.config.leader_priority = static_cast<int>(priority); });
 }
 
 KeyOutcome check_leader_serves(ConfigDraft&, std::string_view value) {
@@ -101,7 +79,7 @@ KeyOutcome check_leader_serves(ConfigDraft&, std::string_view value) {
 }
 
 KeyOutcome check_election(ConfigDraft&, std::string_view value) {
-    return number(value) == 3 ? accepted() : error("is not supported. Write electionAlg=3 or remove the line");
+    return config_number(value) == 3 ? accepted() : error("is not supported. Write electionAlg=3 or remove the line");
 }
 
 // --- the ensemble ----------------------------------------------------------------------------------------------------
@@ -120,48 +98,59 @@ Result<ServerId> read_own_number(const std::filesystem::path& data_dir) {
                 ": cannot be read. The file must contain the number of this server, the N of its line server.N");
     }
     const auto text = trimmed(line, " \t\r");
-    const auto number = parse_server_number(text);
+    const auto number = wire::parse_server_number(text);
     if (number) return *number;
-    return failure(ErrorKind::kBadConfig, fmt::format("{}: '{}' is not a number from 0 to {}", file.string(),
-                                                      printable(text), kServerNumberMax));
+    return failure(ErrorKind::kBadConfig,
+                   fmt::format("{}: '{}' is not a number from 0 to {}", file.string(), printable(text), kIntMax));
 }
 
-/// A session id begins with the last byte of the number of the server that created the session.
-Result<void> check_numbers(const std::string& name, const EnsembleLines& lines) {
-    std::map<std::uint8_t, ServerId> seen;
-    for (const auto& [id, server] : lines.servers) {
-        const auto byte = session_byte(id);
-        if (byte == kNoSessionByte) {
-            return failure(
-                ErrorKind::kBadConfig,
-                fmt::format("{}: server.{} needs another number: {} modulo 256 is {}, which is reserved for TTL nodes "
-                            "and cannot begin a session id",
-                            name, number_of(id), number_of(id), kNoSessionByte));
-        }
-        const auto [other, is_new] = seen.emplace(byte, id);
-        if (is_new) continue;
-        return failure(ErrorKind::kBadConfig,
-                       fmt::format("{}: server.{} and server.{} could create sessions with the same id, because their "
-                                   "numbers are equal modulo 256. Change one of the numbers",
-                                   name, number_of(other->second), number_of(id)));
-    }
+/// A single server is standalone, unless it has all that it needs to grow.
+bool is_ensemble(const ConfigDraft& draft) {
+    return draft.ensemble.servers.size() > 1 ||
+           (draft.config.reconfig_enabled && !draft.config.standalone_enabled && draft.init_limit != 0 &&
+            draft.sync_limit != 0 && read_own_number(draft.config.data_dir));
+}
+
+Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
+    if (draft.dynamic_file.empty()) return {};
+    const auto place = draft.place("dynamicConfigFile", name);
+    if (draft.ensemble != EnsembleLines{})
+        return failure(ErrorKind::kBadConfig, place +
+                                                  ": with dynamicConfigFile, the server, group and weight lines "
+                                                  "belong in that file. Remove them here");
+    auto lines = read_dynamic_file(draft.dynamic_file);
+    if (!lines) return failure(ErrorKind::kBadConfig, place + ": " + lines.error().where);
+    draft.ensemble = std::move(*lines);
     return {};
 }
 
-/// One participant without observers is a standalone server.
-bool is_ensemble(const ConfigDraft& draft) { return draft.ensemble.servers.size() > 1; }
+/// With reconfiguration all servers get the first leader's lines, so these must hold on every machine.
+std::string why_members_stay_fixed(const EnsembleLines& lines) {
+    if (const auto parsed = wire::parse_server_lines(config_text_of(lines)); !parsed) return parsed.error().where;
+    const auto is_remote = [](const auto& line) {
+        return !wire::is_wildcard(line.second.host) && !is_loopback(line.second.host);
+    };
+    if (lines.version != Zxid{} || std::ranges::none_of(lines.servers, is_remote)) return "";
+    for (const auto& [id, server] : lines.servers)
+        if (wire::is_wildcard(server.host))
+            return fmt::format(
+                "the others could not dial server.{} at {}. Write its name, and quorumListenOnAllIPs=true",
+                number_of(id), server.host);
+    return "";
+}
 
 Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
     const auto voters = draft.ensemble.voters().size();
-    const auto observers = draft.ensemble.observers().size();
-    if (voters == 0) {
-        return failure(ErrorKind::kBadConfig, name + ": all servers are observers. At least one must be a participant");
-    }
-    if (voters == 1 && observers != 0 && draft.standalone_enabled) {
+    if (voters == 1 && !draft.ensemble.observers().empty() && draft.config.standalone_enabled) {
         return failure(ErrorKind::kBadConfig,
                        name + ": an ensemble of one participant and observers needs standaloneEnabled=false");
     }
-    if (auto numbers = check_numbers(name, draft.ensemble); !numbers) return numbers;
+    if (const auto valid = zab::membership_of({.servers = draft.ensemble.servers, .groups = {}, .weights = {}}); !valid)
+        return failure(ErrorKind::kBadConfig, name + ": " + valid.error().where);
+    if (const auto why = why_members_stay_fixed(draft.ensemble);
+        !why.empty() && std::exchange(draft.config.reconfig_enabled, false))
+        draft.config.warnings.push_back(draft.place("reconfigEnabled", name) +
+                                        ": reconfigEnabled=true has no effect: " + why);
     if (!is_ensemble(draft)) {
         draft.config.warnings.push_back(name + ": there is only one server line, so this server is standalone");
         return {};
@@ -215,7 +204,7 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
             fmt::format("{0}: contains {1}, but {2} has no line server.{1}. Correct the number or add the line",
                         (draft.config.data_dir / "myid").string(), number_of(*self), name));
     }
-    auto membership = membership_of(draft.ensemble);
+    auto membership = zab::membership_of(draft.ensemble);
     if (!membership) return failure(ErrorKind::kBadConfig, name + ": " + membership.error().where);
     if (draft.peer_type_observer && *draft.peer_type_observer != own->second.observer) {
         draft.config.warnings.push_back(
@@ -236,6 +225,7 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
 }  // namespace
 
 Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
+    if (auto added = add_dynamic_file(name, draft); !added) return added;
     if (draft.ensemble.servers.empty()) {
         const bool unused = !draft.ensemble.groups.empty() || !draft.ensemble.weights.empty();
         if (unused)

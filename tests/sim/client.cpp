@@ -170,6 +170,15 @@ void Client::think() {
     ask(probing_ ? Workload::probe() : workload_.next());
 }
 
+void Client::ask_if_open(const ClientRequest& request) {
+    if (phase_ == Phase::kOpen && !closing_) ask(request);
+}
+
+bool Client::waits_for(OpCode op) const {
+    return (again_ && again_->op == op) ||
+           std::ranges::any_of(asked_, [&](const Waiting& one) { return one.request.op == op; });
+}
+
 void Client::ask(const ClientRequest& request) { send(++xid_last_, request); }
 
 void Client::send(Xid xid, const ClientRequest& request) {

@@ -38,6 +38,10 @@ public:
     /// Makes closing the session its next request.
     void close_session();
 
+    /// Beside its own requests.
+    void ask_if_open(const ClientRequest& request);
+    [[nodiscard]] bool waits_for(wire::OpCode op) const;
+
     /// From now on it sends only writes that always succeed, and counts the replies.
     void probe();
     [[nodiscard]] std::uint64_t probes_answered() const { return probes_answered_; }

@@ -28,6 +28,17 @@ wire::ErrorCode error_of(const Bytes& txn) {
     return static_cast<wire::ErrorCode>(in.get_int());
 }
 
+/// It depends on which servers the leader heard, so the model cannot know it. MembersChecker judges it.
+Outcome outcome_of_reconfig(const History::Record& record) {
+    if (record.header.type == OpCode::kError) return {.error = error_of(record.txn), .body = {}, .events = {}};
+    wire::DataReply reply{wire::decoded<wire::SetDataTxn>(body_of(record.txn))->data, {}};
+    reply.stat.mzxid = record.header.zxid;
+    reply.stat.mtime = record.header.time_ms;
+    reply.stat.version = reply.stat.aversion = -1;
+    reply.stat.data_length = static_cast<std::int32_t>(reply.data->size());
+    return {.error = wire::ErrorCode::kOk, .body = wire::encoded(reply), .events = {}};
+}
+
 }  // namespace
 
 void History::asked(SessionId session, Xid xid, Request request) {
@@ -77,6 +88,7 @@ bool History::commit(ServerId server, Zxid before, Zxid zxid) {
     }
     committed_[zxid];
     const auto& header = record.header;
+    if (header.type == OpCode::kReconfig) ++reconfigs_;
     if (header.type == OpCode::kCreateSession && !sessions_given_.insert(header.session).second)
         violated("I-SESS", fmt::format("session {:#x} is given again", number(header.session)));
     return true;
@@ -110,6 +122,7 @@ Outcome History::carry_out(const Record& record, Model& model) {
     if (!record.request)
         violated("I-MODEL", fmt::format("transaction {:#x} of session {:#x} was never asked for", header.zxid.value,
                                         number(header.session)));
+    if (record.request->op == OpCode::kReconfig) return outcome_of_reconfig(record);
     if (header.type == OpCode::kError) {
         // By where it was asked and not by what: the session had moved away from there, or was over.
         const auto error = error_of(record.txn);

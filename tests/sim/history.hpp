@@ -64,6 +64,7 @@ public:
     [[nodiscard]] bool committed(Zxid zxid) const { return zxid.counter() == 0 || committed_.contains(zxid); }
     [[nodiscard]] Zxid zxid_committed() const { return committed_.empty() ? Zxid{} : committed_.rbegin()->first; }
     [[nodiscard]] std::size_t transactions() const { return committed_.size(); }
+    [[nodiscard]] std::size_t reconfigs() const { return reconfigs_; }  // committed ones
     /// The next committed transaction after `zxid`; nullopt: there is none.
     [[nodiscard]] std::optional<Zxid> behind(Zxid zxid) const;
 
@@ -105,6 +106,7 @@ private:
     std::set<SessionId> sessions_given_;  // all that ever existed
     std::map<Zxid, Model> models_;
     Zxid acknowledged_;
+    std::size_t reconfigs_ = 0;
 };
 
 }  // namespace zabd::sim

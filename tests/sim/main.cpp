@@ -29,6 +29,7 @@ struct Totals {
     std::uint64_t seeds = 0;
     Duration virtual_time{0};
     std::uint64_t transactions = 0;
+    std::uint64_t reconfigs = 0;
     FaultCounts faults;
 };
 
@@ -37,7 +38,8 @@ std::string replay_line(const WorldOptions& options) {
     for (const auto& [bug, name] : kBugs)
         if (options.planted.is(bug)) planted = fmt::format(" --planted {}", name);
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
-    return fmt::format("zabd-sim --seed {}{}{} --trace", options.seed, servers, planted);
+    return fmt::format("zabd-sim --seed {}{}{}{} --trace", options.seed, servers,
+                       options.reconfigures ? " --reconfigure" : "", planted);
 }
 
 int run(const WorldOptions& options, bool prints_hash, Totals& totals) {
@@ -55,6 +57,7 @@ int run(const WorldOptions& options, bool prints_hash, Totals& totals) {
     ++totals.seeds;
     totals.virtual_time += world.virtual_time();
     totals.transactions += world.transactions();
+    totals.reconfigs += world.reconfigs();
     totals.faults.add(world.faults());
     return kPassed;
 }
@@ -69,6 +72,7 @@ void report(const Totals& totals, std::chrono::duration<double> took) {
     const auto virtual_hours = static_cast<double>(totals.virtual_time.count()) / 3.6e9;
     fmt::print("seeds {}  virtual hours {:.1f}  virtual hours per wall minute {:.1f}  took {:.1f} s\n", totals.seeds,
                virtual_hours, virtual_hours * 60 / took.count(), took.count());
+    if (totals.reconfigs != 0) fmt::print("changes of the members {}\n", totals.reconfigs);
     for (const auto& kind : fault_kinds()) {
         fmt::print("  {:<9} {:<32} {:>9}\n", kind.group, kind.name, totals.faults.of(kind.fault));
     }
@@ -106,13 +110,15 @@ int main(int argc, char** argv) {
     app.add_flag("--no-faults", no_faults, "let nothing go wrong");
     app.add_option("--servers", options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
         ->check(CLI::IsMember({1, 3, 5, 7}));
+    app.add_flag("--reconfigure", options.reconfigures, "change the members at random");
     app.add_option("--planted", planted, "plant this bug");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
     if (!planted.empty() && options.planted.is(Bug::kNone)) return kUsage;
     options.faults = !no_faults;
-    if (wants_floors && (no_faults || options.voters != 0)) return kUsage;  // they are those of the usual mixture
+    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures))
+        return kUsage;  // they are those of the usual mixture
 
     std::signal(SIGABRT, on_abort);
     const auto start = std::chrono::steady_clock::now();

@@ -46,6 +46,12 @@ void Nemesis::wait() {
     });
 }
 
+void Nemesis::act_after(Duration wait) {
+    stage_.queue.after(wait, [this] {
+        if (!healed_ && !damaged_ && !calm()) act();
+    });
+}
+
 void Nemesis::act() {
     const auto action = actions_[stage_.random.below(actions_.size())];
     if (action >= Action::kKillAll && action < Action::kDelay) return act_on_all(action);
@@ -180,8 +186,9 @@ void Nemesis::restart_in_turn(std::size_t next) {
     });
 }
 
-bool Nemesis::may_lose_disk(const Server& server) {
+bool Nemesis::may_lose_disk(Server& server) {
     if (!server.hard_state().has_history) return false;
+    if (auto* person = world_.operator_of_members()) return person->spares_disk_of(server);
     if (!server.votes()) return true;
     std::size_t voters = 0;
     std::set<ServerId> without_history;  // with this one's
@@ -215,6 +222,7 @@ void Nemesis::put_old_image_back(Server& server) {
     const bool others_have_it = std::ranges::all_of(
         world_.servers(), [&](const auto& other) { return other->zxid_durable() >= server.zxid_durable(); });
     if (!world_.converged() || !others_have_it) return;
+    if (world_.operator_of_members() && !may_lose_disk(server)) return;
     stage_.faults.add(Fault::kOldImage);
     server.cut_power();
     server.store().put_image_back();

@@ -23,6 +23,8 @@ public:
     Nemesis(World& world, Duration course);
 
     void start();
+    /// One more fault.
+    void act_after(Duration wait);
     /// Ends all faults and begins no new ones.
     void heal();
     /// Called before a server restarts. Its disk or its power may fail during the recovery.
@@ -81,7 +83,7 @@ private:
     /// True while a server whose disk was set back has to catch up: no new fault may begin.
     [[nodiscard]] bool calm();
     /// Whether the server's disk may be lost now. If so, the server counts as one that has lost its disk.
-    [[nodiscard]] bool may_lose_disk(const Server& server);
+    [[nodiscard]] bool may_lose_disk(Server& server);
     void act_on_client(Action action);
     void damage(Server& server);
     void set_clock(Server& server);

@@ -21,6 +21,7 @@ bool is_write(OpCode op) {
         case OpCode::kSetData:
         case OpCode::kSetAcl:
         case OpCode::kMulti:
+        case OpCode::kReconfig:
         case OpCode::kCloseSession: return true;
         default: return false;
     }

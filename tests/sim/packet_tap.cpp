@@ -2,6 +2,7 @@
 
 #include "wire/jute.hpp"
 #include "wire/opcodes.hpp"
+#include "zab/configuration.hpp"
 
 #include <utility>
 
@@ -59,7 +60,7 @@ PacketTap::Passed PacketTap::pass(std::string_view bytes, Planted planted, Rando
 
 void PacketTap::plant(QuorumPacket packet, Planted planted, Random& random, Passed& out) {
     if (planted.bug < Bug::kProposalAltered) return plant_in_sync(std::move(packet), planted.bug, out);
-    if (planted.bug < Bug::kRequestForwardedTwice)
+    if (planted.bug < Bug::kRequestForwardedTwice || planted.is(Bug::kNewQuorumAssumed))
         return plant_in_broadcast(std::move(packet), planted.bug, random, out);
     plant_in_requests(std::move(packet), planted.bug, random, out);
 }
@@ -113,6 +114,10 @@ void PacketTap::plant_in_broadcast(QuorumPacket packet, Bug bug, Random& random,
             break;
         case Bug::kAckOfDead:
             if (type == PacketType::kProposal && up_to_date_) wire::encode(out.heard, ack_of(packet.zxid));
+            break;
+        case Bug::kNewQuorumAssumed:
+            if (type == PacketType::kProposal && up_to_date_ && zab::members_in_txn(packet.data.view()))
+                wire::encode(out.heard, ack_of(packet.zxid));
             break;
         case Bug::kCommitBeforeQuorum:
             if (type == PacketType::kProposal && up_to_date_) {

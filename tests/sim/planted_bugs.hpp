@@ -67,6 +67,11 @@ enum class Bug : std::uint8_t {
     kTouchesDropped,     // of a learner's sessions
     kExpiredByFollower,
     kWatchesSetAnew,  // as if nothing had happened while the client was away
+    // of changes of the members
+    kNewQuorumAssumed,  // a reconfig counts as acknowledged once it is sent (ZOOKEEPER-1699)
+    kVersionIgnored,    // of two changes of one version, both succeed (ZOOKEEPER-2212)
+    kMembersNotSaved,   // a restart goes back to those of zoo.cfg (ZOOKEEPER-2865, 2819)
+    kDeadlockOnChange,  // of the links for elections (ZOOKEEPER-2080)
 };
 
 struct BugName {
@@ -127,6 +132,10 @@ inline constexpr std::array kBugs{
     BugName{Bug::kTouchesDropped, "touches-dropped"},
     BugName{Bug::kExpiredByFollower, "expired-by-follower"},
     BugName{Bug::kWatchesSetAnew, "watches-set-anew"},
+    BugName{Bug::kNewQuorumAssumed, "new-quorum-assumed"},
+    BugName{Bug::kVersionIgnored, "version-ignored"},
+    BugName{Bug::kMembersNotSaved, "members-not-saved"},
+    BugName{Bug::kDeadlockOnChange, "deadlock-on-change"},
 };
 
 /// The bug planted in this run, if any.
@@ -136,7 +145,7 @@ struct Planted {
     /// The bug makes a server receive packets that nobody sent. They must not arrive in the middle of another packet.
     [[nodiscard]] bool makes_hear() const {
         return is(Bug::kNewLeaderAckedEarly) || is(Bug::kAckOfDead) || is(Bug::kSyncAnsweredAtOnce) ||
-               is(Bug::kLeaderNeverSilent);
+               is(Bug::kLeaderNeverSilent) || is(Bug::kNewQuorumAssumed);
     }
 };
 

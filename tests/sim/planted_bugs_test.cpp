@@ -18,7 +18,7 @@ namespace {
 
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
 /// which counts too, ends it.
-std::optional<std::string> found_by(Bug bug, std::uint64_t seed, std::size_t voters) {
+std::optional<std::string> found_by(Bug bug, std::uint64_t seed, std::size_t voters, bool reconfigures) {
     int ends[2];
     REQUIRE(::pipe(ends) == 0);
     const auto child = ::fork();
@@ -27,7 +27,7 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, std::size_t vot
         std::signal(SIGABRT, SIG_DFL);  // not Catch's
         (void)!std::freopen("/dev/null", "w", stderr);
         try {
-            World({.seed = seed, .planted = {bug}, .voters = voters}).run();
+            World({.seed = seed, .planted = {bug}, .voters = voters, .reconfigures = reconfigures}).run();
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
         }
@@ -55,6 +55,7 @@ struct Case {
     std::vector<std::string> by;
     std::string_view hazard{};  // the mistake of a coordination server that it is modelled on
     std::size_t voters = 1;
+    bool reconfigures = false;
 };
 
 /// A seed that fails without the bug too proves nothing.
@@ -63,8 +64,9 @@ void expect_found(const Case& c) {
     CAPTURE(name, c.by);
     std::uint64_t seed = 0;
     const auto found = [&] {
-        const auto by = found_by(c.bug, seed, c.voters);
-        if (!by || std::ranges::find(c.by, *by) == c.by.end() || found_by(Bug::kNone, seed, c.voters)) return false;
+        const auto by = found_by(c.bug, seed, c.voters, c.reconfigures);
+        if (!by || std::ranges::find(c.by, *by) == c.by.end() || found_by(Bug::kNone, seed, c.voters, c.reconfigures))
+            return false;
         fmt::print("{:<26} {:<4} found by {:<10} at seed {}\n", name, c.hazard, *by, seed);
         return true;
     };
@@ -140,6 +142,15 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kWatchesSetAnew, 30, {"I-WATCH"}, "Z-73", 3},
     }));
     expect_found(c);
+}
+
+TEST_CASE("each planted bug of reconfiguration is found", "[planted]") {
+    expect_found(GENERATE(values<Case>({
+        {Bug::kNewQuorumAssumed, 20, {"I-MEMBERS"}, "Z-30", 3, true},
+        {Bug::kVersionIgnored, 100, {"I-MEMBERS"}, "Z-30", 3, true},
+        {Bug::kMembersNotSaved, 20, {"I-MEMBERS"}, "Z-30", 3, true},
+        {Bug::kDeadlockOnChange, 40, {"I-LIVE"}, "Z-30", 3, true},
+    })));
 }
 
 }  // namespace zabd::sim

@@ -24,10 +24,19 @@ std::string watches_set_anew(std::string frame) {
     return frame;
 }
 
+std::string for_any_version(std::string frame) {
+    constexpr std::size_t kVersionBytes = 8;
+    const auto header = wire::decoded<wire::RequestHeader>(frame);
+    if (header && header->xid > 0 && header->op == OpCode::kReconfig)
+        frame.replace(frame.size() - kVersionBytes, kVersionBytes, kVersionBytes, '\xff');
+    return frame;
+}
+
 }  // namespace
 
 std::string frame_with_planted_bug(std::string_view frame, Planted planted) {
     if (planted.is(Bug::kWatchesSetAnew)) return watches_set_anew(std::string(frame));
+    if (planted.is(Bug::kVersionIgnored)) return for_any_version(std::string(frame));
     return std::string(frame);
 }
 

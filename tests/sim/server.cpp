@@ -152,7 +152,7 @@ Start Server::start() {
     busy_ = {};
     segment_job_.reset();
     inputs_.clear();
-    wakes_ = draining_ = batch_open_ = false;
+    wakes_ = deadlocked_ = draining_ = batch_open_ = false;
     busy_until_ = paused_until_ = slow_until_ = Time{0};
     images_meanwhile_.clear();
     hard_states_.clear();

@@ -68,6 +68,8 @@ public:
     void stop(std::function<void()> on_stopped);
     /// Chooses new values for the settings that an operator may change between two starts.
     void draw_settings();
+    /// The members that zoo.cfg names at the next start.
+    void set_file(const std::string& config_text) { options_.core.config_text = config_text; }
     [[nodiscard]] bool up() const { return core_ != nullptr; }
     [[nodiscard]] bool accepts() const { return up() && !draining_; }
     [[nodiscard]] ServerId id() const { return options_.core.server; }
@@ -167,6 +169,7 @@ private:
     void carry_out(core::FinishInstall& output);
     void carry_out(core::DropInstall& output);
     void carry_out(core::Event& output);
+    void carry_out(const core::MembersChanged&);
     void carry_out(const core::Audited&) {}
     void carry_out(const core::CheckSaslToken&) {}  // simulated servers have no SASL
 
@@ -259,6 +262,7 @@ private:
     bool recovering_ = false;
     Images recovered_;  // while recovering: the state so far
     bool draining_ = false;
+    bool deadlocked_ = false;  // planted bug: no more votes are sent
     std::function<void()> on_stopped_;
     Error reason_;
 };

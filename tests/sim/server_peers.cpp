@@ -3,6 +3,8 @@
 #include "tests/sim/planted_state.hpp"
 #include "tests/sim/server.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -102,7 +104,16 @@ void Server::carry_out(core::CloseLink& output) {
     mesh_.close(output.link);
 }
 
+void Server::carry_out(const core::MembersChanged&) {
+    const auto& members = core_->members();
+    stage_.trace.event("server {} has the members {:#x}, latest {}", number(id()), members.committed().version().value,
+                       fmt::format("{}", fmt::join(wire::list_items(members.latest().text), " ")));
+    if (stage_.planted.is(Bug::kDeadlockOnChange) && members.committed().version().counter() != 0 && !recovering_)
+        deadlocked_ = true;
+}
+
 void Server::carry_out(core::SendElection& output) {
+    if (deadlocked_) return;
     auto payload = outputs_.bytes.substr(output.begin, output.size);
     payload = vote_with_planted_bug(std::move(payload), id(), stage_.planted);
     if (on_notification) on_notification(output.to, payload);

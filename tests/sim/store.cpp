@@ -105,6 +105,7 @@ Result<Store::Opened> Store::open_generation() {
     checkpoint_ = std::make_unique<storage::CheckpointWriter>(options_.checkpoint, twin, zxid);
     opened.torn_bytes = scan.torn_bytes;
     opened.begin.hard_state = hard_state();
+    if (stage_.planted.is(Bug::kMembersNotSaved)) opened.begin.hard_state.members.clear();
     opened.begin.log_begin = scan.zxid_begin;
     for (const auto end : scan.epoch_ends)
         if (end <= zxid) opened.begin.epoch_ends.push_back(end);
@@ -124,7 +125,7 @@ Result<void> Store::quarantine() {
 Result<void> Store::remove_other_generations() {
     for (const auto& path : disk_.paths()) {
         const auto directory = path.parent_path();
-        if (path == kHardStatePath || directory == log_directory(generation_)) continue;
+        if (directory == kHardStatePath.parent_path() || directory == log_directory(generation_)) continue;
         if (auto removed = files_.remove(path); !removed) return removed;
         if (auto synced = files_.sync_directory(directory); !synced) return synced;
     }
@@ -150,14 +151,7 @@ Result<void> Store::save_stored(const storage::StoredHardState& state) {
 
 Result<void> Store::save(const HardState& state) {
     auto stored = current();
-    stored.accepted_epoch = state.accepted_epoch;
-    stored.current_epoch = state.current_epoch;
-    stored.has_history = state.has_history;
-    stored.secret = state.secret;
-    stored.fuzzy_until = state.fuzzy_until;
-    stored.provisional = state.provisional;
-    stored.mixed_from = state.mixed_from;
-    stored.mixed_until = state.mixed_until;
+    static_cast<HardState&>(stored) = state;
     return save_stored(stored);
 }
 

@@ -133,6 +133,7 @@ std::int32_t Workload::version_of(const std::string& path) {
 }
 
 wire::AclList Workload::acl() {
+    if (mix_.open_acls) return {{wire::kAllPermissions, {"world", "anyone"}}};
     const auto permissions = random_.below(40) == 0 ? random_.pick(kPermissions) : wire::kAllPermissions;
     return {{permissions, {"world", "anyone"}}};
 }

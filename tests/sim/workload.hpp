@@ -27,6 +27,7 @@ struct Mix {
     std::uint64_t multis = 4;
     std::uint64_t watches = 300;  // reads in a thousand that set a watch
     std::uint64_t data_bytes_max = 200;
+    bool open_acls = false;  // all permit everything
 };
 
 class Workload {

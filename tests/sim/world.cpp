@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "storage/log/format.hpp"
 #include "tests/sim/checkers/all.hpp"
+#include "tests/sim/checkers/members.hpp"
 
 #include <fmt/format.h>
 
@@ -58,8 +59,9 @@ ServerOptions drawn_server(Random& random) {
 }
 
 /// 1: no ensemble.
-std::size_t drawn_voters(Random& random) {
+std::size_t drawn_voters(Random& random, bool reconfigures) {
     if (random.per_mille(250)) return 1;
+    if (reconfigures) return 3;
     return static_cast<std::size_t>(drawn(random, {3, 3, 3, 5, 5, 7}));
 }
 
@@ -80,39 +82,54 @@ ClientOptions drawn_client(Random& random, Duration course) {
 World::World(const WorldOptions& options)
     : stage_(options.seed, options.planted, options.trace), options_(options), mesh_(stage_) {
     auto& random = stage_.random;
-    make_servers(options.voters != 0 ? options.voters : drawn_voters(random));
+    make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options.reconfigures));
     course_ = ensemble() ? seconds(drawn(random, {10, 30, 120})) : seconds(drawn(random, {20, 120, 1200}));
+    if (options.reconfigures) course_ = std::min<Duration>(course_, seconds(30));  // more seeds instead
     std::vector<Server*> addresses;
     for (auto& server : servers_) addresses.push_back(server.get());
-    const auto clients = 1 + random.below(8);
+    const auto clients = 1 + random.below(options.reconfigures ? 3 : 8);
     for (ClientId id = 0; id < clients; ++id) {
         auto client_options = drawn_client(random, course_);
+        client_options.mix.open_acls = options.reconfigures;
         client_options.pinned = ensemble() && random.per_mille(100);
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }
     nemesis_ = std::make_unique<Nemesis>(*this, course_);
+    if (options.reconfigures) operator_ = std::make_unique<Operator>(*this, course_);
 }
 
 void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
-    const auto observers = voters == 1 ? 0 : random.below(3);
+    const auto observers = options_.reconfigures ? 2 + random.below(2) : voters == 1 ? 0 : random.below(3);
     std::set<ServerId> voting, observing;
     for (std::size_t n = 1; n <= voters + observers; ++n)
         (n <= voters ? voting : observing).insert(ServerId{static_cast<std::uint8_t>(n)});
     options.core.membership = zab::Membership(voting, observing);
-    options.store.member = voters > 1;
-    if (voters == 1) options.core.window_bytes_max = core::Options{}.window_bytes_max;
+    options.store.member = voters + observers > 1;
+    if (!options.store.member) options.core.window_bytes_max = core::Options{}.window_bytes_max;
     // An epoch has to last for as long as it takes to send a snapshot.
-    if (voters > 1) options.core.counter_max = std::max<Counter>(options.core.counter_max, 400);
+    if (options.store.member) options.core.counter_max = std::max<Counter>(options.core.counter_max, 400);
     for (const auto id : voting)
         options.core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
     options.core.config_text += "version=0";
 
     checkers_ = checkers_of_world(stage_.queue, options.core.tick);
+    wire::EnsembleLines first_members;
+    if (options_.reconfigures) {
+        options.core.reconfig_enabled = true;
+        options.core.voters_min = 1;
+        options.core.prepare.check_acls = false;  // simulated clients cannot be the super user
+        for (const auto id : voting) first_members.servers[id] = line_of(id, false);
+        checkers_.push_back(std::make_unique<MembersChecker>());
+    }
     for (const auto& ids : {voting, observing})
         for (const auto id : ids) {
             options.core.server = id;
+            if (options_.reconfigures) {
+                options.core.config_text = file_of(id, first_members);
+                options.core.leader_priority = random.per_mille(100) ? 1 : 0;
+            }
             options.store.secret.front() = options.store.secret.back() = static_cast<unsigned char>(id);
             auto& server = *servers_.emplace_back(
                 std::make_unique<Server>(stage_, options, static_cast<Network&>(*this), mesh_, history_, checkers_));
@@ -129,6 +146,8 @@ void World::run() {
     look_now_and_then();
     begin();
     if (options_.faults) nemesis_->start();
+    if (operator_ && !options_.faults) nemesis_->heal();
+    if (operator_) operator_->start();
     run_for(course_);
     if (!damaged_) heal();
     if (!damaged_) demand_convergence();
@@ -236,6 +255,7 @@ void World::server_down(const Server& server, bool power) {
 
 void World::heal() {
     stage_.trace.event("all is healed");
+    if (operator_) operator_->stop();
     nemesis_->heal();
     mesh_.heal();
 }

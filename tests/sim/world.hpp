@@ -2,6 +2,7 @@
 // determines everything.
 //
 // Servers   a standalone one, or an ensemble of 3, 5 or 7 voters and up to two observers.
+//           With an operator, 1 or 3 voters at first, and two or three servers that wait to become members.
 // Start     the servers of an ensemble start one after the other or all at once. Some voters may start late, so that
 //           the others have to form the ensemble without them.
 // Course    1. Faults for some time. 2. All faults end: an ensemble must agree on a leader, and every client must
@@ -12,6 +13,7 @@
 
 #include "tests/sim/client.hpp"
 #include "tests/sim/nemesis.hpp"
+#include "tests/sim/operator.hpp"
 #include "tests/sim/server.hpp"
 #include "tests/sim/stage.hpp"
 
@@ -28,7 +30,8 @@ struct WorldOptions {
     Planted planted;
     bool trace = false;
     bool faults = true;
-    std::size_t voters = 0;  // 1, 3, 5 or 7; 0: chosen at random
+    std::size_t voters = 0;     // 1, 3, 5 or 7; 0: chosen at random
+    bool reconfigures = false;  // an operator changes the members
 };
 
 class World final : private Network {
@@ -41,12 +44,16 @@ public:
     [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
     [[nodiscard]] std::uint64_t transactions() const { return transactions_; }
+    [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
     // --- for the nemesis ---
     [[nodiscard]] Stage& stage() { return stage_; }
     [[nodiscard]] std::vector<std::unique_ptr<Server>>& servers() { return servers_; }
     [[nodiscard]] std::vector<std::unique_ptr<Client>>& clients() { return clients_; }
     [[nodiscard]] Mesh& mesh() { return mesh_; }
+    [[nodiscard]] Nemesis& nemesis() { return *nemesis_; }
+    /// nullptr: the members are fixed.
+    [[nodiscard]] Operator* operator_of_members() { return operator_.get(); }
     [[nodiscard]] bool ensemble() const { return servers_.size() > 1; }
     /// The voter that leads and serves; nullptr: there is none.
     [[nodiscard]] Server* leader();
@@ -86,6 +93,7 @@ private:
     std::vector<std::unique_ptr<Server>> servers_;
     std::vector<std::unique_ptr<Client>> clients_;
     std::unique_ptr<Nemesis> nemesis_;
+    std::unique_ptr<Operator> operator_;
     Duration course_{0};
     bool damaged_ = false;  // a server has rightly refused a damaged disk, so the run ends there
     std::uint64_t transactions_ = 0;

@@ -38,7 +38,8 @@ const std::map<std::string, Folder> kFolders{
     {"net", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
     {"server/config",
      {.pure = false,
-      .may_include = {"base", "core", "net", "storage/log", "storage/checkpoint", "tls", "sasl", "znode"}}},
+      .may_include = {"base", "wire", "zab", "core", "net", "storage/disk", "storage/log", "storage/checkpoint", "tls",
+                      "sasl", "znode"}}},
     {"server/convert",
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/disk", "storage/checkpoint", "storage/zookeeper"}}},
@@ -48,6 +49,7 @@ const std::map<std::string, Folder> kFolders{
                       "tls", "sasl"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
+    {"scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
     {"testing", {.pure = false, .may_include = {"client"}}},
     {"admin/http", {.pure = false, .may_include = {"base", "net", "tls"}}},
     {"admin",
@@ -56,12 +58,13 @@ const std::map<std::string, Folder> kFolders{
                       "admin/http"}}},
     {"admin/api",
      {.pure = false,
-      .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin"}}},
+      .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "scaling", "admin/http",
+                      "admin"}}},
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "admin/http", "admin",
                       "tls"}}},
-    {"zabctl", {.pure = false, .may_include = {"base", "zab", "sasl", "client", "recipes"}}},
+    {"zabctl", {.pure = false, .may_include = {"base", "zab", "sasl", "client", "recipes", "scaling"}}},
 };
 
 const std::set<std::string> kStandardNotForPure{

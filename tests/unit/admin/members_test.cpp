@@ -78,11 +78,12 @@ TEST_CASE("a member's clients connect where its line says, or as ours do", "[adm
 std::map<ServerId, Endpoint> endpoints_of(const std::vector<std::string>& lines) {
     EnsembleLines parsed;
     for (const auto& line : lines)
-        parsed.servers.emplace(ServerId{static_cast<std::uint32_t>(parsed.servers.size() + 1)}, *parse_server(line));
+        parsed.servers.emplace(ServerId{static_cast<std::uint32_t>(parsed.servers.size() + 1)},
+                               *wire::parse_server(line));
     return client_endpoints({.self = ServerId{1},
                              .servers = parsed.servers,
-                             .membership = *membership_of(parsed),
-                             .config_text = config_text_of(parsed)},
+                             .membership = *zab::membership_of(parsed),
+                             .config_text = wire::config_text_of(parsed)},
                             2181);
 }
 

@@ -214,9 +214,7 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
          "x509"},
         {"quorum.auth.serverRequireSasl=true",
          "zoo.cfg:3: quorum.auth.serverRequireSasl needs quorum.auth.learnerRequireSasl=true"},
-        {"dynamicConfigFile=/x",
-         "zoo.cfg:3: dynamicConfigFile=/x needs dynamic reconfiguration, which zabd does not support yet. Copy the "
-         "lines of that file into this file, and remove this line"},
+        {"dynamicConfigFile=/x", "zoo.cfg:3: /x: cannot read: No such file or directory"},
         {"quorum.auth.enableSasl=true",
          "zoo.cfg:3: quorum.auth.enableSasl needs credentials for SASL: set java.security.auth.login.config to a file "
          "with the section QuorumServer"},

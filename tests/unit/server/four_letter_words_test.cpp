@@ -312,7 +312,7 @@ TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[se
 TEST_CASE("conf tells of the ensemble", "[server][words]") {
     Config config;
     config.ensemble = Ensemble{.self = ServerId{2},
-                               .servers = {{ServerId{2}, *parse_server("b:2888:3888:observer")}},
+                               .servers = {{ServerId{2}, *wire::parse_server("b:2888:3888:observer")}},
                                .membership = zab::Membership({ServerId{1}}, {ServerId{2}}),
                                .config_text = "server.1=a:1:2:participant\nversion=0",
                                .init_limit = 10,

@@ -81,13 +81,13 @@ TEST_CASE("the configuration is told in one form, ascending, the version last", 
 }
 
 TEST_CASE("server lines", "[server][ensemble]") {
-    const auto ipv6 = parse_server("[fe80::1]:2888:3888:observer;[::]:2181");
+    const auto ipv6 = wire::parse_server("[fe80::1]:2888:3888:observer;[::]:2181");
     REQUIRE(ipv6);
     CHECK(ipv6->host == "fe80::1");
     CHECK(ipv6->observer);
     REQUIRE(ipv6->client);
     CHECK(ipv6->client->host == "::");
-    CHECK(config_text_of({.servers = {{ServerId{9}, *ipv6}}, .groups = {}, .weights = {}}) ==
+    CHECK(wire::config_text_of({.servers = {{ServerId{9}, *ipv6}}, .groups = {}, .weights = {}}) ==
           "server.9=[fe80::1]:2888:3888:observer;[::]:2181\nversion=0");
 
     struct Case {
@@ -110,7 +110,7 @@ TEST_CASE("server lines", "[server][ensemble]") {
         {"a:1:2|b:1:2", "has several addresses for one server, which zabd does not support yet. Keep one of them"},
     }));
     CAPTURE(c.line);
-    const auto server = parse_server(c.line);
+    const auto server = wire::parse_server(c.line);
     REQUIRE_FALSE(server);
     CHECK(server.error().where == c.error);
 }
@@ -170,16 +170,16 @@ TEST_CASE("myid says which of the servers this one is", "[server][ensemble]") {
 }
 
 TEST_CASE("blanks and brackets in addresses do no harm", "[server][ensemble]") {
-    const auto server = parse_server(" a.example : 2888 : 3888 : Observer ; [::1] : 2181 ");
+    const auto server = wire::parse_server(" a.example : 2888 : 3888 : Observer ; [::1] : 2181 ");
     REQUIRE(server);
     CHECK(server->host == "a.example");
     CHECK(server->quorum_port == 2888);
     CHECK(server->observer);
     CHECK(server->client->host == "::1");
     CHECK(server->client->port == 2181);
-    CHECK(parse_server("[10.0.0.1]:2888:3888:")->host == "10.0.0.1");
-    CHECK_FALSE(parse_server("a:1:2;")->client);
-    CHECK(parse_server("a:1:2;:2181")->client->host == "127.0.0.1");
+    CHECK(wire::parse_server("[10.0.0.1]:2888:3888:")->host == "10.0.0.1");
+    CHECK_FALSE(wire::parse_server("a:1:2;")->client);
+    CHECK(wire::parse_server("a:1:2;:2181")->client->host == "127.0.0.1");
 }
 
 TEST_CASE("a server alone listens where its line says", "[server][ensemble]") {

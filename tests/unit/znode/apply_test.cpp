@@ -434,7 +434,7 @@ TEST_CASE("types and values that are not known are refused", "[znode][apply]") {
     const std::vector<Body> cases{
         {"no transaction", OpCode::kGetData, path},
         {"a type from another world", OpCode{77}, path},
-        {"a reconfiguration", OpCode::kReconfig, path},
+        {"a reconfiguration without members", OpCode::kReconfig, path},
         {"a multi inside a multi", OpCode::kMulti, multi_of(OpCode::kMulti, wire::encoded(wire::MultiTxn{}))},
         {"a session inside a multi", OpCode::kMulti,
          multi_of(OpCode::kCloseSession, wire::encoded(wire::CloseSessionTxn{}))},

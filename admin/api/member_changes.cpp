@@ -1,0 +1,55 @@
+// POST /api/v1/members: adds, removes or replaces a server, as `zabctl members` does.
+#include "admin/api/writer.hpp"
+#include "admin/body.hpp"
+#include "admin/reply.hpp"
+#include "scaling/carry_out.hpp"
+#include "znode/path.hpp"
+
+#include <limits>
+#include <utility>
+
+namespace zabd::server::admin {
+namespace {
+
+constexpr client::Millis kNewcomerPatience{20'000};  // proxies end requests that take much longer
+
+boost::asio::awaitable<net::HttpResponse> change_members(Services& services, Call call) {
+    try {
+        Parameters(call.request).finish();
+        Body body(call.request.body);
+        const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
+        const auto change =
+            scaling::Change::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
+        auto steps = nlohmann::json::array();
+        const scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
+                                       .patience = kNewcomerPatience,
+                                       .report = [&](const std::string& line) { steps.push_back(line); }};
+        body.finish();
+        if (!change) throw BadRequest{change.error().where};
+        const auto writer = co_await writer_for(services, call.caller);
+        if (!writer) co_return unable_reply();
+        auto work = carry_out(*writer, *change, options);
+        const auto members = co_await std::move(work);
+        const nlohmann::json answer{{"steps", steps}, {"members", members}};
+        co_return json_reply(answer);
+    } catch (const BadRequest& wrong) {
+        co_return bad_request_reply(wrong);
+    } catch (const scaling::Obstacle& obstacle) {
+        co_return error_reply(409, "NotNow", obstacle.what());
+    } catch (const boost::system::system_error& failed) {
+        using enum client::Errc;
+        const std::error_code error = failed.code();
+        if (error == kReconfigInProgress || error == kReconfigDisabled)
+            co_return error_reply(409, "NotNow", error.message());
+        co_return failure_reply(error, znode::kConfigPath);
+    }
+}
+
+}  // namespace
+
+void add_member_routes(Router& router, Services& services) {
+    router.add({"POST", "/api/v1/members", Role::kOperator,
+                [&services](Call call) { return change_members(services, std::move(call)); }});
+}
+
+}  // namespace zabd::server::admin

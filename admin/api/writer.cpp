@@ -1,0 +1,41 @@
+#include "admin/api/writer.hpp"
+
+#include "admin/ask.hpp"
+#include "admin/audit_log.hpp"
+#include "admin/reply.hpp"
+#include "client/as_value.hpp"
+#include "client/client.hpp"
+
+#include <utility>
+
+namespace zabd::server::admin {
+
+net::HttpResponse failure_reply(const std::error_code& error, std::string_view path) {
+    using enum client::Errc;
+    if (error == kNotSent || error == kTooManyRequests)
+        return error_reply(503, "NotServing", "the server accepts no writes at the moment; nothing was changed");
+    if (error == kRequestTooLarge)
+        return error_reply(413, "TooLarge", "the request is larger than the server allows (jute.maxbuffer)");
+    if (client::may_have_been_applied(error) || error.category() != client::category())
+        return error_reply(504, "Timeout", "no answer in time; the change may have been made nevertheless");
+    return error_reply(static_cast<wire::ErrorCode>(error.value()), path);
+}
+
+net::HttpResponse unable_reply() {
+    return error_reply(503, "NotServing", "the server accepts no writes at the moment");
+}
+
+boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller) {
+    auto query = [](QueryContext& context) { return context.core().status().serving; };
+    const bool serving = co_await ask(services.queries, std::move(query));
+    if (!serving) co_return nullptr;
+    auto writer = services.clients.of(caller);
+    if (!writer || !caller.digest.empty()) co_return writer;
+    // For the server this session has no user, so the audit log must be given the caller's name.
+    const auto [error] = co_await writer->connected(Clients::kOperationMax, client::kAsValue);
+    if (error) co_return nullptr;
+    services.audit.name_session(writer->session().id, caller.user);
+    co_return writer;
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,47 @@
+// The dialogs that add, remove or replace a server: first the checks, then the steps.
+
+import { post } from './api.js';
+import { formDialog, note } from './dialog.js';
+import { h } from './dom.js';
+
+export async function changeMembers(servers) {
+    const add = h('input', { type: 'text', spellcheck: 'false', placeholder: 'server.4=zk4:2888:3888;2181' });
+    const remove = h(
+        'select',
+        h('option', { value: '' }, 'none'),
+        servers.map(({ id, host }) => h('option', { value: String(id) }, `server ${id} (${host})`)),
+    );
+    const change = () => ({ add: add.value.trim(), ...(remove.value !== '' && { remove: Number(remove.value) }) });
+    const checked = await formDialog(
+        'Change the members',
+        h(
+            'div.stack',
+            h('p', 'Start a new server first, with an empty data directory. To replace a server, fill in both.'),
+            h('label', 'Add', add),
+            h('label', 'Remove', remove),
+        ),
+        {
+            button: 'Check',
+            ready: () => add.value.trim() !== '' || remove.value !== '',
+            act: () => post('/api/v1/members', { ...change(), dry_run: true }),
+        },
+    );
+    if (checked) await takeSteps(change(), checked.steps);
+}
+
+async function takeSteps(change, steps) {
+    const progress = h('p.quiet', { role: 'status' });
+    const list = h(
+        'ul',
+        steps.map((step) => h('li', step)),
+    );
+    const done = await formDialog('The checks have passed', h('div.stack', list, progress), {
+        button: 'Take these steps',
+        danger: true,
+        act: () => {
+            progress.textContent = 'Taking the steps. A new server has to synchronise first.';
+            return post('/api/v1/members', change).finally(() => progress.replaceChildren());
+        },
+    });
+    if (done) note('The members have changed');
+}

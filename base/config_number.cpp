@@ -1,0 +1,31 @@
+#include "base/config_number.hpp"
+
+#include <charconv>
+
+namespace zabd {
+namespace {
+
+/// Removes a prefix such as 0x from `digits` and returns the base.
+int base_of(std::string_view& digits, Octal octal) {
+    for (const std::string_view prefix : {"0x", "0X", "#"}) {
+        if (!digits.starts_with(prefix)) continue;
+        digits.remove_prefix(prefix.size());
+        return 16;
+    }
+    return octal == Octal::kAfterZero && digits.size() > 1 && digits.front() == '0' ? 8 : 10;
+}
+
+}  // namespace
+
+std::optional<std::int64_t> config_number(std::string_view value, Octal octal) {
+    const bool negative = value.starts_with('-');
+    if (negative || value.starts_with('+')) value.remove_prefix(1);
+    const int base = base_of(value, octal);
+    std::int64_t result = 0;
+    const auto* end = value.data() + value.size();
+    const auto [stopped, code] = std::from_chars(value.data(), end, result, base);
+    if (value.empty() || value.front() == '-' || code != std::errc() || stopped != end) return std::nullopt;
+    return negative ? -result : result;
+}
+
+}  // namespace zabd

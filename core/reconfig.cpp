@@ -1,0 +1,62 @@
+// The leader's checks of a reconfig request, in ZooKeeper's order.
+#include "core/member.hpp"
+#include "wire/requests.hpp"
+#include "zab/configuration.hpp"
+
+#include <expected>
+#include <string>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+struct ReconfigRefusal {
+    wire::ErrorCode error;
+    std::string why{};  // for the log, as a reply has no room for it. Empty: the code says all
+};
+
+std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContext& core, std::string_view body,
+                                                                bool in_progress) {
+    using enum wire::ErrorCode;
+    const auto refuse = [](wire::ErrorCode error, std::string why = {}) {
+        return std::unexpected(ReconfigRefusal{error, std::move(why)});
+    };
+    const auto& zab = core.zab();
+    const auto request = wire::decoded<wire::ReconfigRequest>(body);
+    if (!request) return refuse(kMarshallingError);
+    if (!core.options.reconfig_enabled) return refuse(kReconfigDisabled);
+    if (core.pipeline.alone()) return refuse(kUnimplemented);
+    if (const auto fixed = zab.learner_with_fixed_members())
+        return refuse(kReconfigDisabled,
+                      zab::server_name(*fixed) + " lacks reconfigEnabled=true, or runs an older version");
+    if (in_progress) return refuse(kReconfigInProgress);
+    const auto& members = zab.members().committed();
+    if (request->config_version != -1 && std::cmp_not_equal(request->config_version, members.version().value))
+        return refuse(kBadVersion);
+    auto next = zab::changed(members.lines, *request, zab.next_zxid());
+    if (!next)
+        return refuse(next.error().code == ErrorKind::kMalformed ? kMarshallingError : kBadArguments,
+                      next.error().where);
+    if (next->membership.voters().size() < core.options.voters_min)
+        return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
+    if (const auto why = zab.why_unable(next->membership); !why.empty())
+        return refuse(kNewConfigNoQuorum, "the new members would have no quorum: " + why);
+    return std::move(*next);
+}
+
+}  // namespace
+
+void Member::propose_reconfig(const Asker& asker, std::string_view body, Outputs& out) {
+    auto next = next_members(core_, body, changing_members_);
+    if (next) {
+        core_.pipeline.submit_reconfig(asker, next->text, out);
+        changing_members_ = core_.zab().members().proposed().has_value();
+        return;
+    }
+    if (auto& why = next.error().why; !why.empty())
+        out.items.emplace_back(
+            Event{Event::Kind::kReconfigRefused, asker.session, core_.zxid_applied(), std::move(why)});
+    core_.pipeline.submit_error(asker, next.error().error, out);
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,42 @@
+// The reconfig requests by which a server is added, removed or replaced without endangering the quorum.
+//
+// Adding    the server becomes an observer first, and gets its vote when it has synchronised.
+// Replacing the old server leaves in the same request in which the new one gets its vote.
+// Repeating steps that are done already are left out, so an interrupted change can be asked for again.
+// Effects   none.
+#pragma once
+
+#include "zab/configuration.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::scaling {
+
+struct Newcomer {
+    ServerId id{};
+    wire::EnsembleServer server;
+};
+
+struct Change {
+    std::optional<Newcomer> add;
+    std::optional<ServerId> remove;
+
+    /// `add`: "server.4=zk4:2888:3888;2181", `remove`: "3". "server." is optional in both, and one may be empty.
+    static Result<Change> parse(std::string_view add, std::string_view remove);
+};
+
+struct Step {
+    std::string text;  // "make server.4 a participant"
+    std::string joining;
+    std::string leaving;
+    bool needs_newcomer = false;  // it must have synchronised before this step
+    zab::Configuration after;
+};
+
+/// Empty: the members are as wished.
+Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change);
+
+}  // namespace zabd::scaling

@@ -1,0 +1,126 @@
+#include "server/config/dynamic_files.hpp"
+
+#include "base/properties.hpp"
+#include "base/text.hpp"
+#include "storage/disk/file.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <fstream>
+#include <set>
+#include <sstream>
+
+namespace zabd::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<std::string> text_in(const fs::path& file) {
+    const std::ifstream stream(file);
+    if (!stream) return std::unexpected(storage::system_error(errno, file, "read"));
+    std::ostringstream text;
+    text << stream.rdbuf();
+    return text.str();
+}
+
+/// zoo.cfg may hold passwords, so nobody else can read the new file before it has the permissions of `like`.
+Result<void> replace_like(const fs::path& file, std::string_view text, const fs::path& like) {
+    std::error_code error;
+    const auto permissions = fs::status(like, error).permissions();
+    auto replaced = storage::replace_file(storage::real_file_system(), file, text, true);
+    if (replaced && !error) fs::permissions(file, permissions, error);
+    return replaced;
+}
+
+bool is_about_members(std::string_view key, const EnsembleServer& own) {
+    if (key == "clientPort") return own.client.has_value();
+    if (key == "clientPortAddress") return own.client && !wire::is_wildcard(own.client->host);
+    return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.") || key == "peerType" ||
+           key == "dynamicConfigFile";
+}
+
+bool is_continued(std::string_view line) {
+    line = trimmed(line, "\r\n");
+    return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1;
+}
+
+/// Without the lines of these numbers and those that continue them. Another line can be appended.
+std::string without_lines(std::string_view text, const std::set<std::size_t>& numbers) {
+    std::string kept;
+    bool continues_dropped = false;
+    for (std::size_t number = 1; !text.empty(); ++number) {
+        const auto end = std::min(text.find_first_of("\r\n"), text.size() - 1);
+        const auto line = text.substr(0, end + (text.substr(end).starts_with("\r\n") ? 2 : 1));
+        text.remove_prefix(line.size());
+        const bool dropped = continues_dropped || numbers.contains(number);
+        continues_dropped = dropped && is_continued(line);
+        if (!dropped) kept += line;
+    }
+    if (!kept.empty() && !kept.ends_with('\n')) kept += '\n';
+    return is_continued(kept) && !kept.ends_with("\n\n") ? kept + '\n' : kept;
+}
+
+std::string property_value(std::string_view text) {
+    std::string value;
+    for (const char c : text) value += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : c == '\r' ? "\\r" : std::string(1, c);
+    return value;
+}
+
+}  // namespace
+
+Result<EnsembleLines> read_dynamic_file(const fs::path& file) {
+    const auto text = text_in(file);
+    if (!text) return std::unexpected(text.error());
+    const auto name = file.filename().string();
+    const auto properties = parse_properties(*text, name);
+    if (!properties) return std::unexpected(properties.error());
+    EnsembleLines lines;
+    for (const auto& [key, value, line] : *properties)
+        if (const auto added = lines.add(key, value); !added)
+            return failure(ErrorKind::kBadConfig, fmt::format("{}:{}: {}={} {}", name, line, printable(key),
+                                                              printable(value), added.error().where));
+    if (lines.servers.empty()) return failure(ErrorKind::kBadConfig, file.string() + ": has no server lines");
+    lines.version =
+        name.contains('.') ? wire::parse_version(name.substr(name.rfind('.') + 1)).value_or(Zxid{}) : Zxid{};
+    return lines;
+}
+
+Result<fs::path> write_dynamic_file(const fs::path& static_file, const EnsembleLines& lines) {
+    std::error_code ignored;
+    fs::path file = fs::absolute(static_file, ignored).string() + ".dynamic." + wire::version_text(lines.version);
+    if (read_dynamic_file(file) == lines) return file;
+    if (auto written = storage::replace_file(storage::real_file_system(), file, lines_text_of(lines)); !written)
+        return std::unexpected(written.error());
+    return file;
+}
+
+Result<void> write_config_files(const fs::path& static_file, const EnsembleLines& lines, ServerId self) {
+    std::error_code error;
+    const auto target = fs::canonical(static_file, error);  // a link stays a link
+    if (error || ::access(target.c_str(), W_OK) != 0)
+        return std::unexpected(storage::system_error(error ? error.value() : errno, static_file, "write"));
+    const auto dynamic_file = write_dynamic_file(static_file, lines);
+    if (!dynamic_file) return std::unexpected(dynamic_file.error());
+    const auto text = text_in(target);
+    if (!text) return std::unexpected(text.error());
+    const auto properties = parse_properties(*text, static_file.string());
+    if (!properties) return std::unexpected(properties.error());
+
+    std::set<std::size_t> dropped;
+    for (const auto& property : *properties) {
+        if (property.key == "dynamicConfigFile" && property.value == dynamic_file->string()) return {};
+        if (is_about_members(property.key, lines.servers.at(self))) dropped.insert(property.line);
+    }
+    if (std::ranges::count(*properties, "dynamicConfigFile", &Property::key) == 0)
+        if (auto saved =
+                replace_like(dynamic_file->parent_path() / (static_file.filename().string() + ".bak"), *text, target);
+            !saved)
+            return saved;
+    const auto line = "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n";
+    return replace_like(target, without_lines(*text, dropped) + line, target);
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,212 @@
+#include "wire/server_lines.hpp"
+
+#include "base/config_number.hpp"
+#include "base/host_port.hpp"
+#include "base/text.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <utility>
+
+namespace zabd::wire {
+namespace {
+
+constexpr const char* kForm = "is not of the form host:quorumPort:electionPort[:role][;[clientHost:]clientPort]";
+constexpr const char* kAnyAddress = "0.0.0.0";
+constexpr const char* kNoAddress = "127.0.0.1";  // Java's meaning of an empty host name
+constexpr std::size_t kHostBytesMax = 255;
+constexpr std::int64_t kWeightMax = std::numeric_limits<std::int32_t>::max();
+
+std::unexpected<Error> bad_line(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
+
+std::string id_text(ServerId id) { return std::to_string(static_cast<std::uint32_t>(id)); }
+
+std::optional<std::uint16_t> port_in(std::string_view text) {
+    const auto port = config_number(text);
+    if (!port || *port < 0 || *port > std::numeric_limits<std::uint16_t>::max()) return std::nullopt;
+    return static_cast<std::uint16_t>(*port);
+}
+
+/// Hosts are written into configuration files and log lines, where other characters would have a meaning.
+bool may_be_host(std::string_view host) {
+    const auto plain = [](char c) { return c > ' ' && c < '\x7f' && !std::string_view("\\,;=[]").contains(c); };
+    return host.size() <= kHostBytesMax && std::ranges::all_of(host, plain);
+}
+
+Result<EnsembleServer> parse_peer_part(std::string_view text) {
+    const auto parts = split_host_port(text);
+    if (!parts || parts->size() < 3 || parts->size() > 4 || parts->front().empty()) {
+        return bad_line(kForm);
+    }
+    const auto quorum_port = port_in((*parts)[1]);
+    const auto election_port = port_in((*parts)[2]);
+    if (!quorum_port || !election_port) return bad_line(kForm);
+    const auto role = parts->size() == 4 ? lowered((*parts)[3]) : "participant";
+    if (role != "observer" && role != "participant") {
+        return bad_line("has an unknown role: write participant or observer");
+    }
+    if (*quorum_port == 0 || *election_port == 0) {
+        return bad_line("has a port 0. Choose a fixed port, because the other servers connect to it");
+    }
+    if (*quorum_port == *election_port) {
+        return bad_line("has the same quorum port and election port. Choose two different ports");
+    }
+    return EnsembleServer{.host = parts->front(),
+                          .quorum_port = *quorum_port,
+                          .election_port = *election_port,
+                          .observer = role == "observer",
+                          .client = {}};
+}
+
+Result<Endpoint> parse_client_part(std::string_view text) {
+    const auto parts = split_host_port(text);
+    const auto port = parts && !parts->empty() ? port_in(parts->back()) : std::nullopt;
+    if (!port || parts->size() > 2) return bad_line(kForm);
+    if (parts->size() == 1) return Endpoint{.host = kAnyAddress, .port = *port};
+    return Endpoint{.host = parts->front().empty() ? kNoAddress : parts->front(), .port = *port};
+}
+
+std::set<ServerId> servers_of_kind(const EnsembleLines& lines, bool observer) {
+    std::set<ServerId> servers;
+    for (const auto& [id, server] : lines.servers) {
+        if (server.observer == observer) servers.insert(id);
+    }
+    return servers;
+}
+
+Result<void> add_group(std::string_view number, std::string_view value, EnsembleLines& lines) {
+    const auto group = config_number(number);
+    if (!group) return bad_line("has an invalid group number. Write a line such as group.1=1:2:3");
+    const auto items = split_host_port(value);
+    if (!items || items->empty())
+        return bad_line("contains no servers. List their numbers, such as 1:2:3, or remove the line");
+    for (const auto& item : *items) {
+        const auto id = parse_server_number(item);
+        if (!id) return bad_line("is not a list of server numbers with colons, such as 1:2:3");
+        lines.groups[*group].insert(*id);
+    }
+    return {};
+}
+
+}  // namespace
+
+bool is_wildcard(std::string_view host) { return host.find_first_not_of("0.:") == host.npos; }
+
+std::optional<Endpoint> EnsembleServer::for_clients() const {
+    if (!client) return std::nullopt;
+    return Endpoint{.host = is_wildcard(client->host) ? host : client->host, .port = client->port};
+}
+
+Result<EnsembleServer> parse_server(std::string_view text) {
+    if (text.find('|') != text.npos) {
+        return bad_line("has several addresses for one server, which zabd does not support yet. Keep one of them");
+    }
+    const auto semicolon = text.find(';');
+    auto server = parse_peer_part(text.substr(0, semicolon));
+    const auto client_part = semicolon == text.npos ? std::string_view() : text.substr(semicolon + 1);
+    if (!server || client_part.empty()) return server;  // accepts a ; at the end, which templates may leave
+    auto client = parse_client_part(client_part);
+    if (!client) return std::unexpected(client.error());
+    server->client = std::move(*client);
+    return server;
+}
+
+std::set<ServerId> EnsembleLines::voters() const { return servers_of_kind(*this, false); }
+std::set<ServerId> EnsembleLines::observers() const { return servers_of_kind(*this, true); }
+
+std::optional<ServerId> parse_server_number(std::string_view text) {
+    return server_id(config_number(text).value_or(-1));
+}
+
+Result<void> EnsembleLines::add(std::string_view key, std::string_view value) {
+    if (key == "version") {
+        const auto parsed = parse_version(value);
+        if (!parsed) return bad_line("is not a hexadecimal number");
+        version = *parsed;
+        return {};
+    }
+    const auto number = key.substr(key.find('.') + 1);
+    if (key.starts_with("group.")) return add_group(number, value, *this);
+    if (!key.starts_with("server.") && !key.starts_with("weight."))
+        return bad_line("is none of server.N, group.N and weight.N");
+    const auto id = parse_server_number(number);
+    if (!id) return bad_line("has an invalid server number. Use a number from 0 to 2147483647");
+    if (key.starts_with("weight.")) {
+        const auto weight = config_number(value).value_or(-1);
+        if (weight < 0 || weight > kWeightMax) return bad_line("is not a number from 0 to 2147483647");
+        weights[*id] = weight;
+        return {};
+    }
+    auto server = parse_server(value);
+    if (!server) return std::unexpected(server.error());
+    servers.insert_or_assign(*id, std::move(*server));
+    return {};
+}
+
+std::vector<std::string_view> list_items(std::string_view text) {
+    std::vector<std::string_view> items;
+    while (!text.empty()) {
+        const auto item = text.substr(0, text.find_first_of(",\r\n"));
+        text.remove_prefix(std::min(item.size() + 1, text.size()));
+        if (!trimmed(item).empty()) items.push_back(trimmed(item));
+    }
+    return items;
+}
+
+Result<EnsembleLines> parse_server_lines(std::string_view text) {
+    EnsembleLines lines;
+    for (const auto line : list_items(text)) {
+        const auto equals = line.find('=');
+        const auto value = equals == line.npos ? std::string_view() : trimmed(line.substr(equals + 1));
+        if (auto added = lines.add(trimmed(line.substr(0, equals)), value); !added)
+            return bad_line(printable(line) + " " + added.error().where);
+    }
+    for (const auto& [id, server] : lines.servers)
+        if (!may_be_host(server.host) || (server.client && !may_be_host(server.client->host)))
+            return bad_line(printable(server_line(id, server)) + " has an invalid host name");
+    return lines;
+}
+
+std::string server_key(ServerId id) { return "server." + id_text(id); }
+
+std::string server_line(ServerId id, const EnsembleServer& server) {
+    auto text = server_key(id) + "=" + host_port_text(server.host, server.quorum_port) + ":" +
+                std::to_string(server.election_port) + (server.observer ? ":observer" : ":participant");
+    return server.client ? text + ";" + host_port_text(server.client->host, server.client->port) : text;
+}
+
+std::string lines_text_of(const EnsembleLines& lines) {
+    std::string text;
+    for (const auto& [id, server] : lines.servers) text += server_line(id, server) + "\n";
+    for (const auto& [group, servers] : lines.groups) {
+        text += "group." + std::to_string(group) + "=";
+        for (const auto server : servers) text += id_text(server) + ":";
+        text.back() = '\n';
+    }
+    for (const auto& [id, weight] : lines.weights)
+        text += "weight." + id_text(id) + "=" + std::to_string(weight) + "\n";
+    return text;
+}
+
+std::string config_text_of(const EnsembleLines& lines) {
+    return lines_text_of(lines) + "version=" + version_text(lines.version);
+}
+
+std::string version_text(Zxid version) { return hex(version).substr(2); }
+
+std::optional<Zxid> parse_version(std::string_view text) {
+    std::int64_t version = 0;
+    const auto* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data(), end, version, 16);
+    if (error != std::errc() || stop != end || version < 0) return std::nullopt;
+    return Zxid{static_cast<std::uint64_t>(version)};
+}
+
+Zxid version_in(std::string_view config_text) {
+    constexpr std::string_view kKey = "version=";
+    const auto at = config_text.rfind(kKey);
+    return at == config_text.npos ? Zxid{} : parse_version(config_text.substr(at + kKey.size())).value_or(Zxid{});
+}
+
+}  // namespace zabd::wire

@@ -1,0 +1,141 @@
+#include "zab/configuration.hpp"
+
+#include "base/config_number.hpp"
+#include "base/host_port.hpp"
+#include "base/text.hpp"
+#include "wire/jute.hpp"
+#include "wire/requests.hpp"
+#include "wire/txns.hpp"
+
+#include <map>
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+using wire::EnsembleLines;
+using wire::server_key;
+
+std::unexpected<Error> invalid(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
+
+std::string digits_of(ServerId server) { return std::to_string(static_cast<std::uint32_t>(server)); }
+
+/// A session id begins with the last byte of the number of the server that created the session.
+Result<void> check_numbers(const EnsembleLines& lines) {
+    std::map<std::uint8_t, ServerId> seen;
+    for (const auto& [id, server] : lines.servers) {
+        if (session_byte(id) == kNoSessionByte)
+            return invalid(server_key(id) + " needs another number: " + digits_of(id) +
+                           " modulo 256 is 255, which is reserved for TTL nodes and cannot begin a session id");
+        if (const auto [other, is_new] = seen.emplace(session_byte(id), id); !is_new)
+            return invalid(server_key(other->second) + " and " + server_key(id) +
+                           " could create sessions with the same id, because their numbers are equal modulo 256. "
+                           "Change one of the numbers");
+    }
+    return {};
+}
+
+Result<Membership> membership_by_groups(const EnsembleLines& lines) {
+    const auto voters = lines.voters();
+    std::map<ServerId, std::int64_t> group_of_voter;
+    std::int64_t weight = 0;
+    for (const auto& [group, servers] : lines.groups) {
+        for (const auto server : servers) {
+            if (!group_of_voter.emplace(server, group).second)
+                return invalid(server_key(server) + " is in two groups. Remove it from one of them");
+            if (!voters.contains(server))
+                return invalid("group." + std::to_string(group) + " contains server " + digits_of(server) +
+                               ", which is not a participant. Remove it from the group");
+            weight += lines.weights.contains(server) ? lines.weights.at(server) : 1;
+        }
+    }
+    for (const auto voter : voters)
+        if (!group_of_voter.contains(voter))
+            return invalid(server_key(voter) + " is a participant, but in no group. Add it to one");
+    if (weight == 0)
+        return invalid("all participants have weight 0, so none can lead. Give at least one of them a weight above 0");
+    return Membership(group_of_voter, lines.weights, lines.observers());
+}
+
+/// As in ZooKeeper, wildcard and loopback addresses may repeat: each machine has its own.
+Result<void> check_addresses(const EnsembleLines& lines) {
+    std::map<std::string, ServerId> owners;
+    for (const auto& [id, server] : lines.servers) {
+        for (const auto& [host, port] :
+             {wire::Endpoint{server.host, server.quorum_port}, wire::Endpoint{server.host, server.election_port},
+              server.client.value_or(wire::Endpoint{})}) {
+            if (wire::is_wildcard(host) || is_loopback(host)) continue;
+            if (const auto [owner, is_new] = owners.emplace(host_port_text(lowered(host), port), id); !is_new)
+                return invalid(server_key(id) + " has the address " + owner->first + ", which " +
+                               server_key(owner->second) + " uses already");
+        }
+    }
+    return {};
+}
+
+Result<EnsembleLines> with_increment(EnsembleLines lines, const wire::ReconfigRequest& request) {
+    if (!lines.groups.empty()) return invalid("the members are in groups, so a change must list all of them");
+    for (const auto item : wire::list_items(request.leaving.value_or(""))) {
+        const auto leaving = config_number(item);
+        if (!leaving) return failure(ErrorKind::kMalformed, printable(item) + " is not the number of a server");
+        if (const auto id = server_id(*leaving)) lines.servers.erase(*id);
+    }
+    auto joining = wire::parse_server_lines(request.joining.value_or(""));
+    if (!joining) return joining;
+    if (!joining->groups.empty() || !joining->weights.empty())
+        return invalid("a change of groups or weights must list all members");
+    for (const auto& [id, server] : joining->servers) {
+        if (!server.client) return invalid(server_key(id) + " has no client port. Add it, such as ;2181");
+        lines.servers.insert_or_assign(id, server);
+    }
+    return lines;
+}
+
+}  // namespace
+
+Result<Membership> membership_of(const EnsembleLines& lines) {
+    if (lines.servers.empty()) return invalid("there are no servers. At least one must be a participant");
+    if (lines.voters().empty()) return invalid("all servers are observers. At least one must be a participant");
+    if (auto checked = check_numbers(lines); !checked) return std::unexpected(checked.error());
+    for (const auto& [server, weight] : lines.weights)
+        if (!lines.servers.contains(server))
+            return invalid("weight." + digits_of(server) + " has no line " + server_key(server) +
+                           ". Remove the weight or add the server");
+    if (!lines.groups.empty()) return membership_by_groups(lines);
+    if (!lines.weights.empty())
+        return invalid("weight lines need group lines, but there are none. Add the groups or remove the weights");
+    return Membership(lines.voters(), lines.observers());
+}
+
+Result<Configuration> Configuration::of(const EnsembleLines& lines) {
+    auto membership = membership_of(lines);
+    if (!membership) return std::unexpected(membership.error());
+    return Configuration{.lines = lines, .membership = std::move(*membership), .text = config_text_of(lines)};
+}
+
+Result<Configuration> Configuration::parse(std::string_view text) {
+    const auto lines = wire::parse_server_lines(text);
+    if (!lines) return std::unexpected(lines.error());
+    return of(*lines);
+}
+
+Result<Configuration> changed(const EnsembleLines& members, const wire::ReconfigRequest& request, Zxid version) {
+    auto lines =
+        request.new_members ? wire::parse_server_lines(*request.new_members) : with_increment(members, request);
+    if (!lines) return std::unexpected(lines.error());
+    if (auto checked = check_addresses(*lines); !checked) return std::unexpected(checked.error());
+    lines->version = version;
+    return Configuration::of(*lines);
+}
+
+std::optional<std::string_view> members_in_txn(std::string_view txn) {
+    wire::Decoder in(txn);
+    wire::TxnHeader header;
+    wire::decode(in, header);
+    if (in.failed() || header.type != wire::OpCode::kReconfig) return std::nullopt;
+    wire::SetDataTxn set;
+    wire::decode(in, set);
+    return set.data.value_or("");
+}
+
+}  // namespace zabd::zab

@@ -1,0 +1,40 @@
+// One version of the members of an ensemble, checked; and the version that a reconfig request makes of it.
+//
+// Errors    ErrorKind::kBadConfig, in whole sentences.
+#pragma once
+
+#include "base/result.hpp"
+#include "wire/server_lines.hpp"
+#include "zab/membership.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::wire {
+struct ReconfigRequest;
+}
+
+namespace zabd::zab {
+
+/// Checks the lines, and returns the voters, observers, groups and weights.
+Result<Membership> membership_of(const wire::EnsembleLines& lines);
+
+struct Configuration {
+    wire::EnsembleLines lines;
+    Membership membership;
+    std::string text;
+
+    static Result<Configuration> of(const wire::EnsembleLines& lines);
+    static Result<Configuration> parse(std::string_view text);
+    [[nodiscard]] Zxid version() const { return lines.version; }
+};
+
+/// The members after the request, whose condition on the version is not looked at. ErrorKind::kMalformed: a server that
+/// shall leave is not named by a number.
+Result<Configuration> changed(const wire::EnsembleLines& members, const wire::ReconfigRequest& request, Zxid version);
+
+/// The new members in a reconfig transaction, as text. nullopt: it is another transaction.
+[[nodiscard]] std::optional<std::string_view> members_in_txn(std::string_view txn);
+
+}  // namespace zabd::zab

@@ -1,0 +1,86 @@
+#include "zab/members.hpp"
+
+#include "base/assert.hpp"
+#include "zab/participant.hpp"
+
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+constexpr std::string_view kBeforeAnnounced = "\n\n";
+
+/// Of a text that was checked when it came from outside.
+Configuration trusted(std::string_view text) {
+    auto members = Configuration::parse(text);
+    if (!members) fatal("cannot read the members of the ensemble: " + members.error().where);
+    return std::move(*members);
+}
+
+}  // namespace
+
+Members::Members(const Options& options, std::string_view stored)
+    : fixed_(!options.reconfigurable),
+      committed_(fixed_ ? Configuration{{}, options.membership, options.config_text} : trusted(options.config_text)),
+      joint_(committed_.membership) {
+    if (fixed_ || stored.empty()) return;
+    const auto end = stored.find(kBeforeAnnounced);
+    auto committed = trusted(stored.substr(0, end));
+    if (committed.version() != Zxid{} && committed.version() >= committed_.version()) committed_ = std::move(committed);
+    propose(std::nullopt, false);
+    if (end != stored.npos) announce(trusted(stored.substr(end)));
+}
+
+std::string Members::stored() const {
+    if (proposed_ && !logged_) return committed_.text + std::string(kBeforeAnnounced) + proposed_->text;
+    return committed_.version() == Zxid{} ? "" : committed_.text;
+}
+
+Result<void> Members::log(Zxid zxid, std::string_view txn) {
+    const auto text = fixed_ || zxid <= committed_.version() ? std::nullopt : members_in_txn(txn);
+    if (!text) return {};
+    auto members = Configuration::parse(*text);
+    if (!members) return std::unexpected(members.error());
+    if (members->version() != zxid)
+        return failure(ErrorKind::kBadConfig, "their version is not the transaction's zxid");
+    commit(zxid);
+    propose(std::move(*members), true);
+    return {};
+}
+
+void Members::truncate(Zxid up_to) {
+    if (proposed_ && logged_ && proposed_->version() > up_to) propose(std::nullopt, false);
+}
+
+void Members::commit(Zxid up_to) {
+    if (proposed_ && logged_ && proposed_->version() <= up_to) learn(*proposed_);
+}
+
+void Members::announce(Configuration members) {
+    if (fixed_ || (proposed_ && logged_ && proposed_->version() >= members.version())) return;
+    commit(members.version());
+    if (members.version() > committed_.version()) {
+        propose(std::move(members), false);
+    } else if (proposed_) {
+        propose(std::nullopt, false);  // of a leader that failed
+    }
+}
+
+void Members::commit_announced() {
+    if (proposed_ && !logged_) learn(*proposed_);
+}
+
+void Members::learn(Configuration members) {
+    if (fixed_ || members.version() <= committed_.version()) return;
+    committed_ = std::move(members);
+    propose(latest().version() > committed_.version() ? proposed_ : std::nullopt, logged_);
+}
+
+void Members::propose(std::optional<Configuration> members, bool logged) {
+    proposed_ = std::move(members);
+    logged_ = logged;
+    joint_ = proposed_ ? Membership::joint(committed_.membership, proposed_->membership) : committed_.membership;
+    ++revision_;
+}
+
+}  // namespace zabd::zab

@@ -1,0 +1,61 @@
+// The members of the ensemble as this server knows them: the committed ones, and a change that is under way.
+//
+// Source    Shraer, Reed, Malkhi, Junqueira: Dynamic Reconfiguration of Primary/Backup Clusters (2012); docs/zab.md.
+// Committed their version only grows. They may be newer than our log: other servers tell us of them.
+// Proposed  a reconfig transaction in our log that we do not know to be committed. Or members that NEWLEADER announced
+//           without such a transaction: the first version of an ensemble, or a change inside a ZooKeeper's snapshot.
+//           There is one at most, because a leader proposes a change only when the one before is committed.
+// Fixed     without reconfiguration the members are those of the options, and every change is ignored.
+#pragma once
+
+#include "zab/configuration.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::zab {
+
+struct Options;
+
+class Members {
+public:
+    /// Takes the newer of the options' members and the stored ones.
+    Members(const Options& options, std::string_view stored);
+
+    [[nodiscard]] bool fixed() const { return fixed_; }
+    [[nodiscard]] const Configuration& committed() const { return committed_; }
+    [[nodiscard]] const std::optional<Configuration>& proposed() const { return proposed_; }
+    [[nodiscard]] const Configuration& latest() const { return proposed_ ? *proposed_ : committed_; }
+    /// During a change, a quorum is one of the old members and of the new ones at once.
+    [[nodiscard]] const Membership& joint() const { return joint_; }
+    /// Grows with every change of the above.
+    [[nodiscard]] std::uint64_t revision() const { return revision_; }
+    /// For the hard state: all that a start cannot find in the log.
+    [[nodiscard]] std::string stored() const;
+
+    /// A transaction enters our log. If it has invalid members, nothing changes.
+    Result<void> log(Zxid zxid, std::string_view txn);
+    /// The log is cut after `up_to`.
+    void truncate(Zxid up_to);
+    void commit(Zxid up_to);
+    /// NEWLEADER has these members.
+    void announce(Configuration members);
+    /// The epoch of that NEWLEADER is established.
+    void commit_announced();
+    /// Another server knows these members to be committed.
+    void learn(Configuration members);
+
+private:
+    void propose(std::optional<Configuration> members, bool logged);
+
+    bool fixed_;
+    Configuration committed_;
+    std::optional<Configuration> proposed_;
+    bool logged_ = false;  // `proposed_` is a transaction in our log
+    Membership joint_;
+    std::uint64_t revision_ = 0;
+};
+
+}  // namespace zabd::zab
