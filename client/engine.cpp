@@ -48,12 +48,14 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       dial_timer_(executor_),
       quorum_timer_(executor_),
       close_timer_(executor_),
+      move_timer_(executor_),
       input_(kInputBytes) {
     if (target_.hosts.empty()) {
         bad_ = Errc::kBadArguments;
         connection_error_.set(ConnectionString::parse(connection_string).error().where);
     }
     if (target_.tls && !options_.tls) options_.tls.emplace();
+    given_ = members_ = target_.hosts;
     if (options_.shuffle_hosts) std::ranges::shuffle(target_.hosts, random_);
 }
 
@@ -136,6 +138,7 @@ void Engine::close(Handler<> handler) {
 
 /// Called after Protocol::close(): waits for the server's reply, for kCloseTimeout at most.
 void Engine::end_session() {
+    move_ = Move::kNone;
     if (!up_) return disconnect();
     close_timer_.expires_after(kCloseTimeout);
     close_timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
@@ -227,8 +230,9 @@ asio::awaitable<void> Engine::keep_connected() {
             const auto duration = backoff();
             co_await pause(duration);
             if (protocol_.over()) break;
+            add_given_hosts();
         }
-        const Host host = next_host();
+        const Host host = current_ = next_host();
         ++dialled_;
         auto login = co_await prepare_login(host);
         if (!login) continue;
@@ -336,6 +340,8 @@ void Engine::disconnect() {
     dial_timer_.cancel();
     quorum_timer_.cancel();
     close_timer_.cancel();
+    move_timer_.cancel();
+    move_ = Move::kNone;
     finish_waiters();
     set_timer();
 }
@@ -363,7 +369,7 @@ void Engine::read_input() {
 
 void Engine::write_output() {
     while (up_ && !write_waits_) {
-        const auto bytes = protocol_.to_send();
+        const auto bytes = move_ == Move::kLeaving ? std::string_view() : protocol_.to_send();
         error_code error;
         const auto size = channel_.write_some(bytes, error);
         if (size != 0) protocol_.sent(size, now());
@@ -384,7 +390,9 @@ void Engine::after_input() {
     if (up_ && protocol_.fault()) lose_connection(protocol_.fault());
     if (up_ && protocol_.greeted() && !std::exchange(greeted_, true)) report_connected();
     if (up_ && protocol_.served()) dialled_ = 0;
+    if (options_.follow_members) follow_members();
     write_output();
+    move_when_answered();
     if (!waiters_.empty()) finish_waiters();
     if (protocol_.state() == State::kConnectedReadOnly && !looking_for_quorum_) {
         looking_for_quorum_ = true;

@@ -114,6 +114,14 @@ private:
     void finish_waiters();
     void end_session();
 
+    // engine_members.cpp
+    struct MembersWatch;
+    void follow_members();
+    void read_members();
+    void set_members(std::vector<Host> members);
+    void move_when_answered();
+    void add_given_hosts();
+
     // engine_reports.cpp: errors, metrics and log lines about the connection.
     void report_unreachable(const Host& host, const std::string& why);
     void report_connected();
@@ -137,7 +145,12 @@ private:
     std::size_t next_host_ = 0;
     std::size_t dialled_ = 0;        // attempts to connect since a server last replied to a request
     Instant away_since_{};           // start of the first of these attempts
-    std::optional<Host> preferred_;  // a server with a quorum, to connect to next
+    std::optional<Host> preferred_;  // to connect to next: it has a quorum, or too few clients
+    Host current_;                   // of the last attempt
+    std::vector<Host> given_;        // in the connection string
+    std::vector<Host> members_;      // as they were read last; before that, the given ones
+    std::shared_ptr<MembersWatch> members_watch_;
+    enum class Move : std::uint8_t { kNone, kPlanned, kDue, kLeaving } move_ = Move::kNone;  // to `preferred_`
 
     Channel channel_;
     boost::asio::ip::tcp::resolver resolver_;
@@ -145,6 +158,7 @@ private:
     boost::asio::steady_timer dial_timer_;    // for keep_connected(): an attempt to connect, or a pause
     boost::asio::steady_timer quorum_timer_;  // for the search for a server with a quorum
     boost::asio::steady_timer close_timer_;   // for the server's reply to the end of the session
+    boost::asio::steady_timer move_timer_;
     Published<std::string> server_;
     Published<std::string> connection_error_;
     Count connections_, connections_refused_, connections_lost_;

@@ -54,6 +54,9 @@ struct Options {
     std::function<void(const std::string& line)> log{};
     std::optional<Tls> tls{};  // "tls://" before the connection string stands for Tls{}
     std::optional<Sasl> sasl{};
+    /// Watch /zookeeper/config, and use its members in place of the connection string. When they change, the clients
+    /// that must move for an even load do so, each at a random time within a quarter of its session's timeout.
+    bool follow_members = false;
 };
 
 }  // namespace zabd::client

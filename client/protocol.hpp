@@ -105,6 +105,8 @@ public:
     /// connection is no better than one that does not accept connections.
     [[nodiscard]] bool served() const { return served_; }
     [[nodiscard]] std::size_t waiting() const { return entries_.size(); }
+    /// To a request that was sent.
+    [[nodiscard]] bool awaits_reply() const { return !entries_.empty() && was_sent(entries_.front()); }
 
 private:
     struct Arming {
