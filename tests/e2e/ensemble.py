@@ -58,7 +58,11 @@ class Ensemble:
     def start(self):
         """Starts all and waits until they serve."""
         self.launch(*self.members)
-        self.await_all_in()
+        try:
+            self.await_all_in()
+        except BaseException:
+            self.kill_all()
+            raise
         return self
 
     def launch(self, *numbers):

@@ -107,6 +107,7 @@ class Server:
         self.host = HOST
         self.port = int(config["clientPort"]) if "clientPort" in config else free_port()
         self.process = None
+        self.owns_config = False    # the server rewrites zoo.cfg itself, and a start leaves it so
         self.config_file = self.directory / "zoo.cfg"
         self.log_file = self.directory / "server.log"
         self._command = [str(word) for word in command]
@@ -201,7 +202,8 @@ class Server:
 
     def launch(self, *arguments):
         """Starts the process and does not wait: for what may end, or be ended, before it serves."""
-        self.write_config()
+        if not self.owns_config:
+            self.write_config()
         self._log_start = len(self.log_text())
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(

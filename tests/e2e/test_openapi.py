@@ -150,6 +150,7 @@ CASES = {
                     ("/api/v1/watches?by=session", 200), ("/api/v1/watches?by=nothing", 400)],
     "listLocks": [("/api/v1/locks", 200), ("/api/v1/locks?below=/locks", 200), ("/api/v1/locks?below=/none", 404)],
     "readEnsemble": [("/api/v1/ensemble", 200)],
+    "changeMembers": [("/api/v1/members?now=1", 400)],
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],

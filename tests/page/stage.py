@@ -19,13 +19,16 @@ import threading
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 from kazoo.client import KazooClient  # noqa: E402
+from kazoo.security import OPEN_ACL_UNSAFE  # noqa: E402
 
 import admin  # noqa: E402
 import harness  # noqa: E402
+import mixed  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
 
 SECONDS = 20
-CONFIG = {"tickTime": 200, "maxSessionTimeout": 20000, "audit.enable": "true"}
+CONFIG = {"tickTime": 200, "maxSessionTimeout": 20000, "audit.enable": "true", "reconfigEnabled": "true",
+          **mixed.SETTINGS}
 NODES = {
     "/app": "",
     "/app/config": '{"name":"orders","replicas":3,"big":99999999999999999999,"tags":["a","b"],"on":true}',
@@ -132,6 +135,13 @@ class Stage:
         self.ensemble.launch(order["number"])
         self.ensemble.await_all_in()
         return {"leader": self.ensemble.leader()}
+
+    def permit_changes(self, _):
+        """Everybody may change the members. Tells their lines."""
+        with self._connected() as client:
+            client.add_auth("digest", mixed.SUPER_AUTH.decode())
+            client.set_acls("/zookeeper/config", OPEN_ACL_UNSAFE)
+            return {"lines": client.get("/zookeeper/config")[0].decode().splitlines()}
 
     ORDERS = {name: method for name, method in list(locals().items()) if not name.startswith("_")}
 
