@@ -103,10 +103,10 @@ def throughput(key, title, workload, times_zookeeper=1.0, beside_echo=False, of_
 # --- ensembles of three ----------------------------------------------------------------------------------------------
 
 
-def of_ensemble(key, title, workload, times_zookeeper=1.0):
+def of_ensemble(key, title, workload, times_zookeeper=1.0, **options):
     """Operations per CPU-second of all three servers, sessions spread over them."""
     def run(bench):
-        runs = bench.interleaved(ENSEMBLES, lambda servers: bench.generate(servers, workload))
+        runs = bench.interleaved(ENSEMBLES, lambda servers: bench.generate(servers, workload, **options))
         outcome = Outcome("op / CPU-s", *(median_of(runs[kind], CPU_RATE) for kind in ENSEMBLES), runs=runs)
         outcome.goals.append(Goal(f">= {times_zookeeper:g} x ZooKeeper", outcome.advantage, times_zookeeper))
         per_second = [median_of(runs[kind], "per_second") for kind in ENSEMBLES]
@@ -120,9 +120,16 @@ def ensemble_lone_write(bench):
     """One session at the leader, one write in flight."""
     runs = bench.interleaved(ENSEMBLES, lambda servers: bench.generate(servers.at_leader(), "set", sessions=1, in_flight=1))
     outcome = Outcome("us, p50", *(median_of(runs[kind], "p50_us") for kind in ENSEMBLES), lower_is_better=True, runs=runs)
-    outcome.goals.append(Goal("<= 0.5 x ZooKeeper", outcome.zabd / outcome.zookeeper, 0.5, at_most=True))
+    outcome.goals.append(Goal("<= 0.45 x ZooKeeper", outcome.zabd / outcome.zookeeper, 0.45, at_most=True))
     rates = [median_of(runs[kind], CPU_RATE) for kind in ENSEMBLES]
     outcome.goals.append(Goal("op / CPU-s >= ZooKeeper's", rates[0] / rates[1], 1))
+    return outcome
+
+
+def ensemble_few_writes(bench):
+    runs = bench.interleaved(ENSEMBLES, lambda servers: bench.generate(servers, "set", sessions=16, in_flight=1))
+    outcome = Outcome("us, p99", *(median_of(runs[kind], "p99_us") for kind in ENSEMBLES), lower_is_better=True, runs=runs)
+    outcome.goals.append(Goal("<= 0.3 x ZooKeeper", outcome.zabd / outcome.zookeeper, 0.3, at_most=True))
     return outcome
 
 
@@ -283,24 +290,30 @@ def pacing(bench):
 ROWS = [
     Row("lone-read", "lone read: 1 session, 1 in flight", lone_read),
     Row("lone-write", "lone durable set: 1 session, 1 in flight", lone_write),
-    throughput("get", "getData, 60 x 16", "get", times_zookeeper=12, beside_echo=True, of_echo=0.4),
+    throughput("get", "getData, 60 x 16", "get", times_zookeeper=28, beside_echo=True, of_echo=0.75),
+    throughput("get-1k", "getData of 1 KiB, 60 x 16", "get", times_zookeeper=25, data=1024),
     throughput("exists", "exists, 60 x 16", "exists"),
     throughput("children", "getChildren2 of 10, 60 x 16", "children"),
-    throughput("set", "setData, 60 x 16", "set", times_zookeeper=10),
-    throughput("mixed", "90% getData, 10% setData, 60 x 16", "mixed"),
-    throughput("ephemeral", "ephemeral create + delete, 60 x 16", "ephemeral"),
-    throughput("create", "create, 60 x 16", "create", times_zookeeper=10),
-    of_ensemble("ensemble-set", "three servers: setData, 60 x 16", "set", times_zookeeper=10),
+    throughput("set", "setData, 60 x 16", "set", times_zookeeper=22),
+    throughput("set-1k", "setData of 1 KiB, 60 x 16", "set", times_zookeeper=15, data=1024),
+    throughput("multi", "multi of 10 sets, 16 x 4", "multi", times_zookeeper=16, sessions=16, in_flight=4),
+    throughput("mixed", "90% getData, 10% setData, 60 x 16", "mixed", times_zookeeper=22),
+    throughput("ephemeral", "ephemeral create + delete, 60 x 16", "ephemeral", times_zookeeper=20),
+    throughput("create", "create, 60 x 16", "create", times_zookeeper=20),
+    of_ensemble("ensemble-set", "three servers: setData, 60 x 16", "set", times_zookeeper=20),
+    of_ensemble("ensemble-ephemeral", "three servers: ephemeral create + delete, 60 x 16", "ephemeral", times_zookeeper=18),
+    of_ensemble("ensemble-watch", "three servers: watch fan-out to 1,000", "watch", times_zookeeper=12, sessions=1000),
     of_ensemble("ensemble-get", "three servers: getData, 60 x 16", "get", times_zookeeper=12),
     Row("ensemble-lone-write", "three servers: lone durable set", ensemble_lone_write),
+    Row("ensemble-few-writes", "three servers: sets, 16 x 1", ensemble_few_writes),
     Row("ensemble-equal-load", "three servers: sets at half of ZooKeeper's rate", ensemble_equal_load),
-    throughput("watch", "watch fan-out to 500: events", "watch", sessions=500),
-    throughput("connect", "connect + close, 16 at once", "connect", sessions=16),
+    throughput("watch", "watch fan-out to 1,000: events", "watch", times_zookeeper=12, sessions=1000),
+    throughput("connect", "connect + close, 16 at once", "connect", times_zookeeper=5, sessions=16),
     Row("load", "bulk load of {nodes} znodes of 100 B", bulk_load),
-    of_big_tree("znode-memory", "memory with {nodes} znodes after the load", "bytes_per_znode", "B / znode", 300),
+    of_big_tree("znode-memory", "memory with {nodes} znodes after the load", "bytes_per_znode", "B / znode", 220),
     of_big_tree("znode-memory-restart", "memory with {nodes} znodes after a restart", "bytes_per_znode_after_restart",
-                "B / znode", 300),
-    of_big_tree("restart", "restart with {nodes} znodes", "restart_seconds", "s", 1.5),
+                "B / znode", 220),
+    of_big_tree("restart", "restart with {nodes} znodes", "restart_seconds", "s", 0.6),
     of_big_tree("restart-kill", "restart with {nodes} znodes after kill -9", "restart_seconds_after_kill", "s", None),
     Row("idle", "memory of an idle session", idle_sessions),
     Row("pacing", "p99 of sets over {nodes} znodes at half the saturated rate", pacing, by_default=False),

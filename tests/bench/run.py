@@ -24,6 +24,7 @@ sys.path.insert(0, str(ROOT / "tests" / "e2e"))
 
 import charts  # noqa: E402
 import contestants  # noqa: E402
+import earlier  # noqa: E402
 import harness  # noqa: E402
 import results  # noqa: E402
 import rows  # noqa: E402
@@ -181,6 +182,7 @@ def write(output, measured, failures, sizes, programs, quick):
     environment = {
         "measured": datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="minutes"),
         "quick": quick,
+        "machine": platform.node(),
         "processors": os.cpu_count(),
         "kernel": platform.release(),
         "zabd": version_of([str(programs.zabd), "--version"]),
@@ -188,6 +190,13 @@ def write(output, measured, failures, sizes, programs, quick):
         "java": f"-Xmx{contestants.ZOOKEEPER_HEAP}, otherwise as it comes",
         "sizes": dataclasses.asdict(sizes),
     }
+    ratios = {row.key: outcome.advantage for row, outcome in measured if outcome.advantage and outcome.clean}
+    lost = earlier.losses(output / "history.jsonl", environment, ratios)
+    for row, outcome in measured:
+        if row.key in lost:
+            text = f"an earlier run's {results.times(lost[row.key])}"
+            outcome.goals.append(rows.Goal(f">= {text}", outcome.advantage, lost[row.key]))
+            print(f"bench: {row.title}: {results.times(outcome.advantage)} LOSES to {text}")
     (output / "performance.md").write_text(results.table(measured, failures, environment))
     (output / "performance.json").write_text(results.as_json(measured, failures, environment))
     charts.write_ratios(output / "ratios.svg", measured)

@@ -6,6 +6,7 @@ import pytest
 
 import client_library
 import contestants
+import earlier
 
 SHORT = {"seconds": 0.3, "warm_up": 0.1, "sessions": 4, "nodes": 100, "parents": 10}
 
@@ -23,7 +24,7 @@ def zabd(programs, tmp_path_factory):
 
 
 @pytest.mark.parametrize(
-    "workload", ["get", "exists", "children", "set", "mixed", "create", "ephemeral", "watch", "connect"])
+    "workload", ["get", "exists", "children", "set", "mixed", "multi", "create", "ephemeral", "watch", "connect"])
 def test_a_workload_runs_without_errors(programs, zabd, workload):
     run = programs.generate(zabd, workload, **SHORT)
     assert run["ok"] and run["errors"] == {}
@@ -77,3 +78,11 @@ def test_a_server_that_is_not_there_is_an_error(programs, zabd):
 def test_a_client_library_is_measured(programs, zabd, library, operation):
     run = client_library.measure(programs.client, zabd, library, operation, seconds=0.3, in_flight=4)
     assert run["operations"] > 0 and run["cpu_us_per_operation"] > 0
+
+
+def test_a_row_that_loses_to_an_earlier_run_of_this_machine_is_found(tmp_path):
+    file, here = tmp_path / "history.jsonl", dict.fromkeys(earlier.SAME, "here")
+    assert earlier.losses(file, {**here, "machine": "faster"}, {"get": 99}) == {}
+    assert earlier.losses(file, here, {"get": 20, "set": 10}) == {}
+    assert earlier.losses(file, here, {"get": 19, "set": 7, "new": 1}) == {"set": 10}
+    assert earlier.losses(file, here, {"set": 7}) == {"set": 10}

@@ -9,15 +9,21 @@ reads, and calls sync, which travels between the members as their heartbeats do.
 """
 
 import argparse
+import collections
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import resource
+import selectors
+import socket
+import ssl
 import statistics
 import sys
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Generator, Iterator
+from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
@@ -32,13 +38,14 @@ SESSIONS, IN_FLIGHT = 60, 16
 SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbeats
 CALM_SECONDS = 3
 READ_SECONDS = 5
-HANDSHAKES_AT_ONCE = 100    # keeps the processors busy; with thousands this program itself misses the server's timeout
+CROWD_SECONDS_MAX = 60
 
 
 def settings(certificates: secured.Certificates) -> dict[str, str]:
     return secured.secure_settings(certificates, **{
         "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory", "ssl.trustStore.type": "PEM",
-        "secureClientPortAddress": harness.HOST, "maxSessionTimeout": str(SESSION_MS)})
+        "secureClientPortAddress": harness.HOST, "maxSessionTimeout": str(SESSION_MS),
+        "clientPortListenBacklog": "8192"})
 
 
 def reads_per_cpu_second(server: harness.Server, certificates: secured.Certificates, seconds: float) -> float:
@@ -58,22 +65,45 @@ def reads_per_cpu_second(server: harness.Server, certificates: secured.Certifica
     return reads / (contestants.cpu_seconds(server.pid) - used)
 
 
+def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Iterator[ssl.SSLSocket | wire.ConnectResponse]:
+    """One client. Yields its socket whenever it waits for input, and at last the server's answer. Like a real client it
+    begins again if the server closes the connection."""
+    while True:
+        plain = socket.create_connection((harness.HOST, port))
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        plain.setblocking(False)
+        with (contextlib.suppress(OSError),
+              tls.wrap_socket(plain, server_hostname=harness.HOST, do_handshake_on_connect=False) as link):
+            yield from patiently(link, link.do_handshake)
+            link.send(wire.frame(request))
+            if answer := (yield from patiently(link, link.recv)):
+                yield wire.decode_connect_response(answer[4:])
+
+
+def patiently(link: ssl.SSLSocket, call: Callable[[], Any]) -> Generator[ssl.SSLSocket, None, Any]:
+    while True:
+        try:
+            return call()
+        except ssl.SSLWantReadError:
+            yield link
+
+
 def crowd(port: int, certificates: secured.Certificates, requests: list[bytes]) -> list[wire.ConnectResponse]:
-    """In a process of its own, with the lowest priority: real clients have other machines."""
-    tls = secured.context(certificates, certificates.app)
-    links = []
-
-    def connect(request: bytes) -> wire.ConnectResponse:
-        links.append(link := wire.RawConnection(harness.HOST, port))
-        link.socket = tls.wrap_socket(link.socket, server_hostname=harness.HOST)
-        link.send_frame(request)
-        return wire.decode_connect_response(link.receive_frame())
-
+    """All begin before any goes on. In a process of its own, with the lowest priority: real clients have other
+    machines. Returns the answers that have come within CROWD_SECONDS_MAX."""
     os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
-    with concurrent.futures.ThreadPoolExecutor(HANDSHAKES_AT_ONCE) as threads:
-        sessions = list(threads.map(connect, requests))
-    for link in links:
-        link.abort()
+    tls, end = secured.context(certificates, certificates.app), time.monotonic() + CROWD_SECONDS_MAX
+    clients = [reconnecting(port, tls, request) for request in requests]
+    sessions: list[wire.ConnectResponse] = []
+    ready = collections.deque(clients)
+    with selectors.DefaultSelector() as waiting:
+        while len(sessions) < len(clients) and time.monotonic() < end:
+            if not ready:
+                ready.extend(waiting.unregister(key.fd).data for key, _ in waiting.select(1))
+            elif isinstance(step := next(client := ready.popleft()), ssl.SSLSocket):
+                waiting.register(step, selectors.EVENT_READ, client)
+            else:
+                sessions.append(step)
     return sessions
 
 
@@ -101,7 +131,7 @@ def handshakes(server: harness.Server, certificates: secured.Certificates, clien
             back = other.submit(crowd, port, certificates, again)
             busy = p99_ms(plain, back.done)
             results.append((time.monotonic() - began, calm[0], busy[0], calm[1], busy[1]))
-            lost += sum(session.timeout_ms <= 0 for session in back.result())
+            lost += clients - sum(session.timeout_ms > 0 for session in back.result())
     return "{:.1f} | {:.2f}, {:.2f} | {:.2f}, {:.2f} | {}".format(*map(statistics.median, zip(*results)), lost)
 
 
@@ -128,7 +158,7 @@ def main() -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     print("| server | reads for each CPU-second | all back after s | p99 of reads in ms: calm, meanwhile "
-          "| p99 of syncs in ms: calm, meanwhile | sessions lost |\n| --- | --- | --- | --- | --- | --- |")
+          "| p99 of syncs in ms: calm, meanwhile | not back |\n| --- | --- | --- | --- | --- | --- |")
     for kind in arguments.kind or KINDS:
         with tempfile.TemporaryDirectory(prefix="zabd-tls-") as directory:
             print(measure(kind, pathlib.Path(directory), arguments), flush=True)

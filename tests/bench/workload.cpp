@@ -37,6 +37,9 @@ public:
     void set(std::string_view path, Xid xid, std::string& out) const {
         append_request(out, xid, OpCode::kSetData, wire::SetDataRequest{.path = path, .data = data_, .version = -1});
     }
+    void multi_set(const std::vector<std::string>& paths, Xid xid, std::string& out) const {
+        append_request(out, xid, OpCode::kMulti, Sets{paths, data_});
+    }
     void create(std::string_view path, CreateMode mode, Xid xid, std::string& out) {
         append_request(out, xid, OpCode::kCreate, BorrowingCreate{path, data_, acl_, mode});
     }
@@ -45,6 +48,15 @@ public:
     }
 
 private:
+    struct Sets {
+        const std::vector<std::string>& paths;
+        const std::string& data;
+        static void fields(const Sets& self, auto&& visit) {
+            const wire::MultiHeader header{OpCode::kSetData, false, wire::ErrorCode::kSystemError};
+            for (const auto& path : self.paths) visit(header, wire::SetDataRequest{path, self.data, -1});
+            visit(wire::kMultiEnd);
+        }
+    };
     /// wire::CreateRequest owns its ACL, which would be copied for each request.
     struct BorrowingCreate {
         std::string_view path;
@@ -83,6 +95,24 @@ private:
     unsigned write_percent_;
     Draw draw_{kSeed};
     std::string path_;
+};
+
+class MultiOfSets : public Workload {
+public:
+    explicit MultiOfSets(const Tree& tree) : tree_(tree), requests_(tree.data_bytes), paths_(kSets) {}
+
+    bool next(std::size_t, Xid xid, std::string& out) override {
+        for (auto& path : paths_) node_path(tree_, draw_.below(tree_.nodes), path);
+        requests_.multi_set(paths_, xid, out);
+        return true;
+    }
+
+private:
+    static constexpr std::size_t kSets = 10;
+    Tree tree_;
+    Requests requests_;
+    Draw draw_{kSeed};
+    std::vector<std::string> paths_;
 };
 
 class Children : public Workload {
@@ -192,6 +222,7 @@ const std::vector<std::pair<std::string, Make>>& workloads() {
         {"children", [](const auto& options) { return std::make_unique<Children>(options.tree); }},
         {"set", over_nodes(OpCode::kGetData, 100)},
         {"mixed", [](const auto& options) { return over_nodes(OpCode::kGetData, options.write_percent)(options); }},
+        {"multi", [](const auto& options) { return std::make_unique<MultiOfSets>(options.tree); }},
         {"create", creating(CreateMode::kPersistent)},
         {"ephemeral", creating(CreateMode::kEphemeral)},
     };
@@ -209,7 +240,7 @@ std::string_view parent_path(std::size_t parent, std::string& buffer) {
 
 std::string_view node_path(const Tree& tree, std::size_t node, std::string& buffer) {
     parent_path(node % tree.parents, buffer);
-    buffer += "/n";
+    buffer += tree.data_bytes == Tree{}.data_bytes ? "/n" : "/o";  // runs on one server do not resize the usual nodes
     append_number(buffer, node, 7);
     return buffer;
 }

@@ -26,7 +26,7 @@ struct WorkloadOptions {
     std::string tag{};            // in the names of nodes that the run creates; unlike that of any other run
 };
 
-/// Names that make_workload() takes: get, exists, children, set, mixed, create, ephemeral.
+/// Names that make_workload() takes: get, exists, children, set, mixed, multi, create, ephemeral.
 std::vector<std::string> workload_names();
 std::unique_ptr<Workload> make_workload(const std::string& name, const WorkloadOptions& options);
 
