@@ -184,7 +184,10 @@ ClientServer::ClientServer(asio::io_context& io, const ServerOptions& options, C
 ClientServer::~ClientServer() { connections_->abandon(); }
 
 Result<void> ClientServer::listen(const std::string& address, std::uint16_t port) {
-    if (connections_->listener && connections_->listener->port() == port) connections_->listener.reset();
+    if (connections_->listener && connections_->listener->port() == port) {  // it has to make way
+        if (auto trial = open_listener(address, 0, false); !trial) return std::unexpected(trial.error());
+        connections_->listener.reset();
+    }
     auto listener = open_listener(address, port, false);
     if (!listener) return std::unexpected(listener.error());
     connections_->listener = std::move(*listener);

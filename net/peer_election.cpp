@@ -201,6 +201,9 @@ void PeerElection::Impl::Peer::connect() {
 
 void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
     dial_.reset();
+    // For a member, the address in a hello holds for one call.
+    for (const auto& member : mesh_.options.peers)
+        if (member.server == address_.server) address_ = member;
     const auto& accepted = outcome.socket;
     if (accepted.descriptor < 0) {
         connect_later();

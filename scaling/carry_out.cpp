@@ -113,7 +113,7 @@ asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& membe
     for (const auto& entry : members.servers) {
         if (entry.second.observer || !entry.second.client) continue;
         const auto found = co_await probe(entry.second);
-        if (!found.serves()) away.insert(entry.first);
+        if (!found.serves() || found.id.value_or(entry.first) != entry.first) away.insert(entry.first);
     }
     co_return away;
 }

@@ -38,10 +38,10 @@ Result<Change> Change::parse(std::string_view add, std::string_view remove) {
 
 Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change) {
     const auto& [add, remove] = change;
-    if (remove && !members.servers.contains(*remove))
-        return failure(ErrorKind::kBadConfig, wire::server_key(*remove) + " is not a member");
     const auto known = add ? members.servers.find(add->id) : members.servers.end();
     const bool is_there = known != members.servers.end() && as_observer(known->second) == as_observer(add->server);
+    if (remove && !members.servers.contains(*remove) && !(is_there && known->second == add->server))
+        return failure(ErrorKind::kBadConfig, wire::server_key(*remove) + " is not a member");
     if (known != members.servers.end() && (!is_there || remove == add->id))
         return failure(ErrorKind::kBadConfig,
                        wire::server_line(add->id, known->second) +

@@ -9,18 +9,19 @@
 
 namespace zabd::server {
 
-MembersExport::MembersExport(const Config& config)
-    : file_(config.file), data_dir_(config.data_dir), self_(config.ensemble->self) {}
-
-void MembersExport::write(const EnsembleLines& lines) {
-    if (file_.empty() || lines.version == Zxid{} || !lines.servers.contains(self_)) return;
-    boost::asio::post(thread_, [this, lines] { write_now(lines); });
+void MembersExport::write(const Config& config, EnsembleLines lines) {
+    if (config.file.empty() || lines.version == Zxid{}) return;
+    if (const auto [own, added] = lines.servers.emplace(config.ensemble->self, config.ensemble->own()); added) {
+        own->second.observer = true;
+        lines.version = {};
+    }
+    boost::asio::post(thread_, [this, config, lines = std::move(lines)] { write_now(config, lines); });
 }
 
-void MembersExport::write_now(const EnsembleLines& lines) {
-    const auto written = write_config_files(file_, lines, self_);
+void MembersExport::write_now(const Config& config, const EnsembleLines& lines) {
+    const auto written = write_config_files(config, lines);
     if (written) return;
-    const auto instead = write_dynamic_file(data_dir_ / file_.filename(), lines);
+    const auto instead = write_dynamic_file(config.data_dir / config.file.filename(), lines);
     if (!instead)
         return spdlog::warn("no file shows the new members: {}; {}", written.error().where, instead.error().where);
     if (!std::exchange(told_read_only_, true))

@@ -9,24 +9,18 @@
 
 #include <boost/asio/thread_pool.hpp>
 
-#include <filesystem>
-
 namespace zabd::server {
 
 class MembersExport {
 public:
-    explicit MembersExport(const Config& config);
     ~MembersExport() { thread_.join(); }
 
-    /// A server that is not one of the members keeps its files: it needs its own line to start.
-    void write(const EnsembleLines& lines);
+    /// A server that is not one of the members needs a line to start, and gets the files of one that shall join.
+    void write(const Config& config, EnsembleLines lines);
 
 private:
-    void write_now(const EnsembleLines& lines);
+    void write_now(const Config& config, const EnsembleLines& lines);
 
-    std::filesystem::path file_;
-    std::filesystem::path data_dir_;
-    ServerId self_;
     bool told_read_only_ = false;
     boost::asio::thread_pool thread_{1};
 };

@@ -263,7 +263,7 @@ void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
     if (config_.reconfig_enabled) {
         config_.set_members(core_->members().committed());
-        members_export_.emplace(config_);
+        members_export_.emplace();
         links.admits_guests = true;
     }
     peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_);
@@ -373,7 +373,7 @@ void Runtime::Impl::carry_out(core::MembersChanged&) {
     if (std::exchange(members_reported_, members.version()) == members.version()) return;
     client_port_moves_ = client_port_moves_ || listens_at != std::pair(config_.client_address, config_.client_port);
     move_client_port();
-    members_export_->write(members.lines);
+    members_export_->write(config_, members.lines);
     if (observer_) observer_->on_members(members);
     const bool member = members.lines.servers.contains(config_.ensemble->self);
     spdlog::info("members {}{}", fmt::join(wire::list_items(members.text), " "),

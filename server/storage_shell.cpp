@@ -1,6 +1,7 @@
 #include "server/storage_shell.hpp"
 
 #include "base/assert.hpp"
+#include "server/config/dynamic_files.hpp"
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "storage/log/sync_probe.hpp"
@@ -63,6 +64,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         spdlog::info("loading the checkpoint: nodes={} of {}", progress.nodes, progress.nodes_total);
     };
     const auto on_state = [&](const storage::RecoveredState& found, storage::Checkpoint& into) -> Result<void> {
+        if (auto fitting = check_stored_members(config_, found.hard_state.members); !fitting) return fitting;
         loading_ = &into;
         auto recovered = restorer.finish(found.checkpoint);
         if (!recovered) return std::unexpected(recovered.error());

@@ -7,6 +7,7 @@
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -107,6 +108,16 @@ Result<Membership> membership_of(const EnsembleLines& lines) {
     return Membership(lines.voters(), lines.observers());
 }
 
+Result<void> check_hosts(const EnsembleLines& lines) {
+    const auto is_local = [](const auto& line) {
+        return wire::is_wildcard(line.second.host) || is_loopback(line.second.host);
+    };
+    const auto local = std::ranges::find_if(lines.servers, is_local);
+    if (local == lines.servers.end() || std::ranges::all_of(lines.servers, is_local)) return {};
+    return invalid("other machines could not dial " + server_key(local->first) + " at " + local->second.host +
+                   ". Write its name, and quorumListenOnAllIPs=true");
+}
+
 Result<Configuration> Configuration::of(const EnsembleLines& lines) {
     auto membership = membership_of(lines);
     if (!membership) return std::unexpected(membership.error());
@@ -124,6 +135,7 @@ Result<Configuration> changed(const EnsembleLines& members, const wire::Reconfig
         request.new_members ? wire::parse_server_lines(*request.new_members) : with_increment(members, request);
     if (!lines) return std::unexpected(lines.error());
     if (auto checked = check_addresses(*lines); !checked) return std::unexpected(checked.error());
+    if (auto checked = check_hosts(*lines); !checked) return std::unexpected(checked.error());
     lines->version = version;
     return Configuration::of(*lines);
 }

@@ -20,6 +20,9 @@ namespace zabd::zab {
 /// Checks the lines, and returns the voters, observers, groups and weights.
 Result<Membership> membership_of(const wire::EnsembleLines& lines);
 
+/// Whether each server can dial each other one, as far as the lines tell.
+Result<void> check_hosts(const wire::EnsembleLines& lines);
+
 struct Configuration {
     wire::EnsembleLines lines;
     Membership membership;

@@ -333,6 +333,8 @@ void Learner::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ < Phase::kEpochAcked) return fail_unexpected("MEMBERS");
     auto members = Configuration::parse(packet.data.view());
     if (!members) return fail_leader("has members that we cannot use: " + members.error().where);
+    if (replica_.members().outdate(members->text))
+        return fail_leader("goes by older members: it needs reconfigEnabled=true");
     if (packet.type == PacketType::kMembers) {
         replica_.members().learn(std::move(*members));
     } else if (members->version() <=

@@ -25,10 +25,21 @@ Members::Members(const Options& options, std::string_view stored)
       joint_(committed_.membership) {
     if (fixed_ || stored.empty()) return;
     const auto end = stored.find(kBeforeAnnounced);
-    auto committed = trusted(stored.substr(0, end));
-    if (committed.version() != Zxid{} && committed.version() >= committed_.version()) committed_ = std::move(committed);
+    if (auto committed = committed_in(stored); committed && committed->version() >= committed_.version())
+        committed_ = std::move(*committed);
     propose(std::nullopt, false);
     if (end != stored.npos) announce(trusted(stored.substr(end)));
+}
+
+std::optional<Configuration> Members::committed_in(std::string_view stored) {
+    const auto text = stored.substr(0, stored.find(kBeforeAnnounced));
+    return wire::version_in(text) == Zxid{} ? std::nullopt : std::optional(trusted(text));
+}
+
+bool Members::outdate(std::string_view config_text) const {
+    if (wire::version_in(config_text) >= committed_.version()) return false;
+    const auto theirs = Configuration::parse(config_text);
+    return !theirs || !theirs->membership.has_quorums_of(committed_.membership);
 }
 
 std::string Members::stored() const {

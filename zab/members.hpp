@@ -24,6 +24,9 @@ public:
     /// Takes the newer of the options' members and the stored ones.
     Members(const Options& options, std::string_view stored);
 
+    /// The committed ones in stored(); nullopt: there are none.
+    static std::optional<Configuration> committed_in(std::string_view stored);
+
     [[nodiscard]] bool fixed() const { return fixed_; }
     [[nodiscard]] const Configuration& committed() const { return committed_; }
     [[nodiscard]] const std::optional<Configuration>& proposed() const { return proposed_; }
@@ -34,6 +37,9 @@ public:
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     /// For the hard state: all that a start cannot find in the log.
     [[nodiscard]] std::string stored() const;
+
+    /// Whether these are older members with other quorums. A server that goes by them must not lead us.
+    [[nodiscard]] bool outdate(std::string_view config_text) const;
 
     /// A transaction enters our log. If it has invalid members, nothing changes.
     Result<void> log(Zxid zxid, std::string_view txn);

@@ -39,11 +39,16 @@ public:
     [[nodiscard]] bool has_quorum(const std::set<ServerId>& servers) const;
     /// The highest zxid that a quorum has on disk. `durable`: how far each voter's log is durable; absent: not at all.
     [[nodiscard]] Zxid committed(const std::map<ServerId, Zxid>& durable) const;
+    /// Observers may differ.
+    [[nodiscard]] bool has_quorums_of(const Membership& other) const {
+        return voters_ == other.voters_ && groups_ == other.groups_;
+    }
 
 private:
     struct Group {
         std::map<ServerId, std::int64_t> weights;
         std::int64_t weight = 0;  // sum of `weights`
+        friend bool operator==(const Group&, const Group&) = default;
     };
     std::set<ServerId> voters_;
     std::set<ServerId> observers_;

@@ -97,7 +97,7 @@ struct Participant::Impl {
 
     // --- the members ---
     void follow_members();
-    /// True: the message had newer members, and we have left the election or the role that rested on the older ones.
+    /// True: the message does not count, because its sender or we went by outdated members.
     bool compare_members(const ElectionMessage& message, Outputs& out);
     void call_absent_members(Outputs& out);
     [[nodiscard]] Role learner_role() const;
@@ -487,6 +487,8 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
         tell_at = now + kTellPause;
         out.emplace_back(SendNotification{{message.from}, state_told(false)});
     }
+    if (said.leader == static_cast<std::int64_t>(message.from) && looking && replica.members().outdate(said.config))
+        return true;
     if (theirs <= ours || learner || (leader && leader->established())) return false;
     if (said.zabd && replica.history().last() != Zxid{} && foreign(said.zabd->ensemble, replica.ensemble_id()))
         return false;

@@ -2,9 +2,12 @@
 
 #include "base/properties.hpp"
 #include "base/text.hpp"
+#include "server/config/key_values.hpp"
 #include "storage/disk/file.hpp"
+#include "zab/members.hpp"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -26,18 +29,22 @@ Result<std::string> text_in(const fs::path& file) {
     return text.str();
 }
 
-/// zoo.cfg may hold passwords, so nobody else can read the new file before it has the permissions of `like`.
+/// zoo.cfg may hold passwords, so nobody else can read the new file before it has the owner and mode of `like`.
 Result<void> replace_like(const fs::path& file, std::string_view text, const fs::path& like) {
-    std::error_code error;
-    const auto permissions = fs::status(like, error).permissions();
-    auto replaced = storage::replace_file(storage::real_file_system(), file, text, true);
-    if (replaced && !error) fs::permissions(file, permissions, error);
-    return replaced;
+    struct stat model {};
+    if (::stat(like.c_str(), &model) != 0) return std::unexpected(storage::system_error(errno, like, "read"));
+    if (auto replaced = storage::replace_file(storage::real_file_system(), file, text, true); !replaced)
+        return replaced;
+    const bool same_group =
+        ::chown(file.c_str(), model.st_uid, model.st_gid) == 0 || ::chown(file.c_str(), ::geteuid(), model.st_gid) == 0;
+    ::chmod(file.c_str(), model.st_mode & (same_group ? 0777 : 0707));
+    return {};
 }
 
-bool is_about_members(std::string_view key, const EnsembleServer& own) {
-    if (key == "clientPort") return own.client.has_value();
-    if (key == "clientPortAddress") return own.client && !wire::is_wildcard(own.client->host);
+bool is_about_members(std::string_view key, const Config& config) {
+    const auto& client = config.ensemble->own().client;
+    if (key == "clientPort") return client.has_value();
+    if (key == "clientPortAddress") return client && listening_address(client->host) == config.client_address;
     return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.") || key == "peerType" ||
            key == "dynamicConfigFile";
 }
@@ -90,14 +97,16 @@ Result<EnsembleLines> read_dynamic_file(const fs::path& file) {
 
 Result<fs::path> write_dynamic_file(const fs::path& static_file, const EnsembleLines& lines) {
     std::error_code ignored;
-    fs::path file = fs::absolute(static_file, ignored).string() + ".dynamic." + wire::version_text(lines.version);
+    fs::path file = fs::absolute(static_file, ignored).string() + ".dynamic." +
+                    (lines.version == Zxid{} ? "joining" : wire::version_text(lines.version));
     if (read_dynamic_file(file) == lines) return file;
     if (auto written = storage::replace_file(storage::real_file_system(), file, lines_text_of(lines)); !written)
         return std::unexpected(written.error());
     return file;
 }
 
-Result<void> write_config_files(const fs::path& static_file, const EnsembleLines& lines, ServerId self) {
+Result<void> write_config_files(const Config& config, const EnsembleLines& lines) {
+    const auto& static_file = config.file;
     std::error_code error;
     const auto target = fs::canonical(static_file, error);  // a link stays a link
     if (error || ::access(target.c_str(), W_OK) != 0)
@@ -112,15 +121,40 @@ Result<void> write_config_files(const fs::path& static_file, const EnsembleLines
     std::set<std::size_t> dropped;
     for (const auto& property : *properties) {
         if (property.key == "dynamicConfigFile" && property.value == dynamic_file->string()) return {};
-        if (is_about_members(property.key, lines.servers.at(self))) dropped.insert(property.line);
+        if (is_about_members(property.key, config)) dropped.insert(property.line);
     }
-    if (std::ranges::count(*properties, "dynamicConfigFile", &Property::key) == 0)
-        if (auto saved =
-                replace_like(dynamic_file->parent_path() / (static_file.filename().string() + ".bak"), *text, target);
-            !saved)
-            return saved;
-    const auto line = "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n";
-    return replace_like(target, without_lines(*text, dropped) + line, target);
+    const auto has = [&](const char* key) { return std::ranges::count(*properties, key, &Property::key) != 0; };
+    if (const fs::path backup = fs::path(*dynamic_file).replace_extension().replace_extension("bak");
+        !fs::exists(backup, error))
+        if (auto saved = replace_like(backup, *text, target); !saved) return saved;
+    auto rewritten = without_lines(*text, dropped);
+    if (!config.ensemble->own().client && !has("clientPort") && config.client_port != 0) {  // our line has lost it
+        rewritten += fmt::format("clientPort={}\n", config.client_port);
+        if (!config.client_address.empty() && !has("clientPortAddress"))
+            rewritten += "clientPortAddress=" + config.client_address + "\n";
+    }
+    return replace_like(target, rewritten + "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n",
+                        target);
+}
+
+Result<void> check_stored_members(const Config& config, std::string_view stored) {
+    const auto members = zab::Members::committed_in(stored);
+    if (!members) return {};
+    const auto& given = config.ensemble;
+    std::string_view problem;
+    if (given && config.reconfig_enabled) {
+        if (wire::version_in(given->config_text) == members->version() && given->config_text != members->text)
+            problem = "the dynamic file has other members under the same version. Undo the edit and use reconfig";
+    } else if (given ? !given->membership.has_quorums_of(members->membership)
+                     : members->membership.voters().size() > 1) {
+        problem =
+            "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
+            "standaloneEnabled=false, and check myid";
+    }
+    if (problem.empty()) return {};
+    return failure(ErrorKind::kBadConfig,
+                   fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
+                               (config.data_dir / "zabd" / "members").string(), problem));
 }
 
 }  // namespace zabd::server

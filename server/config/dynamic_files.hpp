@@ -6,7 +6,7 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "server/config/server_list.hpp"
+#include "server/config/config.hpp"
 
 #include <filesystem>
 
@@ -15,11 +15,14 @@ namespace zabd::server {
 /// The version is the end of the file's name; 0 if that is no number.
 Result<EnsembleLines> read_dynamic_file(const std::filesystem::path& file);
 
-/// Writes `static_file`.dynamic.VERSION, and returns its path.
+/// Writes `static_file`.dynamic.VERSION, for version 0 `static_file`.dynamic.joining. Returns its path.
 Result<std::filesystem::path> write_dynamic_file(const std::filesystem::path& static_file, const EnsembleLines& lines);
 
-/// Writes the dynamic file, and makes `static_file` name it in place of its own lines about members. Comments and other
-/// lines stay. The first time, `static_file`.bak gets the former text. `self` is one of the members.
-Result<void> write_config_files(const std::filesystem::path& static_file, const EnsembleLines& lines, ServerId self);
+/// Writes the dynamic file, and makes zoo.cfg name it in place of its own lines about members. Comments and other
+/// lines stay. zoo.cfg.bak gets the former text, unless it exists. `lines` have one for this server.
+Result<void> write_config_files(const Config& config, const EnsembleLines& lines);
+
+/// Refuses a start whose files contradict the members in the data directory, unless it is clear which are newer.
+Result<void> check_stored_members(const Config& config, std::string_view stored);
 
 }  // namespace zabd::server

@@ -1,7 +1,6 @@
 #include "server/config/keys_ensemble.hpp"
 
 #include "base/config_number.hpp"
-#include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "server/config/dynamic_files.hpp"
 #include "server/config/key_values.hpp"
@@ -127,16 +126,8 @@ Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
 /// With reconfiguration all servers get the first leader's lines, so these must hold on every machine.
 std::string why_members_stay_fixed(const EnsembleLines& lines) {
     if (const auto parsed = wire::parse_server_lines(config_text_of(lines)); !parsed) return parsed.error().where;
-    const auto is_remote = [](const auto& line) {
-        return !wire::is_wildcard(line.second.host) && !is_loopback(line.second.host);
-    };
-    if (lines.version != Zxid{} || std::ranges::none_of(lines.servers, is_remote)) return "";
-    for (const auto& [id, server] : lines.servers)
-        if (wire::is_wildcard(server.host))
-            return fmt::format(
-                "the others could not dial server.{} at {}. Write its name, and quorumListenOnAllIPs=true",
-                number_of(id), server.host);
-    return "";
+    const auto dialable = zab::check_hosts(lines);
+    return dialable || lines.version != Zxid{} ? "" : dialable.error().where;
 }
 
 Result<void> check_servers(const std::string& name, ConfigDraft& draft) {

@@ -159,6 +159,48 @@ def test_a_member_that_was_away_finds_members_that_it_never_knew(tmp_path: pathl
         assert set(ensemble.lines()) == {away, 4, 5}
 
 
+def test_a_member_that_cannot_follow_a_change_never_leads_after_it(tmp_path: pathlib.Path) -> None:
+    ensemble = ChangingEnsemble(tmp_path, THREE)
+    ensemble[3].write_config(reconfigEnabled="false")
+    with ensemble:
+        ensemble.kill(3)
+        ensemble.await_all_in()
+        assert ensemble.reconfig(joining=ensemble.newcomer(4)) == Err.OK
+        ensemble.launch(3)
+        ensemble.await_converged(node_by_node=False)
+        ensemble.kill_all()
+        ensemble.launch(2, 3)       # a quorum of the former members only
+        ensemble[2].await_in_log("no leader yet")
+        assert ensemble.modes() == {2: None, 3: None}
+
+
+def test_files_that_contradict_the_stored_members_are_refused(tmp_path: pathlib.Path) -> None:
+    with ChangingEnsemble(tmp_path, {1: ZABD}) as ensemble:
+        server, own = ensemble[1], ensemble.lines()[1]
+        ensemble.zabctl("members", "add", ensemble.newcomer(2))
+        ensemble.await_files(1)
+        dynamic = server.config_file.with_name(f"zoo.cfg.dynamic.{ensemble.version()}")
+        ensemble.kill_all()
+        dynamic.write_text(own)
+        with pytest.raises(harness.ServerFailed, match="other members under the same version"):
+            server.start()
+        server.write_config(reconfigEnabled="false")
+        with pytest.raises(harness.ServerFailed, match="this configuration would go by others"):
+            server.start()
+        (server.data_dir / "zabd" / "members").unlink()
+        assert "standalone" in server.start().word("srvr")
+
+
+def test_every_server_can_start_with_the_files_that_it_wrote(ensemble: ChangingEnsemble) -> None:
+    lines = ensemble.lines()
+    assert ensemble.reconfig(members=f"{lines[1].partition(';')[0]},{lines[2]}") == Err.OK
+    ensemble.await_files(1, 2)
+    ensemble.eventually(lambda: "dynamic.joining" in ensemble[3].config_file.read_text(), "the old file")
+    assert as_observer(lines[3]) in (ensemble[3].directory / "zoo.cfg.dynamic.joining").read_text()
+    ensemble.kill_all()
+    assert list(ensemble.start().lines()) == [1, 2]
+
+
 def test_a_standalone_server_grows_with_its_data(tmp_path: pathlib.Path) -> None:
     ensemble = ChangingEnsemble(tmp_path, {1: ZABD})
     with harness.zabd(tmp_path / "before", dataDir=ensemble[1].data_dir) as server:

@@ -36,6 +36,7 @@ def test_a_dry_run_tells_the_steps_that_the_command_then_takes(ensemble: Changin
     assert "server.4 has synchronised\nstep 2: make" in ensemble.zabctl("members", "replace", 1, line)
     assert list(ensemble.lines().values()) == told["members"].splitlines()
     assert "nothing to do" in ensemble.zabctl("members", "add", line)
+    assert "nothing to do" in ensemble.zabctl("members", "replace", 1, line)
 
 
 def test_the_number_of_a_removed_member_is_used_again(ensemble: ChangingEnsemble) -> None:
