@@ -100,7 +100,10 @@ Caller named(Role role, std::string user) {
 }
 
 /// Refuses writes without the headers that protect against requests of other sites.
-std::optional<Refused> check_write(const net::HttpRequest& request) {
+std::optional<Refused> check_write(const net::HttpRequest& request, bool takes_file) {
+    // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
+    if (takes_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
+        return std::nullopt;
     if (request.header("x-zabd-request") != "1") {
         return refused(403, "Forbidden", "requests other than GET need the header X-Zabd-Request: 1");
     }
@@ -153,7 +156,8 @@ std::optional<Refused> Access::check_site(const net::HttpRequest& request) const
     return std::nullopt;
 }
 
-std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request, Role needs, Instant now) {
+std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request, Role needs, Instant now,
+                                                bool takes_file) {
     if (needs == Role::kNobody) return named(Role::kNobody, "anonymous");
     auto caller = named(Role::kReader, "anonymous");
     const auto authorization = request.header("authorization");
@@ -163,7 +167,8 @@ std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request,
         caller = named(operates ? Role::kOperator : Role::kReader, "x509:" + request.certificate);
     } else if (config_.has_credentials() && !may_be_anonymous) {
         if (authorization.empty()) return unauthorized("this server requires credentials");
-        const bool password = equal_but_for_case("basic ", authorization.substr(0, 6));  // tokens are too long to guess
+        const bool password =
+            !equal_but_for_case("bearer ", authorization.substr(0, 7));  // tokens are too long to guess
         if (password && login_limit_.reached(request.remote_address, now))
             return unauthorized("too many wrong passwords from this address: try again in a minute");
         auto known = authenticated(authorization);
@@ -185,7 +190,7 @@ std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request,
     if (caller.role < needs)
         return refused(403, "Forbidden", "this needs the role operator; the caller has the role reader");
     if (!is_read(request)) {
-        if (auto refusal = check_write(request)) return std::move(*refusal);
+        if (auto refusal = check_write(request, takes_file)) return std::move(*refusal);
     }
     return caller;
 }
@@ -202,8 +207,9 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
         if (is_reader) return named(Role::kReader, "token:reader");
         return std::nullopt;
     }
-    if (!equal_but_for_case("basic", scheme)) return std::nullopt;
-    const auto digest = from_base64(given);
+    const bool plain = scheme == "digest";  // ZooKeeper's form: user:password as it is
+    if (!plain && !equal_but_for_case("basic", scheme)) return std::nullopt;
+    const auto digest = plain ? std::optional(std::string(given)) : from_base64(given);
     if (!digest || digest->find(':') == std::string::npos) return std::nullopt;
     const auto identity = znode::digest_identity(*digest);
     const bool is_operator = among(config_.operators, identity) ||

@@ -46,8 +46,9 @@ public:
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
     [[nodiscard]] std::optional<Refused> check_site(const net::HttpRequest& request) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. Role::kNobody: everybody
-    /// is accepted, as an anonymous caller without a role.
-    [[nodiscard]] std::variant<Caller, Refused> caller_of(const net::HttpRequest& request, Role needs, Instant now);
+    /// is accepted, as an anonymous caller without a role. `takes_file`: the body need not be JSON.
+    [[nodiscard]] std::variant<Caller, Refused> caller_of(const net::HttpRequest& request, Role needs, Instant now,
+                                                          bool takes_file = false);
 
 private:
     struct Failures {

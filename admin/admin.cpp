@@ -66,19 +66,21 @@ Config metrics_access(Config config) {
 }  // namespace
 
 struct Admin::Impl final : public RuntimeObserver {
-    Impl(const Config& given, Queries& queries, std::unique_ptr<AuditLog> audit_log)
+    Impl(const Config& given, Queries& queries, DataAccess& data, std::unique_ptr<AuditLog> audit_log)
         : config(given),
           audit(std::move(audit_log)),
           clients(io, config.client_address, config.client_port),
           figures_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
           history(io, queries, figures_file, self_of(config)),
-          services{io, config, queries, clients, history, slow_requests, stages, *audit},
+          services{io, config, queries, data, clients, history, slow_requests, stages, *audit},
           access(config),
           provider_access(metrics_access(config)) {}
 
     void add_routes() {
         add_command_routes(router, services);
+        add_snapshot_routes(router, services);
+        add_backup_routes(router, services);
         add_metric_routes(router, services);
         add_tree_routes(router, services);
         add_event_routes(router, services);
@@ -99,7 +101,11 @@ struct Admin::Impl final : public RuntimeObserver {
         if (config.admin.enabled) {
             add_routes();
             auto handler = [this](net::HttpRequest request) { return dispatch(router, access, std::move(request)); };
-            endpoint.emplace(io, admin_options(config.admin), std::move(handler));
+            auto options = admin_options(config.admin);
+            options.file_bytes_max = [this](const net::HttpRequest& head) {
+                return file_bytes_max(router, access, head);
+            };
+            endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);
             const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);
             if (!listening && needed) return failure(listening.error().code, "admin: " + listening.error().where);
@@ -227,10 +233,10 @@ Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Admin::~Admin() { stop(); }
 
-Result<std::unique_ptr<Admin>> Admin::open(const Config& config, Queries& queries) {
+Result<std::unique_ptr<Admin>> Admin::open(const Config& config, Queries& queries, DataAccess& data) {
     auto audit = AuditLog::open(config);
     if (!audit) return std::unexpected(audit.error());
-    auto impl = std::make_unique<Impl>(config, queries, std::move(*audit));
+    auto impl = std::make_unique<Impl>(config, queries, data, std::move(*audit));
     if (auto listening = impl->listen(); !listening) return std::unexpected(listening.error());
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }

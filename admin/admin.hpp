@@ -17,13 +17,17 @@
 #include <memory>
 #include <string>
 
+namespace zabd::server {
+class DataAccess;
+}
+
 namespace zabd::server::admin {
 
 class Admin {
 public:
     /// ErrorKind::kIo: a configured port is in use, or the audit log cannot be opened. If the default port is in use,
     /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `queries` must outlive the object.
-    static Result<std::unique_ptr<Admin>> open(const Config& config, Queries& queries);
+    static Result<std::unique_ptr<Admin>> open(const Config& config, Queries& queries, DataAccess& data);
     /// Calls stop() if it has not been called.
     ~Admin();
 

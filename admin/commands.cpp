@@ -135,17 +135,6 @@ const std::vector<Command>& commands() {
     return all;
 }
 
-/// Commands of ZooKeeper 3.9 that zabd does not support.
-struct Missing {
-    const char* name;
-    const char* alias;
-    const char* instead;
-};
-constexpr Missing kMissing[] = {
-    {"snapshot", "snap", "zabd does not support this command: use zabctl export to save the tree of a running server"},
-    {"restore", "rest", "zabd does not support this command: use zabctl import to load a file from zabctl export"},
-};
-
 // --- responses -------------------------------------------------------------------------------------------------------
 
 std::string text_of(CommandResult result, std::string_view command) {
@@ -233,10 +222,6 @@ asio::awaitable<net::HttpResponse> run(Services& services, AnswerCache& cache, c
     co_return response(std::move(body));
 }
 
-asio::awaitable<net::HttpResponse> answer_missing(const Missing& missing) {
-    co_return not_supported(missing.name, missing.instead);
-}
-
 /// The list of commands, and the error for unknown ones. ZooKeeper answers both with 200.
 asio::awaitable<net::HttpResponse> others(Services& services, Call call) {
     if (call.rest.empty() || call.rest == "/") co_return list(services.config);
@@ -245,6 +230,10 @@ asio::awaitable<net::HttpResponse> others(Services& services, Call call) {
 }
 
 }  // namespace
+
+net::HttpResponse command_reply(CommandResult result, std::string_view command, unsigned status) {
+    return response(text_of(std::move(result), command), status);
+}
 
 CommandResult too_many(const char* what, const char* address) {
     return command_error(fmt::format("there are more than {} {}: use {} instead", kCommandItemsMax, what, address));
@@ -263,16 +252,6 @@ void add_command_routes(Router& router, Services& services) {
                  [&services, cache, &command](Call call) { return run(services, *cache, command, std::move(call)); }});
         }
     }
-    // No credentials are needed: the answer is always the same, and ZooKeeper's clients would send credentials of
-    // ZooKeeper.
-    for (const auto& missing : kMissing)
-        for (const auto* name : {missing.name, missing.alias})
-            for (const auto* method : {"GET", "POST"})
-                router.add({.method = method,
-                            .pattern = fmt::format("{}/{}", url, name),
-                            .needs = Role::kNobody,
-                            .handler = [&missing](Call) { return answer_missing(missing); },
-                            .described = false});
 }
 
 }  // namespace zabd::server::admin

@@ -28,6 +28,7 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 
 [[nodiscard]] inline CommandResult command_error(std::string why) { return {.error = std::move(why)}; }
 [[nodiscard]] CommandResult too_many(const char* what, const char* address);
+[[nodiscard]] net::HttpResponse command_reply(CommandResult result, std::string_view command, unsigned status);
 
 // commands_lists.cpp
 [[nodiscard]] CommandAnswer connections_command(Services& services);

@@ -54,7 +54,8 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
     if (auto refused = access.check_site(request)) co_return std::move(refused->response);
     auto found = router.find(request.method, request.path);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
-    auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()));
+    auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
+                                     found.route->file_bytes_max != 0);
     if (auto* refused = std::get_if<Refused>(&decision)) {
         auto task = refuse(std::move(*refused));
         co_return co_await std::move(task);
@@ -66,6 +67,13 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
 }
 
 }  // namespace
+
+std::size_t file_bytes_max(const Router& router, Access& access, const net::HttpRequest& head) {
+    const auto* route = router.find(head.method, head.path).route;
+    if (route == nullptr || route->file_bytes_max == 0 || access.check_site(head)) return 0;
+    const auto decision = access.caller_of(head, route->needs, instant_of(std::chrono::steady_clock::now()), true);
+    return std::holds_alternative<Caller>(decision) ? route->file_bytes_max : 0;
+}
 
 void add_common_headers(net::HttpResponse& response) {
     for (const auto& [name, value] : kCommonHeaders) {

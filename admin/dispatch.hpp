@@ -17,4 +17,7 @@ namespace zabd::server::admin {
 /// Adds the headers against caching, MIME sniffing, framing and referrers, unless the handler has set them.
 void add_common_headers(net::HttpResponse& response);
 
+/// For HttpOptions::file_bytes_max: 0 unless the route takes a file and the caller may use it.
+[[nodiscard]] std::size_t file_bytes_max(const Router& router, Access& access, const net::HttpRequest& head);
+
 }  // namespace zabd::server::admin

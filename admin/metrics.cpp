@@ -177,6 +177,16 @@ void add_server(Families& out, const core::Status& status) {
                 static_cast<double>(status.writes_refused));
 }
 
+void add_archive(Families& out, const ArchiveFigures& archive) {
+    out.gauge("zabd_archive_lag_seconds", "Time since the archive last had every transaction",
+              static_cast<double>(archive.lag_ms) / kMillisPerSecond);
+    out.gauge("zabd_archive_base_timestamp_seconds", "Time of the archive's newest base, 0 if there is none",
+              static_cast<double>(archive.base_time_ms) / kMillisPerSecond);
+    out.counter("zabd_archive_failures_total", "Failed attempts to archive", static_cast<double>(archive.failures));
+    out.counter("zabd_archive_gaps_total", "Times that the archive could not go on where it ended",
+                static_cast<double>(archive.gaps));
+}
+
 void add_storage(Families& out, const Config& config, const ServerFigures& figures) {
     const auto seconds = [](std::uint64_t us) { return static_cast<double>(us) / kMicrosPerSecond; };
     out.summary("zabd_log_sync_seconds", "Duration of an fsync of the log", figures.syncs,
@@ -252,6 +262,7 @@ asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
     add_zookeeper(out, services, state);
     add_server(out, state.status);
     add_storage(out, services.config, state.figures);
+    if (state.figures.archive) add_archive(out, *state.figures.archive);
     add_stages(out, services.stages);
     out.counter("zabd_audit_records_total", "Records written to the audit log",
                 static_cast<double>(services.audit.written_count()));

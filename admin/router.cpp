@@ -27,10 +27,11 @@ bool more_specific(std::string_view one, std::string_view other) {
 
 Router::Found Router::find(std::string_view method, std::string_view path) const {
     const auto wanted = method == "HEAD" ? std::string_view{"GET"} : method;
+    const bool has_own_route = std::ranges::any_of(routes_, [&](const Route& route) { return route.pattern == path; });
     Found found;
     for (const auto& route : routes_) {
         const auto rest = match(route.pattern, path);
-        if (!rest) continue;
+        if (!rest || (has_own_route && route.pattern != path)) continue;
         found.allowed.push_back(route.method);
         if (route.method == "GET") found.allowed.emplace_back("HEAD");
         if (route.method != wanted) continue;

@@ -40,7 +40,7 @@ struct Route {
     std::string pattern;  // or with a * at the end: "/api/v1/tree*"; the longest match wins
     Role needs = Role::kReader;
     Handler handler;
-    bool described = true;  // listed in /api/v1/openapi.json; false: a route that only returns 404
+    std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
 };
 
 class Router {

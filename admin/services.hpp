@@ -10,6 +10,10 @@ namespace boost::asio {
 class io_context;
 }
 
+namespace zabd::server {
+class DataAccess;
+}
+
 namespace zabd::server::admin {
 
 class AuditLog;         // audit_log.hpp
@@ -22,6 +26,7 @@ struct Services {
     boost::asio::io_context& io;
     const Config& config;
     Queries& queries;
+    DataAccess& data;
     Clients& clients;
     History& history;
     SlowRequests& slow_requests;
@@ -33,6 +38,8 @@ struct Services {
 // Each function adds the routes of one part; their answers are described in docs/admin.md. `services` must outlive the
 // router.
 void add_command_routes(Router& router, Services& services);   // commands.cpp: ZooKeeper's /commands
+void add_snapshot_routes(Router& router, Services& services);  // commands_snapshot.cpp
+void add_backup_routes(Router& router, Services& services);    // api/backup.cpp
 void add_metric_routes(Router& router, Services& services);    // metrics.cpp: /metrics
 void add_tree_routes(Router& router, Services& services);      // api/tree_reads.cpp, api/tree_writes.cpp
 void add_event_routes(Router& router, Services& services);     // api/events.cpp

@@ -24,10 +24,14 @@ bool ImportedState::take(wire::SnapshotElement&& element) {
 bool ImportedState::load(Zxid zxid) {
     if (loading_.tree().find(znode::kRootPath) == nullptr) return false;
     auto whole = loading_.finish();
-    state_.emplace(std::move(whole.state));
-    sessions_ = std::move(whole.sessions);
-    zxid_ = zxid;
+    load(std::move(whole.state), std::move(whole.sessions), zxid);
     return true;
+}
+
+void ImportedState::load(znode::State state, session::Table sessions, Zxid zxid) {
+    state_.emplace(std::move(state));
+    sessions_ = std::move(sessions);
+    zxid_ = zxid;
 }
 
 bool ImportedState::replay(const wire::TxnHeader& header, std::string_view body) {
@@ -66,6 +70,14 @@ std::size_t ImportedState::settle() {
     std::vector<AclImage> unused;
     state_->acls.release_unused(unused);
     return ephemerals_before - state_->tree.ephemeral_count();
+}
+
+std::size_t ImportedState::begin_anew(Zxid zxid) {
+    sessions_ = {};
+    zxid_ = zxid;
+    if (state_->tree.find(znode::kConfigPath) != nullptr)
+        state_->tree.set_data({.path = znode::kConfigPath, .data = Bytes::copy_of(""), .zxid = {}});
+    return settle();
 }
 
 void ImportedState::refresh_quota_statistics() {

@@ -24,11 +24,15 @@ public:
     [[nodiscard]] bool take(wire::SnapshotElement&& element);
     /// Call it after the last element, with the zxid of the snapshot. False: there is no root node.
     [[nodiscard]] bool load(Zxid zxid);
+    /// In place of the two above, for a state that is complete already.
+    void load(znode::State state, session::Table sessions, Zxid zxid);
     /// False: the bytes are not a transaction.
     [[nodiscard]] bool replay(const wire::TxnHeader& header, std::string_view body);
     /// Does what ZooKeeper does before it serves: deletes the ephemerals of sessions that are not open, and sets each
     /// quota's statistics to the real usage. Returns how many ephemerals were deleted.
     std::size_t settle();
+    /// In place of settle(): ends all sessions, forgets the members, and moves the state to `zxid`.
+    std::size_t begin_anew(Zxid zxid);
 
     [[nodiscard]] Zxid zxid() const { return zxid_; }
     [[nodiscard]] const znode::State& state() const { return *state_; }

@@ -48,6 +48,13 @@ struct Recovery {
     std::uint64_t records = 0;   // read from the log
 };
 
+struct ArchiveFigures {
+    std::int64_t lag_ms = 0;        // since the archive last had everything
+    std::int64_t base_time_ms = 0;  // 0: there is no base yet
+    std::uint64_t failures = 0;
+    std::uint64_t gaps = 0;
+};
+
 /// Figures of the process and its storage. Those of the replicated state are in core::Status.
 struct ServerFigures {
     std::uint64_t words_received = 0;  // since start or srst
@@ -68,6 +75,7 @@ struct ServerFigures {
     Zxid zxid_checkpointed{};              // of the checkpoint on disk
     std::int64_t checkpoint_at = 0;        // wall ms: when it was written; 0: there is none
     bool disk_full = false;                // writes are refused when the log has no room left
+    std::optional<ArchiveFigures> archive{};
     Recovery recovery{};
     ProposalSizes proposals{};
     milliseconds time_in_role{0};  // since this server became leader, follower, ...

@@ -2,8 +2,10 @@
 
 #include "base/text.hpp"
 #include "net/connection.hpp"
+#include "server/archive_thread.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/core_feed.hpp"
+#include "server/data_access.hpp"
 #include "server/event_log.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
@@ -71,6 +73,8 @@ public:
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
+    [[nodiscard]] DataAccess& data() { return data_; }
+    [[nodiscard]] bool reopens() const { return reopens_; }
 
 private:
     class Context final : public QueryContext {
@@ -144,6 +148,7 @@ private:
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     void drain();
+    bool reopen(DataAccess::Work work);
     void close_once_drained();
     void finish();
 
@@ -163,6 +168,10 @@ private:
     std::optional<net::ClientServer> server_;
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
+    DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
+    std::optional<ArchiveThread> archive_;
+    DataAccess::Work closed_work_;
+    bool reopens_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     asio::signal_set hangups_{io_, SIGHUP};
     asio::signal_set restarts_{io_, SIGUSR2};
@@ -244,6 +253,7 @@ Result<void> Runtime::Impl::recover() {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (config_.ensemble) peers_.emplace(io_, *config_.ensemble, security_.for_peers(), *this, storage_, recurring_);
+    if (config_.backup.archives()) archive_.emplace(config_, data_);
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
@@ -425,6 +435,7 @@ ServerFigures Runtime::Impl::figures() const {
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     storage_.add_figures(figures);
+    if (archive_) figures.archive = archive_->figures();
     security_.add_figures(figures);
     return figures;
 }
@@ -436,6 +447,7 @@ void Runtime::Impl::run() {
     signals_.async_wait([this](const error_code& error, int signal) {
         if (error) return;
         spdlog::info("stopping signal={}", signal);
+        reopens_ = false;
         drain();
     });
     wait_for_hangup();
@@ -485,9 +497,17 @@ void Runtime::Impl::on_child_end() {
     }
 }
 
+bool Runtime::Impl::reopen(DataAccess::Work work) {
+    if (draining_ || closing_) return false;
+    closed_work_ = std::move(work);
+    reopens_ = true;
+    drain();
+    return true;
+}
+
 void Runtime::Impl::drain() {
     if (closing_ || std::exchange(draining_, true)) return;
-    service_manager_.stopping();
+    if (!reopens_) service_manager_.stopping();
     if (successor_) successor_->refuse("it was told to stop"), successor_.reset();
     drain_deadline_ = steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax);
     server_->stop_accepting();
@@ -506,12 +526,17 @@ void Runtime::Impl::close_once_drained() {
 
 void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
+    data_.stop();
+    archive_.reset();
     storage_.stop_log();
     update_time();
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
+    if (!closed_work_) return;
+    storage_.close();
+    closed_work_();
 }
 
 // --- another process takes over --------------------------------------------------------------------------------------
@@ -575,6 +600,8 @@ void Runtime::set_on_restart(std::function<pid_t()> on_restart) { impl_->set_on_
 void Runtime::set_service_manager(const ServiceManager& manager) { impl_->set_service_manager(manager); }
 
 Queries& Runtime::queries() { return impl_->queries(); }
+DataAccess& Runtime::data() { return impl_->data(); }
+bool Runtime::reopens() const { return impl_->reopens(); }
 void Runtime::set_observer(RuntimeObserver& observer) { impl_->set_observer(observer); }
 std::uint16_t Runtime::port() const { return impl_->port(); }
 void Runtime::run() { impl_->run(); }

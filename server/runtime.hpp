@@ -26,6 +26,8 @@
 
 namespace zabd::server {
 
+class DataAccess;
+
 class Runtime {
 public:
     /// Locks the data directory. Also logs the configuration's warnings and what was recovered.
@@ -38,11 +40,14 @@ public:
 
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
     [[nodiscard]] Queries& queries();
+    [[nodiscard]] DataAccess& data();
     /// Call it before run(). `observer` must outlive the runtime.
     void set_observer(RuntimeObserver& observer);
 
     /// Serves clients until the server is stopped, or another process takes its place. Call it once.
     void run();
+    /// After run(): it ended for DataAccess::reopen(), so the server shall start again.
+    [[nodiscard]] bool reopens() const;
     struct Succession {
         Successor successor;
         Handover handover;

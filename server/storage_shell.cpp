@@ -97,6 +97,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
 }
 
 void StorageShell::start() {
+    hard_state_ = storage_.hard_state_found;
     progress_ = {storage_.log_found.zxid_last, storage_.checkpoint_found.zxid};
     log_begin_reported_ = storage_.log_found.zxid_begin;
     const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
@@ -148,6 +149,7 @@ void StorageShell::carry_out(core::ReadLog& output) {
 
 void StorageShell::carry_out(core::SaveHardState& output) {
     if (installing_) return void(deferred_.emplace_back(output));
+    hard_state_ = output.state;
     storage_.hard_state->update(
         [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
         [this] {
@@ -236,7 +238,9 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 
 /// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
 void StorageShell::discard_log() {
-    const auto zxid = std::min(progress_.checkpoint().zxid_durable, feed_.log_needed());
+    const bool may_hold = !out_of_space_ && log_figures_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
+    const auto zxid = std::min(
+        {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
     if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
     zxid_discarded_ = zxid;
     storage_.log->discard_through(zxid);

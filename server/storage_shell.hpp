@@ -10,6 +10,7 @@
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/four_letter_words.hpp"
+#include "server/log_holds.hpp"
 #include "server/progress_signal.hpp"
 #include "server/storage_progress.hpp"
 #include "storage/recovery.hpp"
@@ -60,6 +61,16 @@ public:
     /// Receives a view of the newest checkpoint, on the io thread. nullptr: none can be opened now.
     using OnSnapshot = std::function<void(std::unique_ptr<storage::SnapshotSource>)>;
     void open_snapshot(OnSnapshot ready);
+    /// As Log::read(). While the log is replaced, `done` is dropped.
+    void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
+        if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
+    }
+    [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
+    /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
+    [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
+    void hurry_checkpoint() { storage_.checkpoint->hurry(); }
+    /// It may not be durable yet.
+    [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
 
     /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.
     void on_tick();
@@ -72,6 +83,8 @@ public:
     void stop_log();
     /// Writes the last batch of the checkpoint.
     void stop_checkpoint();
+    /// After both: closes all files and unlocks the directory. No other call may follow.
+    void close() { const auto closed = std::move(storage_); }
 
 private:
     void start_log_and_checkpoint();
@@ -102,6 +115,8 @@ private:
     std::uint64_t truncations_reported_ = 0;
     Zxid log_begin_reported_;
     Zxid zxid_discarded_;
+    LogHolds log_holds_;
+    HardState hard_state_;
     bool out_of_space_ = false;
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint

@@ -3,6 +3,8 @@
 // Place     ROOT is missing, or empty except for myid. Everything is built in ROOT/unfinished; the last step renames
 //           ROOT/unfinished/zabd to ROOT/zabd. After a crash before that there is no data directory, and the next
 //           attempt removes the rest.
+// Replacing In an existing data directory the state becomes the next generation, and one write of the hard state switches
+//           to it. The old log and checkpoint then go to quarantine.
 // Threads   the caller's.
 // Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. An unfinished
 //           directory is removed.
@@ -19,9 +21,12 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
+#include <vector>
 
 namespace zabd::storage {
 
+class HardStateFile;
 class LmdbStore;
 
 /// The part of the hard state that comes with the imported state.
@@ -29,25 +34,40 @@ struct ImportedEpochs {
     Epoch accepted_epoch = 0;
     Epoch current_epoch = 0;
     bool provisional = false;  // some transactions may never have been committed: no ensemble has confirmed them yet
+    std::optional<std::uint64_t> ensemble{};  // its id, if the state begins a new one
 };
 
 class NewDirectory {
 public:
     static constexpr std::uint64_t kBatchBytes = 64 << 20;
 
-    static Result<std::unique_ptr<NewDirectory>> begin(const std::filesystem::path& root);
+    /// `log_root`: the dataLogDir; empty: `root`.
+    static Result<std::unique_ptr<NewDirectory>> begin(const std::filesystem::path& root,
+                                                       const std::filesystem::path& log_root = {});
+    /// For a data directory that may exist, and that no server uses.
+    static Result<std::unique_ptr<NewDirectory>> replace(const std::filesystem::path& root,
+                                                         const std::filesystem::path& log_root);
     ~NewDirectory();
 
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
+    /// After finish(): where the replaced data are. Empty: there were none.
+    [[nodiscard]] const std::filesystem::path& quarantine() const { return quarantine_; }
 
 private:
-    explicit NewDirectory(std::filesystem::path root);
+    NewDirectory();
+    Result<void> open(const std::filesystem::path& root, const std::filesystem::path& log_root);
+    Result<void> switch_hard_state(const ImportedEpochs& brought);
+    Result<void> move_into_place();
     Result<void> commit();
 
-    std::filesystem::path root_;
+    std::vector<std::filesystem::path>
+        roots_;  // in which ROOT/unfinished is built, the dataDir last; none when replacing
+    std::filesystem::path quarantine_;
+    DataDir::Generation generation_ = 0;
     std::unique_ptr<DataDir> directory_;
+    std::unique_ptr<HardStateFile> hard_state_;
     std::unique_ptr<LmdbStore> store_;
     PendingImages pending_;
 };

@@ -1,5 +1,7 @@
 #include "wire/ensemble_key.hpp"
 
+#include "base/big_endian.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
@@ -15,6 +17,11 @@ static_assert(kNumberAt + sizeof(std::uint64_t) == kClusterSecretBytes);
 }  // namespace
 
 void mark_as_new(ClusterSecret& key) { std::ranges::copy(kMark, key.begin() + kMarkAt); }
+
+void mark_as_new(ClusterSecret& key, std::uint64_t number) {
+    mark_as_new(key);
+    store_big_endian(key.data() + kNumberAt, number);
+}
 
 ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random) {
     std::copy_n(random.begin(), kMarkAt, key.begin());

@@ -13,6 +13,9 @@ namespace zabd::wire {
 
 /// Makes this the key of an ensemble that was new when its members got the key. Marking it again has no effect.
 void mark_as_new(ClusterSecret& key);
+/// The same, with this number for the ensemble.
+void mark_as_new(ClusterSecret& key, std::uint64_t number);
+
 /// The key with the first 16 bytes of `random`. The ensemble's number stays.
 [[nodiscard]] ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random);
 /// Whether one key is the other, or was renewed from it.

@@ -56,6 +56,7 @@ CommandFamily acl_commands();
 CommandFamily watch_commands();
 CommandFamily quota_commands();
 CommandFamily transfer_commands();
+CommandFamily backup_commands();
 CommandFamily ensemble_commands();
 CommandFamily lock_commands();
 CommandFamily bench_commands();

@@ -1,73 +1,178 @@
 #include "zabctl/http_get.hpp"
 
+#include "base/base64.hpp"
 #include "client/as_value.hpp"
+#include "client/security.hpp"
 #include "zabctl/command_failure.hpp"
+#include "zabctl/context.hpp"
 
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/this_coro.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
+#include <boost/asio/connect.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
 
+#include <charconv>
 #include <cstdlib>
-#include <utility>
 
 namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = beast::http;
 using client::kAsValue;
-using Response = http::response<http::string_body>;
 
-http::request<http::empty_body> request_for(const client::Host& host, const std::string& target) {
-    http::request<http::empty_body> request{http::verb::get, target, 11};
-    request.set(http::field::host, text_of(host));
-    if (const char* token = std::getenv(kTokenVariable))
-        request.set(http::field::authorization, "Bearer " + std::string(token));
-    return request;
+constexpr std::uint16_t kHttpPort = 8080;  // the default of admin.serverPort
+constexpr std::size_t kHttpPieceBytes = 256 << 10;
+
+Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_view why) {
+    return {code,
+            fmt::format("{}://{}: {}", endpoint.tls ? "https" : "http", text_of(endpoint.host), for_terminal(why))};
 }
 
-asio::awaitable<boost::system::error_code> exchange(const client::Host& host, const std::string& target,
-                                                    client::Millis timeout, Response& response) {
-    const auto executor = co_await asio::this_coro::executor;
-    asio::ip::tcp::resolver resolver(executor);
-    const auto [unknown, found] = co_await resolver.async_resolve(host.name, std::to_string(host.port), kAsValue);
-    if (unknown) co_return unknown;
-    beast::tcp_stream stream(executor);
-    stream.expires_after(timeout);
-    const auto [refused, endpoint] = co_await stream.async_connect(found, kAsValue);
-    if (refused) co_return refused;
-    const auto request = request_for(host, target);
-    const auto [unsent, sent] = co_await http::async_write(stream, request, kAsValue);
-    if (unsent) co_return unsent;
-    beast::flat_buffer buffer;
-    const auto [failed, received] = co_await http::async_read(stream, buffer, response, kAsValue);
-    co_return failed;
+/// HTTP/1.0, so that the body comes without chunks, up to the end of the connection.
+std::string request_for(const client::Host& host, const std::string& target) {
+    auto request = fmt::format("GET {} HTTP/1.0\r\nHost: {}\r\n", target, text_of(host));
+    if (const char* token = std::getenv(kTokenVariable)) {
+        request += fmt::format("Authorization: Bearer {}\r\n", std::string_view(token, std::strcspn(token, "\r\n")));
+    } else if (const char* user = std::getenv(kUserVariable)) {
+        request += fmt::format("Authorization: Basic {}\r\n", base64_of(user));
+    }
+    return request + "\r\n";
+}
+
+class HttpConnection {
+public:
+    HttpConnection(const asio::any_io_executor& executor, const HttpEndpoint& endpoint)
+        : endpoint_(endpoint), channel_(std::make_shared<client::Channel>(executor)), deadline_(executor) {}
+
+    asio::awaitable<void> send(std::string request) {
+        asio::ip::tcp::resolver resolver(deadline_.get_executor());
+        const auto port = std::to_string(endpoint_.host.port);
+        const auto [unknown, found] = co_await resolver.async_resolve(endpoint_.host.name, port, kAsValue);
+        check(unknown);
+        renew_deadline();
+        auto [error, address] = co_await asio::async_connect(channel_->socket(), found, kAsValue);
+        check(error);
+        channel_->socket().non_blocking(true);
+        if (endpoint_.tls) {
+            const auto encrypted = co_await channel_->encrypt(*endpoint_.tls, endpoint_.host.name);
+            if (!encrypted) throw http_failure(kCannotConnect, endpoint_, "TLS: " + encrypted.error().where);
+        }
+        channel_->write_some(request, error);  // a new connection has room for all that a server accepts
+        check(error);
+    }
+
+    /// Valid until the next call. Empty at the end.
+    asio::awaitable<std::string_view> receive() {
+        for (;;) {
+            renew_deadline();
+            boost::system::error_code error;
+            const auto count = channel_->read_some(buffer_, error);
+            if (count != 0 || error == asio::error::eof) co_return std::string_view(buffer_.data(), count);
+            if (error != asio::error::would_block) check(error);
+            const auto [ended] = co_await channel_->socket().async_wait(asio::socket_base::wait_read, kAsValue);
+            check(ended);
+        }
+    }
+
+private:
+    void renew_deadline() {
+        deadline_.expires_after(endpoint_.timeout);
+        deadline_.async_wait([channel = channel_](const boost::system::error_code& cancelled) {
+            if (!cancelled) channel->close();
+        });
+    }
+
+    void check(const boost::system::error_code& error) {
+        if (!error) return;
+        const bool aborted = error == asio::error::operation_aborted;
+        if (aborted && channel_->socket().is_open()) throw boost::system::system_error(error);  // Ctrl-C
+        const auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
+        throw http_failure(kCannotConnect, endpoint_, why + ". Set the server's HTTP endpoint with --http");
+    }
+
+    const HttpEndpoint& endpoint_;
+    std::shared_ptr<client::Channel> channel_;
+    asio::steady_timer deadline_;
+    std::string buffer_ = std::string(kHttpPieceBytes, '\0');
+};
+
+/// 0: the head is incomplete, or is none of HTTP.
+int status_in(const std::string& response) {
+    constexpr std::size_t kStatusAt = std::string_view("HTTP/1.1 ").size();
+    int status = 0;
+    if (response.starts_with("HTTP/1.") && response.contains("\r\n\r\n"))
+        std::from_chars(response.data() + kStatusAt, response.data() + response.size(), status);
+    return status;
+}
+
+Failure refusal_of(const HttpEndpoint& endpoint, int status, const std::string& text) {
+    const auto body = Json::parse(text, nullptr, false);
+    const Json::json_pointer message("/error/message");
+    const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
+                                                                            : fmt::format("status {}", status);
+    if (status != 401 && status != 403) return http_failure(status == 400 ? kUsage : kFailed, endpoint, reason);
+    return http_failure(kNotAllowed, endpoint,
+                        fmt::format("needs a token: set the environment variable {} ({})", kTokenVariable, reason));
 }
 
 }  // namespace
 
-asio::awaitable<Json> http_get(client::Host host, std::string target, client::Millis timeout) {
-    Response response;
-    const auto error = co_await exchange(host, target, timeout, response);
-    if (error) {
-        throw Failure(kCannotConnect, fmt::format("http://{}: {}. Set the server's HTTP endpoint with --http",
-                                                  text_of(host), error.message()));
+CLI::Option* http_option(CLI::App& app, std::string& given) {
+    return app
+        .add_option("--http", given,
+                    "The server's HTTP endpoint, after https:// for TLS (default: port 8080 of the first server)")
+        ->type_name("HOST:PORT");
+}
+
+HttpEndpoint http_endpoint(const Settings& settings, std::string given) {
+    const bool tls = given.starts_with("https://");
+    if (tls || given.starts_with("http://")) given.erase(0, given.find("//") + 2);
+    HttpEndpoint endpoint{.host = parse_server(given.empty() ? settings.server : given).hosts.front(),
+                          .timeout = settings.timeout};
+    if (!given.contains(':')) endpoint.host.port = kHttpPort;
+    if (tls) endpoint.tls = settings.tls.value_or(client::Tls{});
+    return endpoint;
+}
+
+std::string url_escaped(std::string_view text) {
+    std::string url;
+    for (const unsigned char letter : text)
+        url += std::isalnum(letter) || letter == '/' ? std::string(1, static_cast<char>(letter))
+                                                     : fmt::format("%{:02X}", letter);
+    return url;
+}
+
+asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
+                                std::function<void(std::string_view)> on_body) {
+    const auto executor = co_await asio::this_coro::executor;
+    HttpConnection connection(executor, endpoint);
+    auto request = request_for(endpoint.host, target);
+    co_await connection.send(std::move(request));
+
+    std::string start;  // the head and what came with it; all of a refusal
+    while (status_in(start) != 200 && start.size() < kHttpPieceBytes) {
+        const auto piece = co_await connection.receive();
+        if (piece.empty()) break;
+        start += piece;
     }
-    auto body = Json::parse(response.body(), nullptr, false);
-    const auto status = response.result_int();
-    if (status == 200 && body.is_object()) co_return body;
-    if (status == 401 || status == 403) {
-        throw Failure(kNotAllowed, fmt::format("http://{}: needs a token: set the environment variable {}",
-                                               text_of(host), kTokenVariable));
-    }
-    const auto reason = body.is_object() && body.contains("error") ? body["error"].value("message", "") : "";
-    throw Failure(
-        status == 400 ? kUsage : kFailed,
-        fmt::format("http://{}: {}", text_of(host), reason.empty() ? fmt::format("status {}", status) : reason));
+    const auto status = status_in(start);
+    if (status == 0)
+        throw http_failure(kCannotConnect, endpoint, "no answer in HTTP. Set the server's HTTP endpoint with --http");
+    start.erase(0, start.find("\r\n\r\n") + 4);
+    if (status != 200) throw refusal_of(endpoint, status, start);
+    std::string_view piece = start;
+    do {
+        on_body(piece);
+        piece = co_await connection.receive();
+    } while (!piece.empty());
+}
+
+asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target) {
+    std::string text;
+    auto reading = http_read(endpoint, std::move(target), [&text](std::string_view piece) { text += piece; });
+    co_await std::move(reading);
+    auto body = Json::parse(text, nullptr, false);
+    if (!body.is_object()) throw http_failure(kFailed, endpoint, "the answer is incomplete, or is none of zabd");
+    co_return body;
 }
 
 }  // namespace zabd::zabctl

@@ -1,20 +1,40 @@
-// Reads JSON from the HTTP endpoint of a zabd server (docs/admin.md).
+// Reads from the HTTP endpoint of a zabd server (docs/admin.md).
+//
+// Login     with the token in kTokenVariable, or as the user in kUserVariable.
+// TLS       for https://, with the authorities and the certificate of the settings.
+// Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
 
-#include "client/hosts.hpp"
-#include "client/types.hpp"
 #include "zabctl/answer_text.hpp"
+#include "zabctl/command.hpp"
+#include "zabctl/settings.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
+#include <functional>
 #include <string>
 
 namespace zabd::zabctl {
 
-/// The environment variable with the token that is sent.
 inline constexpr const char* kTokenVariable = "ZABD_TOKEN";
+inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
 
-/// `target`: path and query. Throws Failure: kCannotConnect, kNotAllowed, or kUsage if the server refuses a parameter.
-boost::asio::awaitable<Json> http_get(client::Host host, std::string target, client::Millis timeout);
+struct HttpEndpoint {
+    client::Host host;
+    std::optional<client::Tls> tls{};
+    client::Millis timeout{};  // for each wait
+};
+
+CLI::Option* http_option(CLI::App& app, std::string& given);
+/// `given`: the value of that option, which may be empty.
+[[nodiscard]] HttpEndpoint http_endpoint(const Settings& settings, std::string given);
+
+/// Text as part of a URL. Slashes stay.
+[[nodiscard]] std::string url_escaped(std::string_view text);
+
+/// `target`: path and query. Passes on the body as it comes. The caller must notice if its end is missing.
+boost::asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
+                                       std::function<void(std::string_view)> on_body);
+boost::asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target);
 
 }  // namespace zabd::zabctl

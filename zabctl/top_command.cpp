@@ -12,16 +12,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-constexpr std::uint16_t kHttpPort = 8080;  // the default of admin.serverPort
 constexpr int kRows = 10;
-
-/// A time as part of a URL.
-std::string escaped(const std::string& text) {
-    std::string url;
-    for (const unsigned char letter : text)
-        url += std::isalnum(letter) ? std::string(1, static_cast<char>(letter)) : fmt::format("%{:02X}", letter);
-    return url;
-}
 
 std::string clock_text(const Json& ms) {
     return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::localtime(static_cast<std::time_t>(ms.get<std::int64_t>() / 1000)));
@@ -39,16 +30,13 @@ class Top : public Command {
     void declare(CLI::App& app) override {
         app.add_option("--at", at_, "Show a past time: 15:00 or 2026-11-23T15:00, in the server's time zone")
             ->type_name("TIME");
-        app.add_option("--http", http_, "The server's HTTP endpoint (default: port 8080 of the first server)")
-            ->type_name("HOST:PORT");
+        http_option(app, http_);
     }
 
     asio::awaitable<void> run(Context& context) override {
-        const auto host = endpoint(context);
-        const auto moment = at_.empty() ? std::string() : "&at=" + escaped(at_);
-        const auto read = [&](std::string target) {
-            return http_get(host, std::move(target), context.settings.timeout);
-        };
+        const auto endpoint = http_endpoint(context.settings, http_);
+        const auto moment = at_.empty() ? std::string() : "&at=" + url_escaped(at_);
+        const auto read = [&](std::string target) { return http_get(endpoint, std::move(target)); };
         // The seconds of the last hour, or else the minutes of the last month.
         auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, moment));
         if (history["rows"].empty())
@@ -60,15 +48,6 @@ class Top : public Command {
         // The busiest paths are known of the present only.
         if (at_.empty()) value["paths"] = (co_await read(fmt::format("/api/v1/top?by=bytes&limit={}", kRows)))["paths"];
         context.output.show(value, text_of(value));
-    }
-
-    [[nodiscard]] client::Host endpoint(const Context& context) const {
-        if (!http_.empty()) {
-            auto hosts = parse_server(http_).hosts;
-            if (http_.find(':') == std::string::npos) hosts.front().port = kHttpPort;
-            return hosts.front();
-        }
-        return {parse_server(context.settings.server).hosts.front().name, kHttpPort};
     }
 
     /// An object for each row that has figures.

@@ -4,6 +4,7 @@
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
 #include "server/version.hpp"
+#include "zabd/backup_commands.hpp"
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
@@ -20,7 +21,7 @@ constexpr auto kAbout =
 
 constexpr auto kExitCodes =
     "Exit codes:\n"
-    "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check or a conversion succeeded\n"
+    "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check or a subcommand succeeded\n"
     "  1  unexpected error, such as a port that is in use\n"
     "  2  invalid arguments or configuration\n"
     "  3  the data directory cannot be used: no access, damaged, or in use by another process";
@@ -111,6 +112,8 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     CLI::App app{kAbout, "zabd"};
     declare(app, parsed);
     declare_conversions(app, parsed);
+    std::function<int()> subcommand;
+    declare_backup_commands(app, subcommand);
     try {
         app.parse(argument_count, arguments);
     } catch (const CLI::CallForVersion& version) {
@@ -121,6 +124,7 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     } catch (const CLI::ParseError& error) {
         return failure(ErrorKind::kBadConfig, std::string(error.what()) + " (zabd --help lists all arguments)");
     }
+    if (subcommand) return Command{.config = {}, .answer = {}, .subcommand = subcommand};
     if (app.got_subcommand("import")) return Command{.config = {}, .answer = {}, .conversion = parsed.import};
     if (app.got_subcommand("export")) return Command{.config = {}, .answer = {}, .conversion = parsed.export_};
     auto [config, warnings] = config_of(parsed, environment);

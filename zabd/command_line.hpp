@@ -8,6 +8,7 @@
 #include "server/convert/import.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -27,6 +28,7 @@ struct Command {
     bool take_over = false;  // --take-over: take the place of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, ImportOptions, ExportOptions> conversion{};
+    std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit
 };
 
 /// Parses the arguments, and the configuration file if they name one. Fails with ErrorKind::kBadConfig; then

@@ -80,6 +80,7 @@ int run(int argument_count, const char* const* arguments) {
     const auto command = parse_command_line(argument_count, arguments, std::getenv, &warnings);
     if (!command) return warn(warnings), fail(command.error(), kExitBadConfig);
     if (!command->answer.empty()) return std::fputs(command->answer.c_str(), stdout), kExitNormal;
+    if (command->subcommand) return command->subcommand();
     if (const auto* import = std::get_if<ImportOptions>(&command->conversion))
         return print_report(import_zookeeper(*import));
     if (const auto* export_ = std::get_if<ExportOptions>(&command->conversion))

@@ -21,6 +21,7 @@ namespace {
 struct Outcome {
     int code = kExitNormal;
     std::optional<Runtime::Succession> succession{};  // another process wants to go on
+    bool reopens = false;
 };
 
 /// Ends the process although a name server does not answer: the runtime's end waits for each look-up that has begun. To be
@@ -39,7 +40,7 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
     auto runtime = Runtime::open(config);
     if (!runtime) return {fail(runtime.error(), kExitNoData)};
-    auto admin = admin::Admin::open(config, (*runtime)->queries());
+    auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return {fail(admin.error(), kExitUnexpected)};
     if (const auto listening = (*runtime)->listen(std::move(taken)); !listening)
         return {fail(listening.error(), kExitUnexpected)};
@@ -57,6 +58,7 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     (*runtime)->run();
     auto succession = (*runtime)->succession();
     admin->reset();
+    if ((*runtime)->reopens()) return {.reopens = true};
     if (!succession) end_soon();
     return {kExitNormal, std::move(succession)};
 }
@@ -89,7 +91,9 @@ int serve(const Config& config, const ServingOptions& options) {
         spdlog::info("no server runs with this data directory: starting one");
     }
     for (;;) {
-        auto [code, succession] = serve_once(config, options, std::move(taken), std::exchange(predecessor, {}));
+        auto [code, succession, reopens] =
+            serve_once(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}));
+        if (reopens) continue;
         if (!succession) return code;
         const ServiceManager::Patience patience(options.service_manager);
         const auto replaced = succession->successor.hand_over(succession->handover);

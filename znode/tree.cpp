@@ -217,7 +217,7 @@ const Node& Tree::create(Creation creation) {
     auto creations = creation.parent_creations;
     if (creation.parent_may_be_newer && creations == -1) creations = one_more(parent.creations);
     ZABD_ASSERT(creation.parent_may_be_newer || creations == one_more(parent.creations));
-    if (!creation.parent_may_be_newer || creations > parent.creations) {
+    if (creations == one_more(parent.creations) || creations > parent.creations) {  // the count may wrap around
         update(parent, parent_path_, [&] {
             parent.creations = creations;
             parent.pzxid = creation.zxid;

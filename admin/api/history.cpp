@@ -2,10 +2,10 @@
 #include "admin/history.hpp"
 
 #include "admin/body.hpp"
-#include "admin/moment.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/slow_requests.hpp"
+#include "backup/moment.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
@@ -34,7 +34,7 @@ WallTime wall_now() {
 std::optional<WallTime> moment_in(const net::HttpRequest& request) {
     const auto text = request.parameter("at");
     if (!text) return std::nullopt;
-    const auto moment = parse_moment(*text, wall_now());
+    const auto moment = backup::parse_moment(*text, wall_now());
     if (!moment)
         throw BadRequest{"at must be a time such as 15:00, 2026-11-23T15:00, 2026-11-23T14:00Z or ms since 1970"};
     return moment;

@@ -27,8 +27,7 @@ ordered_json document(const Router& router, const Config& config) {
     }
     described["paths"] = std::move(paths);
     auto& routes = described["x-routes"] = ordered_json::array();  // the routes of this server, for that test
-    for (const auto& route : router.routes())
-        if (route.described) routes.push_back({{"method", route.method}, {"pattern", route.pattern}});
+    for (const auto& route : router.routes()) routes.push_back({{"method", route.method}, {"pattern", route.pattern}});
     return described;
 }
 

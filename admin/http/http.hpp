@@ -75,6 +75,9 @@ using HttpHandler = std::function<boost::asio::awaitable<HttpResponse>(HttpReque
 struct HttpOptions {
     std::size_t head_bytes_max = 8 << 10;
     std::size_t body_bytes_max = 2 << 20;
+    /// Gets the head of a request with a larger body, and returns the limit for it. Such a body may take as long as
+    /// bytes keep coming. May be empty.
+    std::function<std::size_t(const HttpRequest&)> file_bytes_max;
     std::size_t connections_max = 256;
     /// For the TLS handshake, and again from there to the last byte of the body.
     std::chrono::milliseconds request_timeout{10'000};

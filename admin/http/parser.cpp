@@ -18,7 +18,6 @@ namespace http = boost::beast::http;
 
 HttpParser::Refusal refusal_of(const boost::beast::error_code& error) {
     if (error == http::error::header_limit) return {431, "the head of the request is too large"};
-    if (error == http::error::body_limit) return {413, "the body of the request is too large"};
     if (error == http::error::bad_version) return {505, "only HTTP/1.0 and HTTP/1.1 are supported"};
     if (error == http::error::bad_transfer_encoding) return {400, "Transfer-Encoding is not supported"};
     return {400, "this is not a valid HTTP/1.1 request"};
@@ -80,10 +79,11 @@ struct HttpParser::Impl {
     std::string unparsed;  // an incomplete line that the Beast parser did not accept yet
 };
 
-HttpParser::HttpParser(Limits limits) : impl_(std::make_unique<Impl>()), limits_(limits) {
+HttpParser::HttpParser(Limits limits, FileLimit file_bytes_max)
+    : impl_(std::make_unique<Impl>()), limits_(limits), file_bytes_max_(std::move(file_bytes_max)) {
     ZABD_ASSERT(limits.head_bytes_max <= std::numeric_limits<std::uint32_t>::max());
     impl_->parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max));
-    impl_->parser.body_limit(limits.body_bytes_max);
+    impl_->parser.body_limit(boost::none);  // examine_head() checks it
 }
 
 HttpParser::~HttpParser() = default;
@@ -143,6 +143,10 @@ HttpParser::State HttpParser::examine_head() {
     request_.path = *path;
     if (question != target.npos && !add_parameters(std::string_view{target}.substr(question + 1), request_.query)) {
         return refuse(400, "the query has an invalid % escape");
+    }
+    if (const auto bytes = impl_->parser.content_length().value_or(0); bytes > limits_.body_bytes_max) {
+        has_file_ = file_bytes_max_ && bytes <= file_bytes_max_(request_);
+        if (!has_file_) return refuse(413, "the body of the request is too large");
     }
     if (const auto expected = request_.header("expect"); !expected.empty()) {
         if (lowered(expected) != "100-continue") return refuse(417, "the only supported expectation is 100-continue");

@@ -23,7 +23,10 @@ public:
         std::string_view why;
     };
 
-    explicit HttpParser(Limits limits);
+    /// See HttpOptions::file_bytes_max.
+    using FileLimit = std::function<std::size_t(HttpRequest& head)>;
+
+    explicit HttpParser(Limits limits, FileLimit file_bytes_max = {});
     ~HttpParser();
 
     /// Parses the next bytes of the connection. Bytes after the end of the request are ignored.
@@ -40,6 +43,8 @@ public:
     [[nodiscard]] bool accepts_chunks() const { return accepts_chunks_; }
     /// Valid from state kBody on.
     [[nodiscard]] bool is_head() const { return is_head_; }
+    /// The body is larger than Limits::body_bytes_max, and may be.
+    [[nodiscard]] bool has_file() const { return has_file_; }
 
 private:
     struct Impl;
@@ -48,6 +53,8 @@ private:
 
     std::unique_ptr<Impl> impl_;
     Limits limits_;
+    FileLimit file_bytes_max_;
+    bool has_file_ = false;
     State state_ = State::kHead;
     Refusal refusal_;
     HttpRequest request_;

@@ -32,7 +32,11 @@ HttpSession::HttpSession(asio::io_context& io, std::shared_ptr<HttpShared> share
     : shared_(std::move(shared)),
       transport_(io, accepted),
       deadline_(io),
-      parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max}),
+      parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max},
+              [this](HttpRequest& head) {
+                  add_client(head);
+                  return shared_->options.file_bytes_max ? shared_->options.file_bytes_max(head) : 0;
+              }),
       remote_address_(accepted.address) {
     shared_->sessions.insert(this);
 }
@@ -65,6 +69,7 @@ asio::awaitable<bool> HttpSession::read_request() {
             co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
             co_return false;
         }
+        if (parser_.has_file()) expire_after(shared_->options.request_timeout);
         if (state == HttpParser::State::kBody && parser_.continue_wanted() && !std::exchange(continue_sent, true)) {
             if (!co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
             expire_after(shared_->options.request_timeout);
@@ -73,12 +78,16 @@ asio::awaitable<bool> HttpSession::read_request() {
     co_return true;
 }
 
-asio::awaitable<void> HttpSession::answer() {
-    expire_after(kNoTimeout);
-    auto request = parser_.take_request();
+void HttpSession::add_client(HttpRequest& request) {
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
+}
+
+asio::awaitable<void> HttpSession::answer() {
+    expire_after(kNoTimeout);
+    auto request = parser_.take_request();
+    add_client(request);
     HttpResponse response;
     try {
         response = co_await shared_->handler(std::move(request));

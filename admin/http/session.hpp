@@ -39,6 +39,7 @@ public:
 
 private:
     boost::asio::awaitable<bool> read_request();
+    void add_client(HttpRequest& request);
     boost::asio::awaitable<void> answer();
     boost::asio::awaitable<void> send(const HttpResponse& response);
     boost::asio::awaitable<void> send_refusal(unsigned status, std::string_view why);

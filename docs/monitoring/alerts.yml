@@ -125,3 +125,10 @@ groups:
         annotations:
           summary: "The audit log of {{ $labels.instance }} has gaps"
           description: Its file cannot be written, or its disk is too slow. The server's log says why.
+      - alert: ZabdArchiveLags
+        expr: zabd_archive_lag_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          description: Its directory or its command fails, or the server has no leader. The server's log says why.

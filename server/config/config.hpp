@@ -84,6 +84,22 @@ struct AuditConfig {
     std::size_t files_max = 10;             // rotated files to keep
 };
 
+struct BackupConfig {
+    bool snapshot_enabled = true;  // operators may read all data over HTTP, whatever their ACLs
+    bool restore_enabled = true;
+    milliseconds command_interval{300'000};   // between two calls of snapshot, or of restore
+    std::uint64_t mebibytes_per_second = 32;  // 0: no limit
+    std::filesystem::path archive_directory;
+    std::string archive_command;  // secret
+    milliseconds log_interval{10'000};
+    std::chrono::seconds base_interval{21'600};
+    std::chrono::hours keep_time{168};
+    std::size_t keep_bases = 2;
+    std::uint64_t log_mebibytes_max = 2048;  // a larger log is no longer kept for the archive
+
+    [[nodiscard]] bool archives() const { return !archive_directory.empty() || !archive_command.empty(); }
+};
+
 /// A value in force, for display.
 struct Setting {
     std::string key;
@@ -120,6 +136,7 @@ struct Config {
     bool create_directories = true;
     std::size_t log_segment_bytes = 16 << 20;
     storage::CheckpointTriggers checkpoint;
+    BackupConfig backup;
     milliseconds slow_sync{1000};  // a log sync that takes longer gives a warning
 
     // Sessions and requests.

@@ -10,7 +10,10 @@ namespace zabd::server {
 namespace {
 
 std::string text(bool value) { return value ? "true" : "false"; }
-std::string text(milliseconds value) { return std::to_string(value.count()); }
+template <class Count, class Unit>
+std::string text(std::chrono::duration<Count, Unit> value) {
+    return std::to_string(value.count());
+}
 std::string text(const std::string& value) { return value; }
 std::string text(const std::filesystem::path& value) { return value.string(); }
 template <class Number>
@@ -131,6 +134,17 @@ constexpr Row kRows[] = {
      true},
     {"zabd.audit.fileMaxMiB", [](const Config& config) { return mebibytes(config.audit.file_bytes_max); }},
     {"zabd.audit.filesMax", show_part<&Config::audit, &AuditConfig::files_max>},
+    {"admin.snapshot.enabled", show_part<&Config::backup, &BackupConfig::snapshot_enabled>},
+    {"admin.restore.enabled", show_part<&Config::backup, &BackupConfig::restore_enabled>},
+    {"admin.rateLimiterIntervalInMS", show_part<&Config::backup, &BackupConfig::command_interval>},
+    {"zabd.backup.MiBPerSecond", show_part<&Config::backup, &BackupConfig::mebibytes_per_second>},
+    {"zabd.archive.directory", show_part<&Config::backup, &BackupConfig::archive_directory>},
+    {"zabd.archive.command", [](const Config& config) { return hidden(!config.backup.archive_command.empty()); }},
+    {"zabd.archive.logIntervalMs", show_part<&Config::backup, &BackupConfig::log_interval>},
+    {"zabd.archive.baseIntervalSeconds", show_part<&Config::backup, &BackupConfig::base_interval>},
+    {"zabd.archive.keepHours", show_part<&Config::backup, &BackupConfig::keep_time>},
+    {"zabd.archive.keepBases", show_part<&Config::backup, &BackupConfig::keep_bases>},
+    {"zabd.archive.backlogMaxMiB", show_part<&Config::backup, &BackupConfig::log_mebibytes_max>},
     {"zabd.slowRequestMs", show<&Config::slow_request>},
 };
 

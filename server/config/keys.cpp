@@ -1,6 +1,7 @@
 #include "server/config/keys.hpp"
 
 #include "server/config/key_values.hpp"
+#include "server/config/keys_backup.hpp"
 #include "server/config/keys_clients.hpp"
 #include "server/config/keys_ensemble.hpp"
 #include "server/config/keys_monitoring.hpp"
@@ -199,6 +200,17 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.audit.file", set_audit_file},
     {"zabd.audit.fileMaxMiB", set_audit_file_size},
     {"zabd.audit.filesMax", set_audit_files},
+    {"admin.snapshot.enabled", set_backup_flag<&BackupConfig::snapshot_enabled>},
+    {"admin.restore.enabled", set_backup_flag<&BackupConfig::restore_enabled>},
+    {"admin.rateLimiterIntervalInMS", set_backup_number<&BackupConfig::command_interval, 0>},
+    {"zabd.backup.MiBPerSecond", set_backup_number<&BackupConfig::mebibytes_per_second, 0>},
+    {"zabd.archive.directory", set_archive_directory},
+    {"zabd.archive.command", set_archive_command},
+    {"zabd.archive.logIntervalMs", set_backup_number<&BackupConfig::log_interval, 10>},
+    {"zabd.archive.baseIntervalSeconds", set_backup_number<&BackupConfig::base_interval, 1>},
+    {"zabd.archive.keepHours", set_backup_number<&BackupConfig::keep_time, 0>},
+    {"zabd.archive.keepBases", set_backup_number<&BackupConfig::keep_bases, 1>},
+    {"zabd.archive.backlogMaxMiB", set_backup_number<&BackupConfig::log_mebibytes_max, 1>},
     {"zabd.slowRequestMs", set_milliseconds<&Config::slow_request, 0, From::kParser>},
 
     // Checked only: zabd works in one way.

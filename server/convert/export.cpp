@@ -45,15 +45,6 @@ std::string stream_of(const znode::State& state) {
     return bytes;
 }
 
-/// Length of the signature that ends a snapshot stream.
-std::size_t signature_bytes() {
-    std::string with;
-    std::string without;
-    wire::SnapshotEncoder(with).end();
-    wire::SnapshotEncoder(without).end_nodes();
-    return with.size() - without.size();
-}
-
 class Export {
 public:
     explicit Export(const ExportOptions& options) : options_(options) {}
@@ -157,24 +148,10 @@ private:
         checkpoint.open_snapshot([&](auto source) { opened.set_value(std::move(source)); });
         const auto source = opened.get_future().get();
         const auto written = source
-                                 ? write_stream(*source, file)
+                                 ? file.add_stream([&](std::string& bytes) { return source->next(bytes, kChunkBytes); })
                                  : failure(ErrorKind::kIo, options_.from.string() + ": the checkpoint cannot be read");
         checkpoint.stop();
         return written;
-    }
-
-    /// Omits the signature at the end of the stream, which snapshot files do not have.
-    static Result<void> write_stream(storage::SnapshotSource& source, storage::ZookeeperSnapshotWriter& file) {
-        const auto held_back = signature_bytes();
-        std::string bytes;
-        for (;;) {
-            const auto more = source.next(bytes, kChunkBytes);
-            if (!more) return std::unexpected(more.error());
-            const auto ready = bytes.size() - std::min(bytes.size(), held_back);
-            if (auto added = file.add(std::string_view(bytes).substr(0, ready)); !added) return added;
-            bytes.erase(0, ready);
-            if (!*more) return {};
-        }
     }
 
     Result<void> write_epochs() {

@@ -75,6 +75,15 @@ public:
         wake_.notify_one();
     }
 
+    void hurry() override {
+        {
+            const std::lock_guard lock(mutex_);
+            hurry_requested_ = true;
+            asleep_ = false;
+        }
+        wake_.notify_one();
+    }
+
     void stop() override {
         if (!thread_.joinable()) return;
         {
@@ -96,7 +105,8 @@ private:
     void run() {
         while (wait_for_work()) {
             const auto due = writer_.due();
-            if (due && *due <= instant_of(steady_clock::now())) write();
+            const bool hurried = std::exchange(hurried_, false);
+            if (due && (hurried || *due <= instant_of(steady_clock::now()))) write();
             open_snapshots();
             if (snapshots_waiting_.empty() || !writer_.due()) continue;
             write();  // a requested snapshot needs a first batch
@@ -139,6 +149,7 @@ private:
         auto queued = std::exchange(queue_, {});
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         queue_bytes_ = 0;
+        hurried_ |= std::exchange(hurry_requested_, false);
         const bool continuing = !stopping_;
         const bool too_much_waited = std::exchange(too_much_waits_, false);
         lock.unlock();
@@ -206,6 +217,7 @@ private:
     std::function<void(const CheckpointProgress&)> on_progress_;
     CheckpointProgress progress_reported_;
     std::deque<Ready> snapshots_waiting_;
+    bool hurried_ = false;
     steady_clock::time_point slice_began_;
     steady_clock::duration worked_{};  // working time of earlier slices of this batch
 
@@ -215,6 +227,7 @@ private:
     std::uint64_t queue_bytes_ = 0;
     std::vector<Ready> snapshots_requested_;  // not yet seen by the thread
     bool too_much_waits_ = false;             // put() returned false; on_progress must follow
+    bool hurry_requested_ = false;
     bool asleep_ = false;
     bool stopping_ = false;
     CheckpointFigures figures_;

@@ -104,6 +104,8 @@ public:
     /// nullptr if no more snapshots can be open, if the disk could not be read, or if the checkpoint stops first.
     /// Requires start().
     virtual void open_snapshot(std::function<void(std::unique_ptr<SnapshotSource>)> ready) = 0;
+    /// Begins a batch now with all that was put, at the usual pace. Requires start().
+    virtual void hurry() = 0;
     /// Writes everything that waits if the disk has room for it, then ends the thread.
     virtual void stop() = 0;
 

@@ -88,6 +88,7 @@ private:
 class PosixFileSystem final : public FileSystem {
 public:
     Result<std::unique_ptr<File>> open(const fs::path& path) override { return open_with(path, O_RDWR, 0); }
+    Result<std::unique_ptr<File>> open_to_read(const fs::path& path) override { return open_with(path, O_RDONLY, 0); }
 
     Result<std::unique_ptr<File>> create(const fs::path& path, bool secret) override {
         return open_with(path, O_RDWR | O_CREAT | O_TRUNC, secret ? 0600 : 0640);

@@ -45,6 +45,8 @@ public:
 
     /// Opens an existing file for reading and writing.
     virtual Result<std::unique_ptr<File>> open(const std::filesystem::path& path) = 0;
+    /// Needs no permission to write.
+    virtual Result<std::unique_ptr<File>> open_to_read(const std::filesystem::path& path) { return open(path); }
     /// Creates an empty file, or empties an existing one. Owner and group may read it; with `secret` only the owner.
     virtual Result<std::unique_ptr<File>> create(const std::filesystem::path& path, bool secret = false) = 0;
     virtual Result<void> rename(const std::filesystem::path& from, const std::filesystem::path& to) = 0;

@@ -39,10 +39,19 @@ std::uint32_t adler32_continued(std::uint32_t checksum, std::string_view bytes) 
         ::adler32_z(checksum, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
 }
 
+/// Length of the signature that ends a snapshot stream.
+std::size_t signature_bytes() {
+    std::string with;
+    std::string without;
+    wire::SnapshotEncoder(with).end();
+    wire::SnapshotEncoder(without).end_nodes();
+    return with.size() - without.size();
+}
+
 class SnapshotReader {
 public:
     using Visit = std::function<Result<void>(wire::SnapshotElement&&)>;
-    SnapshotReader(const fs::path& path, const Visit& visit) : path_(path), visit_(visit) {}
+    SnapshotReader(const fs::path& path, const Visit& visit, Zxid* zxid) : path_(path), visit_(visit), zxid_(zxid) {}
 
     Result<std::optional<TreeDigest>> run() {
         auto content = ZookeeperContent::open(path_);
@@ -115,7 +124,8 @@ private:
             if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
         }
         if (kept_.size() - used_ == kZxidBytes) {
-            (void)next_bytes(8);  // the zxid, which the file name has too
+            const Zxid zxid{load_big_endian<std::uint64_t>(next_bytes(8).data())};
+            if (zxid_ != nullptr) *zxid_ = zxid;
             if (auto checked = check_seal(); !checked) return std::unexpected(checked.error());
         }
         if (used_ != kept_.size()) return damage(position() + used_, "unexpected bytes after the end of the snapshot");
@@ -153,6 +163,7 @@ private:
 
     const fs::path& path_;
     const Visit& visit_;
+    Zxid* zxid_;
     wire::SnapshotDecoder nodes_{kSnapshotElementBytesMax, wire::SnapshotEnd::kNodes};
     std::vector<wire::SnapshotElement> elements_;
     bool header_read_ = false;
@@ -185,8 +196,8 @@ Result<bool> looks_complete(const fs::path& snapshot) {
 }
 
 Result<std::optional<TreeDigest>> read_zookeeper_snapshot(
-    const fs::path& path, const std::function<Result<void>(wire::SnapshotElement&&)>& visit) {
-    return SnapshotReader(path, visit).run();
+    const fs::path& path, const std::function<Result<void>(wire::SnapshotElement&&)>& visit, Zxid* zxid) {
+    return SnapshotReader(path, visit, zxid).run();
 }
 
 // --- writing ---------------------------------------------------------------------------------------------------------
@@ -209,6 +220,19 @@ Result<void> ZookeeperSnapshotWriter::add(std::string_view bytes) {
     return {};
 }
 
+Result<void> ZookeeperSnapshotWriter::add_stream(const std::function<Result<bool>(std::string&)>& next) {
+    const auto held_back = signature_bytes();
+    std::string bytes;
+    for (;;) {
+        const auto more = next(bytes);
+        if (!more) return std::unexpected(more.error());
+        const auto ready = bytes.size() - std::min(bytes.size(), held_back);
+        if (auto added = add(std::string_view(bytes).substr(0, ready)); !added) return added;
+        bytes.erase(0, ready);
+        if (!*more) return {};
+    }
+}
+
 Result<void> ZookeeperSnapshotWriter::seal() {
     std::string bytes;
     wire::Encoder encoder(bytes);
@@ -217,7 +241,7 @@ Result<void> ZookeeperSnapshotWriter::seal() {
     return add(bytes);
 }
 
-Result<void> ZookeeperSnapshotWriter::finish(const TreeDigest& digest) {
+Result<void> ZookeeperSnapshotWriter::finish(const TreeDigest& digest, std::optional<Zxid> zxid) {
     if (auto sealed = seal(); !sealed) return sealed;
     std::string bytes;
     wire::Encoder encoder(bytes);
@@ -226,6 +250,10 @@ Result<void> ZookeeperSnapshotWriter::finish(const TreeDigest& digest) {
     encoder.put_long(static_cast<std::int64_t>(digest.value));
     if (auto added = add(bytes); !added) return added;
     if (auto sealed = seal(); !sealed) return sealed;
+    if (zxid) {
+        if (auto added = add(wire::encoded(*zxid)); !added) return added;
+        if (auto sealed = seal(); !sealed) return sealed;
+    }
     return file_->sync_all();
 }
 

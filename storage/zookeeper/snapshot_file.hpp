@@ -42,9 +42,10 @@ inline constexpr std::size_t kSnapshotElementBytesMax = 64 << 20;
 Result<bool> looks_complete(const std::filesystem::path& snapshot);
 
 /// Calls `visit` with the elements in order. Returns the digest, if the file has one. The elements are valid only if
-/// the call succeeds.
+/// the call succeeds. `zxid`, unless nullptr, gets the zxid at the end of the file, if there is one.
 Result<std::optional<TreeDigest>> read_zookeeper_snapshot(
-    const std::filesystem::path& path, const std::function<Result<void>(wire::SnapshotElement&&)>& visit);
+    const std::filesystem::path& path, const std::function<Result<void>(wire::SnapshotElement&&)>& visit,
+    Zxid* zxid = nullptr);
 
 class File;
 
@@ -56,8 +57,10 @@ public:
 
     /// The next bytes of the stream, up to the mark after the nodes (SnapshotEncoder::end_nodes()).
     Result<void> add(std::string_view bytes);
-    /// Durable on return, except for the entry in the directory.
-    Result<void> finish(const TreeDigest& digest);
+    /// Adds a whole stream without its signature. `next` appends the next bytes, and returns false with the last ones.
+    Result<void> add_stream(const std::function<Result<bool>(std::string&)>& next);
+    /// Durable on return, except for the entry in the directory. With `zxid` the file ends as those of ZooKeeper 3.9.
+    Result<void> finish(const TreeDigest& digest, std::optional<Zxid> zxid = {});
 
 private:
     explicit ZookeeperSnapshotWriter(std::unique_ptr<File> file);

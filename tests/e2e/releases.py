@@ -2,6 +2,7 @@
 
     lone.tar.xz       data directory of a lone server that was killed under load, with a session open
     member.tar.xz     the same of a member of an ensemble
+    archive.tar.xz  an archive, with the tree at its end in nodes.json
     trees.json        what that release itself showed of both when it started on them again
     lone.cfg          every key of zoo.cfg that a lone server acts on; member.cfg: a member's
     settings.json     how that release understood both

@@ -200,15 +200,8 @@ def test_what_is_unknown_is_said_without_html(servers):
 
 def test_what_zookeeper_knows_and_zabd_does_not_has_a_status_that_scripts_notice(
         servers: tuple[Any, admin.WithAdmin], tmp_path: pathlib.Path) -> None:
-    """As a backup job asks, with the credentials that it has for ZooKeeper, and without any."""
+    """So has a backup job without credentials."""
     _, ours = servers
-    for method, name, command in (("GET", "snapshot?streaming=true", "snapshot"), ("GET", "snap", "snapshot"),
-                                  ("POST", "restore", "restore"), ("GET", "rest", "restore")):
-        for headers in ({}, {"Authorization": "digest root:root_passwd"}):
-            answer = ours.http(method, f"/commands/{name}", headers=headers, token=None)
-            assert answer.status == 501, (method, name)
-            assert answer.headers["content-type"] == "application/json"
-            assert answer.json()["command"] == command and answer.json()["error"].startswith("zabd ")
     assert ours.http("GET", "/commands/set_trace_mask?traceMask=306").status == 501
     file = tmp_path / "snapshot"
     job = subprocess.run(["curl", "-sSf", "-o", file, f"http://{harness.HOST}:{ours.admin_port}/commands/snapshot"])

@@ -66,8 +66,8 @@ def test_cve_2024_51504_a_forwarded_address_is_no_identity(server: WithAdmin) ->
 
 
 def test_cve_2025_58457_readers_neither_get_nor_restore_a_snapshot(server: WithAdmin) -> None:
-    assert server.http("GET", "/commands/snapshot?streaming=true", token=READER).status == 501
-    assert server.http("POST", "/commands/restore", body=b"{}", token=READER).status == 501
+    assert server.http("GET", "/commands/snapshot?streaming=true", token=READER).status == 403
+    assert server.http("POST", "/commands/restore", body=b"{}", token=READER).status == 403
 
 
 def test_cve_2026_24281_no_names_by_reverse_lookup(certificates: Certificates, tmp_path: pathlib.Path) -> None:

@@ -12,7 +12,7 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 PROGRAM_FOLDERS = ("admin", "base", "core", "net", "tls", "sasl", "server", "storage", "wire", "zab", "zabd",
-                   "znode")
+                   "znode", "backup")
 FRAGMENT_MIN = 6
 
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)

@@ -389,7 +389,7 @@ def test_rules_and_dashboard_ask_for_metrics_that_exist(tmp_path):
     ensemble = Ensemble(tmp_path, voters=3)
     ports = {number: harness.free_port() for number in ensemble.members}
     for number, port in ports.items():
-        ensemble[number].write_config(**admin.admin_config(port))
+        ensemble[number].write_config(**admin.admin_config(port), **{"zabd.archive.directory": tmp_path})
     with ensemble:
         found = Metrics(admin.http(ports[ensemble.await_all_in()], "GET", "/metrics").text)   # the leader tells most
     names = {name for name, _ in found.samples} | {"up"}

@@ -93,7 +93,7 @@ def test_every_operation_is_described_whole(document):
         assert all(set(requirement) <= schemes for requirement in operation["security"])
         needs_header = "X-Zabd-Request" in {parameter["name"] for parameter in parameters}
         assert needs_header == (method != "get")
-        assert ({} in operation["security"]) == (method == "get")
+        assert ({} in operation["security"]) == (method == "get" and operation["x-role"] != "operator")
 
 
 # --- and the server --------------------------------------------------------------------------------------------------
@@ -153,6 +153,9 @@ CASES = {
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
+    "takeBackup": [("/api/v1/backup", 200), ("/api/v1/backup?at=1", 400)],
+    "takeSnapshot": [("/commands/snapshot", 200), ("/commands/snapshot", 429)],
+    "restoreSnapshot": [("/commands/restore", 400)],
     "readConfig": [("/api/v1/config", 200)],
     "readTop": [("/api/v1/top", 200), ("/api/v1/top?by=writes&limit=1", 200), ("/api/v1/top?by=x", 400)],
     "readHistory": [("/api/v1/history", 200), ("/api/v1/history?seconds=5", 200), ("/api/v1/history?seconds=x", 400),
@@ -227,7 +230,7 @@ def test_refusals_are_described_and_have_one_form(server, document):
         for headers, token, status in (({"Host": "elsewhere.example"}, READER, 421), ({}, "wrong", 401),
                                        ({}, READER, 403)):
             everybody = {} in operation["security"] and operation.get("x-role") == "nobody"
-            if status == 401 and everybody or status == 403 and method == "get":
+            if status == 401 and everybody or status == 403 and {} in operation["security"]:
                 continue
             answer = server.http(method.upper(), address(path), headers=headers, token=token)
             assert answer.status == status, (method, path, answer)

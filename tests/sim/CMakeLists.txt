@@ -13,11 +13,11 @@ target_link_libraries(zabd-sim PRIVATE zabd_sim)
 if(ZABD_SANITIZE)
     set(seeds 10)          # scripts/test compares the histories of 100 with the release build's
     set(slow 1)
-    set(tags disk crash)
+    set(tags disk crash backup)
 else()
     set(seeds 1000)        # three of four are ensembles
     set(slow 0)
-    set(tags disk crash planted planted-ensemble)
+    set(tags disk crash backup planted planted-ensemble)
 endif()
 set(ZABD_SIM_SEEDS ${seeds} CACHE STRING "How many seeds of the simulator ctest runs")
 set(ZABD_SIM_MINUTES 20 CACHE STRING "How long the simulator's long mode runs")

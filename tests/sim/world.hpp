@@ -37,6 +37,7 @@ public:
 
     void run();
 
+    [[nodiscard]] const History& history() const { return history_; }
     [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
     [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }

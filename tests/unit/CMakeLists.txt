@@ -33,7 +33,7 @@ set_source_files_properties(admin/body_test.cpp admin/node_follower_test.cpp cor
 
 set(tested)
 if(ZABD_UNIT_TESTS)
-    set(tested base wire znode session zab core storage sasl net server client admin program)
+    set(tested base wire znode session zab core storage backup sasl net server client admin program)
     zabd_unit_test(layering layering_test.cpp)
 endif()
 if(NOT ZABD_SANITIZE)

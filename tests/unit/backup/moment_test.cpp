@@ -1,4 +1,4 @@
-#include "admin/moment.hpp"
+#include "backup/moment.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -6,7 +6,7 @@
 #include <ctime>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::backup {
 namespace {
 
 /// The local time is two hours ahead of UTC while it exists.
@@ -22,6 +22,23 @@ private:
     }
     std::string before_ = std::getenv("TZ") ? std::getenv("TZ") : "UTC";
 };
+
+TEST_CASE("a target is a zxid, an age, or a time with milliseconds", "[backup]") {
+    const auto [text, expected] = GENERATE(table<std::string, std::string>({
+        {"0x200000007", "0x200000007"},
+        {"90s", "1970-01-01T23:58:30.000Z"},
+        {"9d", "1970-01-01T00:00:00.000Z"},
+        {"2026-11-23 15:00:30.25Z", "2026-11-23T15:00:30.250Z"},
+        {"15:00.5", ""},
+        {"0x", ""},
+        {"0x1g", ""},
+        {"10w", ""},
+        {"", ""},
+    }));
+    CAPTURE(text);
+    const auto target = parse_target(text, WallTime{86'400'000});
+    CHECK((target ? target->text() : "") == expected);
+}
 
 TEST_CASE("a time of day is the last one, a date is exact", "[admin][moment]") {
     const TimeZone zone;
@@ -55,4 +72,4 @@ TEST_CASE("a time of day is the last one, a date is exact", "[admin][moment]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::backup

@@ -1,0 +1,68 @@
+// GET /api/v1/backup: streams a base (backup/format.hpp) with all that the server has applied.
+//
+// Rate      Backups share one thread, which also does their pauses.
+#include "admin/body.hpp"
+#include "admin/data_jobs.hpp"
+#include "backup/file_stream.hpp"
+#include "server/data_access.hpp"
+
+namespace zabd::server::admin {
+namespace {
+
+constexpr long kBackupsMax = 4;  // at a time: each keeps the checkpoint's file growing
+
+struct RunningBackup {
+    std::shared_ptr<void> counted;
+    std::unique_ptr<backup::Source> source;
+    std::optional<backup::FileStream> stream{};
+};
+
+struct Backups {
+    DataJobs jobs;
+    std::shared_ptr<void> counted = std::make_shared<int>();  // by its owners
+};
+
+boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<RunningBackup> running,
+                                          net::HttpStream& out) {
+    const auto next = [running] { return running->stream->next(); };
+    for (;;) {
+        const auto piece = co_await jobs.run(next);
+        if (!piece) throw std::runtime_error("a backup is incomplete: " + piece.error().where);
+        if (piece->empty()) co_return;
+        co_await out.write(*piece);
+    }
+}
+
+boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups& backups, Call call) {
+    try {
+        Parameters(call.request).finish();
+    } catch (const BadRequest& wrong) {
+        co_return bad_request_reply(wrong);
+    }
+    if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
+    if (auto refusal = refusal_of_data(services, call, "takes a backup")) co_return std::move(*refusal);
+    const auto running = std::make_shared<RunningBackup>(
+        backups.counted, services.data.source(services.config.backup.mebibytes_per_second));
+    const auto begin = [running] { return backup::FileStream::base(*running->source); };
+    auto stream = co_await backups.jobs.run(begin);
+    if (!stream) co_return error_reply(stream.error());
+
+    net::HttpResponse response;
+    response.content_type = "application/octet-stream";
+    response.headers.emplace_back("Content-Disposition",
+                                  "attachment; filename=" + backup::Name::of(stream->header()).text());
+    running->stream = std::move(*stream);
+    response.stream = [&backups, running](net::HttpStream& out) { return write_backup(backups.jobs, running, out); };
+    co_return response;
+}
+
+}  // namespace
+
+void add_backup_routes(Router& router, Services& services) {
+    router.add(
+        {"GET", "/api/v1/backup", Role::kOperator, [&services, backups = std::make_shared<Backups>()](Call call) {
+             return get_backup(services, *backups, std::move(call));
+         }});
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,1 @@
+zabd_folder(zabd_backup LINK zabd_core zabd_storage fmt::fmt)

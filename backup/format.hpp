@@ -1,0 +1,76 @@
+// The bytes and names of the files of a backup or an archive. docs/storage.md has the tables.
+//
+// Kinds     A base has a checkpoint and the transactions after it, which together are the state at `to`. A log has the
+//           transactions from one point to the next.
+// Chain     A file is named after its last point, and a log's header has the point before. So each log names the file
+//           that it continues, and files of different members or histories cannot be mixed up.
+// Effects   none.
+#pragma once
+
+#include "base/ids.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::backup {
+
+inline constexpr std::string_view kMagic = "zabdback";
+inline constexpr std::uint32_t kFormatVersion = 1;
+inline constexpr std::size_t kFrameHeadBytes = 8;  // length and checksum
+
+/// A state that a server had.
+struct Point {
+    Zxid zxid{};
+    std::int64_t digest = 0;   // of the tree
+    std::int64_t time_ms = 0;  // by the server's clock
+
+    static void fields(auto& self, auto&& visit) { visit(self.zxid, self.digest, self.time_ms); }
+    friend bool operator==(const Point&, const Point&) = default;
+};
+
+enum class Kind : std::uint8_t { kBase = 1, kLog = 2 };
+
+struct Header {
+    Kind kind = Kind::kBase;
+    std::int32_t server = 0;  // myid; 0 for a standalone server
+    Point from{};             // of a base only the zxid, which is its checkpoint's
+    Point to{};
+    std::string members{};  // the text of /zookeeper/config
+
+    static void fields(auto& self, auto&& visit) { visit(self.kind, self.server, self.from, self.to, self.members); }
+};
+
+enum class Frame : char { kHeader = 'H', kState = 'S', kTransactions = 'T', kEnd = 'E' };
+
+/// Encodes one file. Each checksum continues the one before, so frames cannot be lost or swapped unnoticed.
+class FrameEncoder {
+public:
+    [[nodiscard]] std::string begin(const Header& header);
+    [[nodiscard]] std::string frame(Frame type, std::string_view content);
+
+private:
+    std::uint32_t checksum_ = 0;
+};
+
+/// "20261123T150000.123Z-0000000200000007-1.base". Ordered by time.
+struct Name {
+    std::int64_t time_ms = 0;
+    Zxid zxid{};
+    std::int32_t server = 0;
+    Kind kind = Kind::kBase;
+
+    static Name of(const Point& point, std::int32_t server, Kind kind) {
+        return {point.time_ms, point.zxid, server, kind};
+    }
+    static Name of(const Header& header) { return of(header.to, header.server, header.kind); }
+    /// nullopt: some other file.
+    static std::optional<Name> parse(const std::string& text);
+
+    /// Has only letters, digits, dots and hyphens.
+    [[nodiscard]] std::string text() const;
+    friend auto operator<=>(const Name&, const Name&) = default;
+};
+
+}  // namespace zabd::backup

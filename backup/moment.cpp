@@ -1,0 +1,109 @@
+#include "backup/moment.hpp"
+
+#include "base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <ctime>
+
+namespace zabd::backup {
+namespace {
+
+constexpr std::int64_t kMs = 1000;  // per second
+
+/// Fills in the fields that `format` names. False: the text has another form.
+bool parse(const std::string& text, const char* format, std::tm& fields) {
+    const char* const end = ::strptime(text.c_str(), format, &fields);
+    return end != nullptr && *end == '\0';
+}
+
+WallTime time_of(std::tm fields, bool utc) {
+    fields.tm_isdst = -1;
+    return WallTime{(utc ? ::timegm(&fields) : ::mktime(&fields)) * kMs};
+}
+
+std::optional<WallTime> parse_number(const std::string& text) {
+    std::int64_t ms = 0;
+    const auto* const end = text.data() + text.size();
+    const auto parsed = std::from_chars(text.data(), end, ms);
+    if (parsed.ec != std::errc{} || parsed.ptr != end || ms < 0) return std::nullopt;
+    return WallTime{ms};
+}
+
+std::optional<std::int64_t> parse_age(const std::string& text) {
+    constexpr std::pair<char, std::int64_t> kSeconds[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86'400}};
+    std::uint32_t count = 0;
+    const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+    if (error != std::errc{} || unit + 1 != text.data() + text.size()) return std::nullopt;
+    for (const auto& [letter, seconds] : kSeconds)
+        if (letter == *unit) return count * seconds * kMs;
+    return std::nullopt;
+}
+
+/// Removes the fraction of the seconds, and returns it in ms.
+std::int64_t cut_fraction(std::string& text) {
+    const auto dot = text.find('.');
+    if (dot == text.npos || std::ranges::count(text, ':') != 2 || dot < text.rfind(':')) return 0;
+    const auto digits = text.substr(dot + 1, text.find_first_not_of("0123456789", dot + 1) - dot - 1);
+    text.erase(dot, digits.size() + 1);
+    return std::stoi((digits + "000").substr(0, 3));
+}
+
+}  // namespace
+
+std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
+    const bool utc = text.ends_with('Z');
+    const auto written = text.substr(0, text.size() - (utc ? 1 : 0));
+    for (const auto* format : {"%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
+        std::tm fields{};
+        if (parse(written, format, fields)) return time_of(fields, utc);
+    }
+    const std::time_t seconds = static_cast<std::int64_t>(now) / kMs;
+    for (const auto* format : {"%H:%M", "%H:%M:%S"}) {
+        std::tm fields{};
+        utc ? ::gmtime_r(&seconds, &fields) : ::localtime_r(&seconds, &fields);
+        fields.tm_sec = 0;
+        if (!parse(written, format, fields)) continue;
+        if (time_of(fields, utc) > now) --fields.tm_mday;  // yesterday
+        return time_of(fields, utc);
+    }
+    return utc ? std::nullopt : parse_number(written);
+}
+
+Result<Target> parse_target(const std::string& text, WallTime now) {
+    if (Zxid zxid; text.starts_with("0x")) {
+        const auto [end, error] = std::from_chars(text.data() + 2, text.data() + text.size(), zxid.value, 16);
+        if (error == std::errc{} && end == text.data() + text.size()) return Target{.zxid = zxid};
+    }
+    if (const auto age = parse_age(text))
+        return Target{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - *age, 0)};
+    auto plain = text;
+    std::ranges::replace(plain, ' ', 'T');
+    const auto fraction = cut_fraction(plain);
+    if (const auto time = parse_moment(plain, now))
+        return Target{.time_ms = static_cast<std::int64_t>(*time) + fraction};
+    return failure(ErrorKind::kBadConfig, "'" + printable(text) +
+                                              "' is not a moment. Write 15:00, 2026-11-23T15:00:30 (with Z for UTC), "
+                                              "10m for ten minutes ago, or a zxid such as 0x200000007");
+}
+
+std::string Target::text() const { return zxid ? hex(*zxid) : time_text(time_ms.value_or(0)); }
+
+WallTime wall_clock() {
+    return WallTime{std::chrono::duration_cast<Millis>(std::chrono::system_clock::now().time_since_epoch()).count()};
+}
+
+std::string time_text(std::int64_t time_ms) {
+    const std::time_t seconds = time_ms / kMs;
+    std::tm fields{};
+    ::gmtime_r(&seconds, &fields);
+    char text[32] = "";
+    std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &fields);
+    return fmt::format("{}.{:03}Z", text, time_ms % kMs);
+}
+
+std::string moment_text(Zxid zxid, std::int64_t time_ms) { return "zxid=" + hex(zxid) + " time=" + time_text(time_ms); }
+
+}  // namespace zabd::backup

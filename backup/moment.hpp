@@ -1,0 +1,43 @@
+// Times as people write them in a request.
+//
+// Forms     "15:00" is the last time at which the server's clock showed this. "2026-11-23T15:00" has the date. Both may
+//           have seconds, and are in the server's time zone, as in its log; with a Z at the end they are UTC. A number
+//           is in ms since 1970.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/result.hpp"
+#include "base/time.hpp"
+
+#include <optional>
+#include <string>
+
+namespace zabd::backup {
+
+/// nullopt: the text has another form.
+[[nodiscard]] std::optional<WallTime> parse_moment(const std::string& text, WallTime now);
+
+/// A moment of a history, by zxid or by time. With neither it is the end.
+struct Target {
+    std::optional<Zxid> zxid{};
+    std::optional<std::int64_t> time_ms{};
+
+    /// Whether a transaction or state with these values comes after the target.
+    [[nodiscard]] bool is_before(Zxid other, std::int64_t other_ms) const {
+        return zxid ? *zxid < other : time_ms && *time_ms < other_ms;
+    }
+    /// As parse_target() reads it.
+    [[nodiscard]] std::string text() const;
+};
+
+/// A time as above, also with a blank for the T and with milliseconds; "90s", "10m", "2h" or "1d" before `now`; or a
+/// zxid, "0x200000007". ErrorKind::kBadConfig names these forms.
+Result<Target> parse_target(const std::string& text, WallTime now);
+
+[[nodiscard]] WallTime wall_clock();
+/// "2026-11-23T15:00:00.123Z"
+[[nodiscard]] std::string time_text(std::int64_t time_ms);
+/// "zxid=0x200000007 time=2026-11-23T15:00:00.123Z"
+[[nodiscard]] std::string moment_text(Zxid zxid, std::int64_t time_ms);
+
+}  // namespace zabd::backup

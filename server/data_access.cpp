@@ -1,0 +1,125 @@
+#include "server/data_access.hpp"
+
+#include "backup/file_stream.hpp"
+#include "backup/moment.hpp"
+#include "base/text.hpp"
+#include "server/storage_shell.hpp"
+
+namespace zabd::server {
+
+class DataAccess::LiveSource final : public backup::Source {
+public:
+    LiveSource(DataAccess& access, std::uint64_t mebibytes_per_second)
+        : access_(access), bytes_per_second_(mebibytes_per_second << 20), kept_(access.storage_.log_holds().add()) {}
+
+    Result<backup::Present> present() override {
+        const auto& ensemble = access_.config_.ensemble;
+        const auto server = ensemble ? static_cast<std::int32_t>(ensemble->self) : 0;
+        auto answer = access_.ask([server](QueryContext& context, StorageShell& storage) {
+            const auto status = context.core().status();
+            const backup::Point point{status.zxid_applied, static_cast<std::int64_t>(status.digest),
+                                      static_cast<std::int64_t>(backup::wall_clock())};
+            return std::pair(status.serving && status.state != core::ServerState::kReadOnly,
+                             backup::Present{point, storage.log_begin(), server, members_of(context.core())});
+        });
+        if (!answer) return std::unexpected(answer.error());
+        if (!answer->first) return failure(ErrorKind::kInUse, "this server has no leader, so its data may be old");
+        return std::move(answer->second);
+    }
+
+    Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
+        if (auto serves = present(); !serves) return std::unexpected(serves.error());
+        auto opened = access_.await<std::unique_ptr<storage::SnapshotSource>>(
+            [&storage = access_.storage_](QueryContext&, const auto& answer) { storage.open_snapshot(answer); });
+        if (opened && !*opened) return failure(ErrorKind::kIo, "the checkpoint cannot be opened now");
+        return opened;
+    }
+
+    Result<std::vector<LogRecord>> read_log(Zxid after) override {
+        auto records = access_.await<std::vector<LogRecord>>(
+            [&storage = access_.storage_, after](QueryContext&, const auto& answer) {
+                storage.read_log(after, backup::FileStream::kPieceBytes, answer);
+            });
+        if (!records || !records->empty()) return records;
+        return failure(ErrorKind::kDamaged, "the log does not have the transactions after " + hex(after));
+    }
+
+    void keep_log_after(Zxid zxid) override { *kept_ = zxid; }
+
+    Result<void> pace(std::size_t bytes) override {
+        using std::chrono::microseconds;
+        const auto now = std::chrono::steady_clock::now();
+        const microseconds share(bytes_per_second_ == 0 ? 0 : bytes * std::micro::den / bytes_per_second_);
+        due_ = std::max(due_ + share, now);
+        return access_.sleep(std::chrono::duration_cast<microseconds>(due_ - now));
+    }
+
+private:
+    DataAccess& access_;
+    std::uint64_t bytes_per_second_;
+    LogHolds::Hold kept_;
+    std::chrono::steady_clock::time_point due_ = std::chrono::steady_clock::now();  // of the last bytes
+};
+
+std::unique_ptr<backup::Source> DataAccess::source(std::uint64_t mebibytes_per_second) {
+    return std::make_unique<LiveSource>(*this, mebibytes_per_second);
+}
+
+Result<void> DataAccess::await_checkpoint() {
+    constexpr milliseconds kLookInterval{20};
+    const auto reader = source(0);
+    const auto present = reader->present();
+    if (!present) return std::unexpected(present.error());
+    for (bool first = true;; first = false) {
+        const auto figures = ask([first](QueryContext& context, StorageShell& storage) {
+            if (first) storage.hurry_checkpoint();
+            return context.figures();
+        });
+        if (!figures) return std::unexpected(figures.error());
+        if (figures->zxid_checkpointed >= present->point.zxid) return {};
+        if (figures->disk_full) return failure(ErrorKind::kNoSpace, "the disk is full: use zabctl backup instead");
+        if (auto slept = sleep(kLookInterval); !slept) return slept;
+    }
+}
+
+Result<HardState> DataAccess::hard_state() {
+    return ask([](QueryContext&, StorageShell& storage) { return storage.hard_state(); });
+}
+
+Result<void> DataAccess::reopen(Work work) {
+    const auto begun = ask([this, work = std::move(work)](QueryContext&, StorageShell&) { return reopen_(work); });
+    return begun.value_or(false) ? Result<void>() : failure(ErrorKind::kInUse, "the server stops");
+}
+
+Result<void> DataAccess::sleep(std::chrono::microseconds time) {
+    constexpr std::chrono::microseconds kLongest = std::chrono::years(100);  // clocks count in ns
+    std::unique_lock lock(wakeup_->mutex);
+    if (time.count() > 0)
+        wakeup_->changed.wait_for(lock, std::min(time, kLongest), [this] { return stopping_.load(); });
+    return stopping_ ? failure(ErrorKind::kInUse, "the server stops") : Result<void>();
+}
+
+bool DataAccess::await_release(const std::function<void(std::shared_ptr<void>)>& pass) {
+    const auto released = std::make_shared<bool>(false);
+    pass(std::shared_ptr<void>(nullptr, [released, wakeup = wakeup_](void*) {
+        const std::lock_guard lock(wakeup->mutex);
+        *released = true;
+        wakeup->changed.notify_all();
+    }));
+    std::unique_lock lock(wakeup_->mutex);
+    wakeup_->changed.wait(lock, [&] { return *released || stopping_; });
+    return *released;
+}
+
+void DataAccess::stop() {
+    const std::lock_guard lock(wakeup_->mutex);
+    stopping_ = true;
+    wakeup_->changed.notify_all();
+}
+
+std::string members_of(const core::Core& core) {
+    const wire::Id super[] = {{"super", ""}};
+    return std::string(core.inspect().node("/zookeeper/config", super).node.data.view());
+}
+
+}  // namespace zabd::server

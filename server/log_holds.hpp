@@ -1,0 +1,39 @@
+// Which part of the log readers on other threads still need. All calls may come from any thread.
+#pragma once
+
+#include "base/ids.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace zabd::server {
+
+class LogHolds {
+public:
+    /// The log is kept after this zxid, until the hold is destroyed.
+    using Hold = std::shared_ptr<std::atomic<Zxid>>;
+
+    /// At first it holds the whole log.
+    [[nodiscard]] Hold add() {
+        const std::lock_guard lock(mutex_);
+        return holds_.emplace_back(std::make_shared<std::atomic<Zxid>>());
+    }
+
+    /// The highest possible zxid if there is no hold.
+    [[nodiscard]] Zxid lowest() {
+        const std::lock_guard lock(mutex_);
+        std::erase_if(holds_, [](const Hold& hold) { return hold.use_count() == 1; });
+        auto zxid = kZxidUnknown;
+        for (const auto& hold : holds_) zxid = std::min(zxid, hold->load());
+        return zxid;
+    }
+
+private:
+    std::mutex mutex_;
+    std::vector<Hold> holds_;
+};
+
+}  // namespace zabd::server

@@ -1,0 +1,125 @@
+"""The continuous archive, and restoring any moment of it."""
+
+import concurrent.futures
+import json
+import pathlib
+import random
+import threading
+from typing import Any
+
+import pytest
+
+import harness
+import releases
+import wire
+from admin import admin_server
+from backups import (archiving, await_archived, create, eventually, lasting, metric, restored_tree, session, zabd)
+from ensemble import Ensemble
+from wire import Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+def write_until(stop: threading.Event, server: harness.Server, path: str, seen: list[Any]) -> None:
+    with session(server) as link:
+        while not stop.is_set():
+            data = random.randbytes(20)
+            seen.append((link.result(Op.SET_DATA, wire.set_data(path, data)), path, data))
+
+
+def test_ten_random_moments_are_what_clients_saw(tmp_path: pathlib.Path, seed: int) -> None:
+    archive, stop = tmp_path / "archive", threading.Event()
+    seen: list[Any] = []
+    with Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1)) as ensemble:
+        create(ensemble[1], "/1", "/2", "/3")
+        await_archived(ensemble[1], archive)
+        for _ in range(2):  # epochs
+            stop.clear()
+            bases, writes = len(list(archive.glob("*.base"))), len(seen)
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                writers = [pool.submit(write_until, stop, ensemble[n], f"/{n}", seen) for n in ensemble.members]
+                try:
+                    eventually(lambda: len(seen) > writes + 500 and len(list(archive.glob("*.base"))) > bases + 3)
+                finally:
+                    stop.set()
+            for writer in writers:
+                writer.result()
+            ensemble.kill_all()
+            ensemble.start()
+        create(ensemble[1], "/end")
+        await_archived(ensemble[1], archive)
+    assert zabd("verify", archive).stdout.count("every state from") >= 3
+
+    seen.sort(key=lambda write: write[0].mzxid)
+    for number, (chosen, _, _) in enumerate(random.Random(seed).sample(seen[20:], 10)):
+        by_time = number % 2
+        moment = ("--at", chosen.mtime) if by_time else ("--zxid", hex(chosen.mzxid))
+        expected = {path: (data, stat) for stat, path, data in seen
+                    if (stat.mtime <= chosen.mtime if by_time else stat.mzxid <= chosen.mzxid)}
+        nodes = restored_tree(archive, tmp_path / f"restored{number}", *moment)
+        assert {path: node[:2] for path, node in nodes.items() if node[1].version > 0} == expected, moment
+
+
+def test_a_command_is_tried_again_until_it_succeeds(tmp_path: pathlib.Path) -> None:
+    store = tmp_path / "store"
+    command = f"PASSWORD=hidden cp '%p' {store}/part && mv {store}/part \"{store}/%f\""
+    keys = {"zabd.archive.command": command, "zabd.archive.logIntervalMs": 50, "snapCount": 2}
+    with admin_server(tmp_path / "it's $(a) name", keys) as server:
+        server.await_in_log("cannot archive.*ended with code 1.*No such file")
+        create(server, *(f"/{number}" for number in range(4)), data=bytes(900_000))  # more than a segment
+        assert metric(server, "zabd_archive_failures_total") > 0 and metric(server, "zabd_archive_lag_seconds") > 0
+        store.mkdir()
+        server.await_in_log("the archive is up to date again", timeout=90)
+        server.kill()
+        create(server.start(), "/last")
+        await_archived(server, store)
+        assert "hidden" not in server.log_text() + server.http("GET", "/api/v1/config").text
+        assert "gap" not in server.log_text()
+        eventually(lambda: not list((server.data_dir / "zabd/archive-outbox").iterdir()))
+    assert "bases=1 " in zabd("verify", store).stdout
+    assert "/last" in restored_tree(store, tmp_path / "restored")
+
+
+def test_a_command_that_hangs_holds_up_neither_clients_nor_the_end(tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path, {"zabd.archive.command": f"cp %p {tmp_path}/begun; sleep 600"}) as server:
+        eventually((tmp_path / "begun").exists)
+        create(server, "/served")
+        assert server.stop() == 0
+
+
+def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with admin_server(tmp_path, archiving(archive, backlogMaxMiB=1)) as server:
+        await_archived(server, archive)
+        archive.rename(tmp_path / "away")
+        create(server, "/a", "/b", "/c", data=bytes(900_000))
+        server.restart()
+        server.await_in_log("(?s)stopped.*cannot archive")
+        eventually(lambda: metric(server, "zabd_archive_failures_total") > 2)
+        (tmp_path / "away").rename(archive)
+        await_archived(server, archive)
+        server.await_in_log("the archive has a gap")
+    assert "first one after it" in zabd("restore", "--from", archive, "--to", tmp_path / "x", "--zxid", "0x2",
+                                        code=2).stderr
+    assert "/c" in restored_tree(archive, tmp_path / "restored")
+
+
+def test_a_missing_file_is_named_and_the_moments_before_it_stay(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path, archiving(archive)) as server:
+        for path in ("/a", "/b", "/c"):
+            await_archived(server, archive)
+            create(server, path)
+        await_archived(server, archive)
+    sorted(archive.glob("*.log"))[-2].unlink()
+    assert "the file before it is missing" in zabd("verify", archive, code=3).stdout
+    zabd("restore", "--from", archive, "--to", tmp_path / "x", code=3)
+    assert "/a" in restored_tree(archive, tmp_path / "restored", "--zxid", "0x2")
+
+
+@pytest.mark.parametrize("file", sorted(releases.ROOT.glob("*/archive.tar.xz")), ids=lambda path: path.parent.name)
+def test_an_archive_of_each_release_is_restored(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    releases.unpack(file, tmp_path / "archive")
+    zabd("verify", tmp_path / "archive")
+    expected = releases.nodes_from_json(json.loads((tmp_path / "archive/nodes.json").read_text()))
+    assert lasting(restored_tree(tmp_path / "archive", tmp_path / "new", config=releases.CONFIG)) == lasting(expected)

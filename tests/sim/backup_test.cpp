@@ -1,0 +1,220 @@
+// The archive of a simulated history, on a disk that fills up, fails and loses its power. Whatever is restored from it must
+// be the model's state.
+#include "backup/archiver.hpp"
+#include "backup/replay.hpp"
+#include "backup/verify.hpp"
+#include "tests/sim/disk.hpp"
+#include "tests/sim/world.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace zabd::sim {
+namespace {
+
+/// A snapshot in small pieces.
+class WrittenCheckpoint final : public storage::SnapshotSource {
+public:
+    explicit WrittenCheckpoint(const core::ImportedState& state) : zxid_(state.zxid()) {
+        const auto& [acls, tree, quotas] = state.state();
+        wire::SnapshotEncoder out(bytes_);
+        out.begin_sessions(state.sessions().size());
+        for (const auto& [id, timeout] : state.sessions().all())
+            out.add(wire::SnapshotSession{id, static_cast<std::int32_t>(timeout.count())});
+        out.begin_acls(acls.size());
+        for (const auto& list : acls.images())
+            out.add(wire::SnapshotAcl{std::to_underlying(list.id), *list.encoded_list});
+        tree.for_each_in_subtree(*tree.find("/"), [&](const znode::Node& node) {
+            const auto acl = node.acl == AclId::kOpen ? wire::kOpenAclInStream : std::to_underlying(node.acl);
+            out.add(wire::element_of(tree.record_of(node), tree.path_of(node), node.data, acl));
+        });
+        out.end();
+    }
+
+    [[nodiscard]] Zxid zxid() const override { return zxid_; }
+    Result<bool> next(std::string& out, std::size_t) override {
+        const auto piece = bytes_.size() / 2 + 100;
+        out += bytes_.substr(0, piece);
+        return !bytes_.erase(0, piece).empty();
+    }
+
+private:
+    Zxid zxid_;
+    std::string bytes_;
+};
+
+/// Goes through a history again. Its checkpoint lags, its log is ahead, and it discards all that it may.
+class ReplayedServer final : public backup::Source {
+public:
+    ReplayedServer(const History& history, Random& random) : history_(history), random_(random) {}
+
+    [[nodiscard]] Zxid applied() const { return applied_.zxid_seen(); }
+    [[nodiscard]] bool at_end() const { return !history_.behind(applied()); }
+
+    Result<backup::Present> present() override {
+        const auto stride = history_.transactions() / 40 + 2;
+        time_ms_ += static_cast<std::int64_t>(random_.below(1000));
+        advance(applied_, random_.below(stride), kZxidUnknown);
+        advance(checkpointed_, random_.below(stride), applied());
+        log_begin_ = std::max(log_begin_, std::min(kept_, checkpointed_.zxid_seen()));
+        return backup::Present{
+            {applied(), static_cast<std::int64_t>(applied_.state().state().tree.digest()), time_ms_}};
+    }
+    Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
+        return std::make_unique<WrittenCheckpoint>(checkpointed_.state());
+    }
+    Result<std::vector<LogRecord>> read_log(Zxid after) override {
+        if (after < log_begin_) return failure(ErrorKind::kDamaged, "discarded");
+        std::vector<LogRecord> records;
+        for (auto next = history_.behind(after); next && records.size() < 20; next = history_.behind(*next))
+            records.push_back({*next, history_.record(*next).txn});
+        return records;
+    }
+    void keep_log_after(Zxid zxid) override { kept_ = zxid; }
+    Result<void> pace(std::size_t) override { return {}; }
+
+private:
+    void advance(backup::Replay& replay, std::uint64_t count, Zxid limit) const {
+        for (auto next = history_.behind(replay.zxid_seen()); next && *next <= limit && count-- > 0;
+             next = history_.behind(*next))
+            REQUIRE(replay.apply(*backup::Transaction::of(history_.record(*next).txn.view())));
+    }
+
+    const History& history_;
+    Random& random_;
+    backup::Replay applied_{backup::Replay::Filter{}};
+    backup::Replay checkpointed_{backup::Replay::Filter{}};
+    Zxid kept_, log_begin_;
+    std::int64_t time_ms_ = 1'800'000'000'000;
+};
+
+void check_state(const core::ImportedState& state, const Model& model) {
+    const auto& [acls, tree, quotas] = state.state();
+    CHECK(state.sessions().size() == model.sessions().size());
+    CHECK(tree.node_count() == model.nodes().size());
+    for (const auto& [path, expected] : model.nodes()) {
+        CAPTURE(path);
+        const auto* node = tree.find(path);
+        REQUIRE(node);
+        CHECK(node->data.view() == expected.data.value_or(""));
+        CHECK(znode::stat_of(*node) == model.stat_of(expected));
+        CHECK(acls.list(node->acl).at(0).permissions == expected.permissions);
+    }
+}
+
+struct ArchiveRun {
+    explicit ArchiveRun(std::uint64_t seed)
+        : world({.seed = seed, .planted = {}}), random(seed), server(world.history(), random) {
+        world.run();
+        disk.coin = [this] { return random.coin(); };
+        options.deliver = [this](const backup::Name&) {
+            return faulty && random.per_mille(100) ? failure(ErrorKind::kIo, "the command failed") : Result<void>();
+        };
+        options.on_gap = [](const std::string& why) { FAIL(why); };
+    }
+
+    void archive_with_faults() {
+        std::optional<backup::Archiver> archiver;
+        while (!server.at_end() || !archiver) {
+            if (!archiver) server.keep_log_after({}), archiver.emplace(disk, server, options);
+            if (random.per_mille(300)) disk.cut_after(random.below(20));
+            disk.capacity = random.per_mille(200) ? disk.used_bytes() + random.below(2000) : UINT64_MAX;
+            const auto before = server.applied();
+            if (archiver->step()) {
+                promised = before;
+                if (!first) first = archiver->position()->file.zxid;
+            }
+            if (disk.cut()) archiver.reset(), cut_power();
+            disk.do_not_cut();
+        }
+        faulty = false;
+        disk.capacity = UINT64_MAX;
+        if (!archiver) archiver.emplace(disk, server, options);
+        REQUIRE(archiver->step());
+        promised = server.applied();
+        cut_power();
+    }
+
+    void cut_power() {
+        std::vector<bool> kept(disk.unsynced().size());
+        for (auto&& one : kept) one = random.coin();
+        disk.crash(kept);
+        if (!first) return;
+        const auto highest = backup::Catalog::open(disk, options.directory).value().zxid_highest();
+        REQUIRE(highest >= promised);
+        check_restore(highest);
+    }
+
+    void check_restore(Zxid zxid) {
+        CAPTURE(zxid.value);
+        const auto loaded = backup::load(backup::Catalog::open(disk, options.directory).value(), {.zxid = zxid});
+        if (!loaded) FAIL(loaded.error().where);
+        CHECK(loaded->state->zxid() == zxid);
+        check_state(*loaded->state, world.history().model_at(zxid));
+    }
+
+    World world;
+    Random random;
+    ReplayedServer server;
+    Disk disk;
+    backup::ArchiverOptions options{.directory = "/archive",
+                                    .position_file = "/data/position",
+                                    .base_interval = Millis(4000),
+                                    .keep_time = std::chrono::days(1)};
+    bool faulty = true;
+    std::optional<Zxid> first;  // from here on the archive must have every state
+    Zxid promised;
+};
+
+constexpr std::uint64_t kArchiveSeeds = ZABD_SIM_SLOW ? 2 : 40;
+
+}  // namespace
+
+TEST_CASE("every moment of an archive is the model's state, whatever happened to its disk", "[backup]") {
+    const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds + 1));
+    CAPTURE(seed);
+    ArchiveRun run(seed);
+    run.archive_with_faults();
+    CHECK(backup::verify(run.disk, {"/archive"}).value().problems == std::vector<std::string>{});
+    const auto& history = run.world.history();
+    for (auto zxid = run.first; zxid; zxid = history.behind(*zxid))
+        if (run.random.below(history.transactions() + 1) < 10) run.check_restore(*zxid);
+}
+
+TEST_CASE("old files go only when both their age and their number allow it", "[backup]") {
+    const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds / 2 + 1));
+    CAPTURE(seed);
+    ArchiveRun run(seed);
+    run.options.keep_bases = seed % 2 == 0 ? 3 : 1;
+    run.options.keep_time = Millis(seed % 2 == 0 ? 0 : 9000);
+    run.archive_with_faults();
+    backup::Archiver archiver(run.disk, run.server, run.options);
+    for (int step = 0; step < 60; ++step) REQUIRE(archiver.step());
+
+    const auto report = backup::verify(run.disk, {"/archive"}).value();
+    CHECK(report.problems == std::vector<std::string>{});
+    REQUIRE(report.spans.size() == 1);
+    const auto& span = report.spans.front();
+    CHECK(span.bases >= run.options.keep_bases);
+    CHECK(span.bases <= 4);
+    CHECK(Millis(span.last.time_ms - span.first.time_ms) >= run.options.keep_time);
+}
+
+TEST_CASE("a changed bit or a missing end is noticed anywhere in a file", "[backup]") {
+    ArchiveRun run(1);
+    run.archive_with_faults();
+    const auto catalog = backup::Catalog::open(run.disk, "/archive").value();
+    for (const auto& [name, path] : catalog.files()) {
+        const auto whole = run.disk.content(path);
+        for (std::size_t at = 0; at < whole.size(); at += 1 + run.random.below(at / 2 + 1)) {
+            auto changed = whole;
+            changed[at] = static_cast<char>(changed[at] ^ 1 << run.random.below(8));
+            for (const auto& content : {changed, whole.substr(0, at), whole + '\0'}) {
+                run.disk.put(path, content);
+                auto reader = catalog.reader(name);
+                REQUIRE_FALSE((reader && reader->read({})));
+            }
+        }
+    }
+}
+
+}  // namespace zabd::sim

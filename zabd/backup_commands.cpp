@@ -1,0 +1,79 @@
+#include "zabd/backup_commands.hpp"
+
+#include "backup/restore.hpp"
+#include "backup/verify.hpp"
+#include "zabd/command_line.hpp"
+#include "zabd/serving.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+
+namespace zabd::server {
+namespace {
+
+struct VerifyCommand {
+    backup::VerifyOptions options;
+
+    void declare(CLI::App& app) {
+        app.add_option("backup", options.place, "Directory of a backup or an archive, or one backup file")->required();
+    }
+
+    [[nodiscard]] int run() const {
+        const auto report = backup::verify(storage::real_file_system(), options);
+        if (!report) return fail(report.error(), kExitNoData);
+        std::cout << backup::text_of(*report);
+        return report->problems.empty() ? kExitNormal : kExitNoData;
+    }
+};
+
+struct RestoreCommand {
+    backup::RestoreOptions options;
+    std::vector<std::string> to, log_to;
+    std::optional<std::string> moment;
+
+    void declare(CLI::App& app) {
+        app.add_option("--from", options.from, "Directory of a backup or an archive, or one backup file")->required();
+        app.add_option("--to", to, "New dataDir, or one for each member. It must be empty or not exist yet")
+            ->required();
+        app.add_option("--log-to", log_to, "New dataLogDir, if that is set: one for each --to");
+        const auto set_moment = [this](const std::string& text) { moment = text; };
+        auto* at = app.add_option_function<std::string>(
+            "--at", set_moment, "15:00, 2026-11-23T15:00:30, or 10m for ten minutes ago (default: the newest state)");
+        app.add_option_function<std::string>("--zxid", set_moment, "Last transaction to restore, such as 0x200000007")
+            ->check([](const std::string& text) { return text.starts_with("0x") ? "" : "a zxid begins with 0x"; })
+            ->excludes(at);
+        app.add_option("--epoch", options.epoch,
+                       "First epoch of the new history (default: 1001 to 2000 above the archive's)");
+    }
+
+    [[nodiscard]] int run() {
+        const auto target = moment ? backup::parse_target(*moment, backup::wall_clock()) : backup::Target{};
+        if (!target) return fail(target.error(), kExitBadConfig);
+        options.target = *target;
+        options.to.assign(to.begin(), to.end());
+        options.log_to.assign(log_to.begin(), log_to.end());
+        const auto report = backup::restore(options);
+        if (!report) return fail(report.error(), kExitNoData);
+        std::cout << *report;
+        return kExitNormal;
+    }
+};
+
+template <class Subcommand>
+void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
+    const auto command = std::make_shared<Subcommand>();
+    command->declare(*app);
+    app->callback([command, &chosen] { chosen = [command] { return command->run(); }; });
+}
+
+}  // namespace
+
+void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
+    declare_subcommand<VerifyCommand>(
+        app.add_subcommand("verify", "Read all of a backup or an archive, and say what is in it"), chosen);
+    declare_subcommand<RestoreCommand>(
+        app.add_subcommand("restore", "Make data directories from a backup, or from any moment of an archive"), chosen);
+}
+
+}  // namespace zabd::server
