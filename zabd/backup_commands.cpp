@@ -2,6 +2,8 @@
 
 #include "backup/restore.hpp"
 #include "backup/verify.hpp"
+#include "base/text.hpp"
+#include "server/survivors.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/serving.hpp"
 
@@ -60,6 +62,29 @@ struct RestoreCommand {
     }
 };
 
+struct RecoverCommand {
+    std::vector<std::string> members;
+    bool confirmed = false;
+
+    void declare(CLI::App& app) {
+        app.add_option("--members", members, "The zoo.cfg or the dataDir of each member that this machine can read")
+            ->required();
+        app.add_flag("--yes", confirmed, "Do not ask");
+    }
+
+    [[nodiscard]] int run() const {
+        auto survivors = Survivors::find(members);
+        if (!survivors) return fail(survivors.error(), kExitNoData);
+        std::cout << survivors->plan() << (confirmed ? "" : "Type yes to go on: ") << std::flush;
+        if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes"))
+            return std::cout << "nothing was changed\n", kExitUnexpected;
+        const auto report = survivors->recover();
+        if (!report) return fail(report.error(), kExitNoData);
+        std::cout << *report;
+        return kExitNormal;
+    }
+};
+
 template <class Subcommand>
 void declare_subcommand(CLI::App* app, std::function<int()>& chosen) {
     const auto command = std::make_shared<Subcommand>();
@@ -74,6 +99,10 @@ void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
         app.add_subcommand("verify", "Read all of a backup or an archive, and say what is in it"), chosen);
     declare_subcommand<RestoreCommand>(
         app.add_subcommand("restore", "Make data directories from a backup, or from any moment of an archive"), chosen);
+    declare_subcommand<RecoverCommand>(
+        app.add_subcommand("recover",
+                           "Begin a new ensemble with the best data that are left after a majority was lost"),
+        chosen);
 }
 
 }  // namespace zabd::server

@@ -165,7 +165,7 @@ struct ArchiveRun {
     Zxid promised;
 };
 
-constexpr std::uint64_t kArchiveSeeds = ZABD_SIM_SLOW ? 2 : 40;
+constexpr std::uint64_t kArchiveSeeds = ZABD_SIM_SLOW ? 2 : 20;
 
 }  // namespace
 

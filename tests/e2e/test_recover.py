@@ -1,0 +1,60 @@
+"""zabd recover, in the steps of docs/backup.md."""
+
+import pathlib
+import shutil
+
+import pytest
+
+from backups import create, flip, zabd
+from ensemble import Ensemble
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+def test_two_of_three_directories_are_lost(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path) as ensemble:
+        recover = ("recover", "--members", ensemble[1].config_file, ensemble[2].data_dir, ensemble[3].data_dir)
+        create(ensemble[1], "/kept")
+        assert "in use by process" in zabd(*recover, "--yes", code=3).stderr
+        ensemble.kill(1)
+        create(ensemble[ensemble.await_leader()], "/lost")
+        ensemble.kill_all()
+        shutil.rmtree(ensemble[2].data_dir)
+        ensemble[3].data_dir.rename(tmp_path / "found later")
+        (ensemble[1].data_dir / "zabd/members").write_text("")
+
+        shown = zabd(*recover, code=1).stdout
+        assert shown.count("not reachable") == 2 and "zxid=0x" in shown and "are lost" in shown
+        assert zabd(*recover, typed="yes\n").stdout.startswith(shown[:shown.index("Type yes")])
+        assert not (ensemble[1].data_dir / "zabd/members").exists()
+        ensemble.launch(1)
+        ensemble[1].await_in_log("recovered zxid=0x7d0")
+        for number in (2, 3):
+            ensemble[number].data_dir.mkdir()
+            ensemble.wipe(number)
+            ensemble.launch(number)
+        ensemble.await_converged()
+
+        ensemble.kill(3)
+        shutil.rmtree(ensemble[3].data_dir)
+        (tmp_path / "found later").rename(ensemble[3].data_dir)
+        ensemble.launch(3)
+        ensemble[3].await_in_log("has the history of another ensemble")
+        assert ensemble.mode(3) is None
+        assert set(ensemble.tree(ensemble.await_leader())) == {"/", "/kept"}
+
+
+def test_the_best_whole_directory_goes_to_all(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path) as ensemble:
+        create(ensemble[1], "/older")
+        ensemble.kill(1)
+        ensemble.await_leader()
+        create(ensemble[2], "/newer")
+        ensemble.kill_all()
+        flip(next(ensemble[3].data_dir.glob("zabd/log*/*1.log")), b"/older")
+        assert "restore a backup" in zabd("recover", "--members", ensemble[3].data_dir, code=2).stderr
+        shown = zabd("recover", "--yes", "--members", *(one.data_dir for one in ensemble.members.values())).stdout
+        assert f"The best is {ensemble[2].data_dir}." in shown and "damaged" in shown
+        assert shown.count("quarantine-1") == 3
+        ensemble.launch(1, 3)
+        assert "/newer" in ensemble.tree(ensemble.await_leader())
