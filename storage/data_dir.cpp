@@ -126,9 +126,9 @@ Result<std::string> read_file(const fs::path& path) {
     return read_whole(**file);
 }
 
-Result<void> check_place(const fs::path& root) {
+Result<void> check_place(const fs::path& root, const fs::path& data_root) {
     std::error_code error;
-    if (fs::exists(root / "version-2", error)) {
+    if (fs::exists(root / "version-2", error) && !fs::exists(data_root / kAdoptionFile, error)) {
         return failure(ErrorKind::kUnsupported,
                        root.string() +
                            ": holds files of Apache ZooKeeper (version-2), which were not changed: choose another "
@@ -246,7 +246,7 @@ public:
 
     Result<std::unique_ptr<DataDir>> run() {
         for (const auto& root : data_->roots()) {
-            if (auto checked = check_place(root); !checked) return std::unexpected(checked.error());
+            if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
         }
         for (const auto& root : data_->roots()) {
             if (auto made = make_directories(root / "zabd"); !made) return std::unexpected(made.error());
@@ -309,7 +309,7 @@ Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
     const auto own = root.lexically_normal();
     const auto log = log_root.lexically_normal();
     for (const auto& place : {own, log}) {
-        if (auto checked = check_place(place); !checked) return checked;
+        if (auto checked = check_place(place, own); !checked) return checked;
         if (auto usable = check_access(place); !usable) return usable;
         if (auto unlocked = check_unlocked(place / "zabd" / "lock"); !unlocked) return unlocked;
     }

@@ -27,6 +27,9 @@
 
 namespace zabd::storage {
 
+/// In DIR. With it ZooKeeper's own files may be there too (server/convert/adoption.hpp).
+inline constexpr const char* kAdoptionFile = "zabd-adopted";
+
 class DataDir {
 public:
     /// Creates what is missing, durably: directories are synced. `log_root` may be the same directory as `root`.

@@ -1,10 +1,13 @@
 #include "zabd/serving.hpp"
 
 #include "admin/admin.hpp"
+#include "base/text.hpp"
+#include "server/convert/adoption.hpp"
 #include "server/runtime.hpp"
 #include "server/succession.hpp"
 #include "storage/data_dir_check.hpp"
 #include "zabd/command_line.hpp"
+#include "zabd/start_check.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -33,11 +36,42 @@ void end_soon() {
     }).detach();
 }
 
+Result<void> adopt_zookeeper_data(const Config& config) {
+    const AdoptionOptions options{config.data_dir, config.log_dir, config.ensemble.has_value()};
+    const auto adoption = check_adoption(options);
+    if (!adoption) return std::unexpected(adoption.error());
+    if (*adoption == Adoption::kEmptied) {
+        spdlog::warn(
+            "this member starts empty: ZooKeeper's files were taken over before, and are old. To take them over again, "
+            "remove zabd/ and {}",
+            storage::kAdoptionFile);
+    }
+    if (*adoption != Adoption::kDue) return {};
+    if (client_port_is_used(config))
+        return failure(ErrorKind::kInUse,
+                       config.data_dir.string() +
+                           ": ZooKeeper may still run on this directory, as the client port is in use. Stop it first");
+
+    const auto adopted = adopt(options);
+    if (!adopted) return std::unexpected(adopted.error());
+    if (!*adopted) return {};
+    const auto& report = **adopted;
+    for (const auto& note : report.notes) spdlog::warn("{}", note);
+    spdlog::info(
+        "took over the data of ZooKeeper: zxid={} nodes={} sessions={}. Its files in version-2 stay as they are",
+        hex(report.zxid), report.nodes, report.sessions);
+    spdlog::info("to go back, stop zabd and start ZooKeeper. {}",
+                 options.member ? "Its leader sends it what was written since"
+                                : "It lacks what was written since, unless you convert that with zabd export");
+    return {};
+}
+
 /// `predecessor` is told as soon as nothing can fail any more.
 Outcome serve_once(const Config& config, const ServingOptions& options, Handover taken,
                    std::optional<Predecessor> predecessor) {
     const auto& service_manager = options.service_manager;
     std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
+    if (const auto adopted = adopt_zookeeper_data(config); !adopted) return {fail(adopted.error(), kExitNoData)};
     auto runtime = Runtime::open(config);
     if (!runtime) return {fail(runtime.error(), kExitNoData)};
     auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());

@@ -1,6 +1,7 @@
 #include "zabd/start_check.hpp"
 
 #include "net/listen_check.hpp"
+#include "server/convert/adoption.hpp"
 #include "server/security_shell.hpp"
 #include "server/storage_shell.hpp"
 #include "storage/data_dir_check.hpp"
@@ -64,22 +65,27 @@ Result<void> check_listening(const Config& config, std::vector<std::string>& obs
     return check_credentials(config);
 }
 
-/// zabd refuses to start while a directory holds ZooKeeper's version-2, which `zabd import` reads.
-bool holds_zookeeper_data(const Config& config) {
-    std::error_code error;
-    return std::filesystem::exists(config.data_dir / "version-2", error) ||
-           std::filesystem::exists(config.log_dir / "version-2", error);
-}
-
 Result<void> check_data(const Config& config, std::vector<std::string>& obstacles) {
     if (auto there = check_directories(config); !there) return there;
-    auto usable = storage::check_data_dir(config.data_dir, config.log_dir);
-    if (usable || (usable.error().code != ErrorKind::kInUse && !holds_zookeeper_data(config))) return usable;
+    const auto adoption = check_adoption({config.data_dir, config.log_dir, config.ensemble.has_value()});
+    if (adoption == Adoption::kDue) {
+        obstacles.push_back(config.data_dir.string() +
+                            ": holds files of Apache ZooKeeper (version-2), whose data zabd takes over");
+        return {};
+    }
+    auto usable =
+        adoption ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(adoption.error());
+    if (usable || usable.error().code != ErrorKind::kInUse) return usable;
     obstacles.push_back(std::move(usable.error().where));
     return {};
 }
 
 }  // namespace
+
+bool client_port_is_used(const Config& config) {
+    boost::asio::io_context io;
+    return net::check_listening(io, config.client_address, config.client_port).in_use;
+}
 
 StartCheck check_start(const Config& config) {
     StartCheck check;

@@ -29,9 +29,7 @@ class Import {
 public:
     explicit Import(const ImportOptions& options) : options_(options) {}
 
-    Result<ImportReport> run() {
-        auto target = storage::NewDirectory::begin(options_.to);
-        if (!target) return std::unexpected(target.error());
+    Result<ImportReport> run(const OpenTarget& open_target) {
         auto found = storage::list_zookeeper_directory(options_.from, options_.log_from);
         if (!found) return std::unexpected(found.error());
         found_ = std::move(*found);
@@ -39,6 +37,8 @@ public:
              {&Import::load_snapshot, &Import::replay_logs, &Import::check_end, &Import::find_epochs}) {
             if (auto done = (this->*step)(); !done) return std::unexpected(done.error());
         }
+        const auto target = open_target();
+        if (!target) return std::unexpected(target.error());
         if (auto written = write(**target); !written) return std::unexpected(written.error());
         return std::move(report_);
     }
@@ -229,7 +229,15 @@ private:
 
 }  // namespace
 
-Result<ImportReport> import_zookeeper(const ImportOptions& options) { return Import(options).run(); }
+Result<ImportReport> import_zookeeper(const ImportOptions& options) {
+    auto target = storage::NewDirectory::begin(options.to);
+    if (!target) return std::unexpected(target.error());
+    return import_zookeeper(options, [&] { return std::move(target); });
+}
+
+Result<ImportReport> import_zookeeper(const ImportOptions& options, const OpenTarget& open_target) {
+    return Import(options).run(open_target);
+}
 
 std::string text_of(const ImportReport& report) {
     auto text = fmt::format(

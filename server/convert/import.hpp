@@ -10,10 +10,12 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
+#include "storage/new_directory.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -38,6 +40,9 @@ struct ImportReport {
 };
 
 Result<ImportReport> import_zookeeper(const ImportOptions& options);
+/// The same into the directory that `open_target` gives. It is called only after all files were read and checked.
+using OpenTarget = std::function<Result<std::unique_ptr<storage::NewDirectory>>()>;
+Result<ImportReport> import_zookeeper(const ImportOptions& options, const OpenTarget& open_target);
 [[nodiscard]] std::string text_of(const ImportReport& report);
 
 }  // namespace zabd::server

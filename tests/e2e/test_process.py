@@ -156,17 +156,6 @@ def test_a_second_server_on_the_same_directory_is_refused(make_server, tmp_path)
             link.result(Op.CREATE, wire.create("/unharmed"))
 
 
-def test_a_directory_with_zookeeper_s_own_files_is_refused(tmp_path):
-    with harness.zookeeper(tmp_path / "java") as java:
-        with wire.open_session(java) as link:
-            link.result(Op.CREATE, wire.create("/precious"))
-    before = {path: path.read_bytes() for path in java.data_dir.rglob("*") if path.is_file()}
-    result = run_zabd(config_file(tmp_path, f"dataDir={java.data_dir}"))
-    assert result.returncode == EXIT_DATA_DIR
-    assert "version-2" in result.stderr and "ZooKeeper" in result.stderr
-    assert {path: path.read_bytes() for path in java.data_dir.rglob("*") if path.is_file()} == before
-
-
 def test_a_data_directory_that_is_none_is_refused(tmp_path):
     (tmp_path / "file").write_text("")
     result = run_zabd(config_file(tmp_path, f"dataDir={tmp_path / 'file'}"))

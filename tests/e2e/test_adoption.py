@@ -1,0 +1,85 @@
+"""zabd starts on the data directory of a stopped ZooKeeper server."""
+
+import pathlib
+import shutil
+
+import pytest
+
+import harness
+import wire
+from backups import create, flip, zabd
+from ensemble import Ensemble
+from every_kind import LIVES_MS, tree_of, write_every_kind
+from mixed import SETTINGS, differences
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+RECORDED = pathlib.Path(__file__).parents[1] / "vectors/zookeeper-3.8-data/standalone"
+
+
+def files_of_zookeeper(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
+    return {path: path.read_bytes() for path in directory.rglob("version-2/*")}
+
+
+def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
+    keys = {**SETTINGS, "dataDir": tmp_path / "data", "dataLogDir": tmp_path / "log"}
+    java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
+    with java:
+        assert f"as process {java.pid}" in zabd(ours.config_file, code=3).stderr
+        with wire.open_session(java, timeout_ms=LIVES_MS) as link:
+            write_every_kind(link)
+        nodes = tree_of(java)
+    files = files_of_zookeeper(tmp_path)
+    assert "takes over" in zabd("--check", ours.config_file).stderr
+    assert [path.name for path in ours.data_dir.iterdir()] == ["version-2"]
+
+    with ours:
+        assert differences(tree_of(ours), nodes) == []
+        ours.await_in_log("(?s)took over the data of ZooKeeper.*go back")
+        create(ours, "/of-zabd")
+        assert "/of-zabd" in tree_of(ours.restart())
+    assert files_of_zookeeper(tmp_path) == files
+
+    with java:
+        create(java, "/of-java")
+    assert "since zabd took over" in zabd(ours.config_file, code=3).stderr
+    for root in ("data", "log"):
+        shutil.rmtree(tmp_path / root / "zabd")
+    with ours:
+        assert "/of-java" in tree_of(ours)
+
+
+def test_damage_or_a_used_port_leaves_the_directory_as_it_is(tmp_path: pathlib.Path) -> None:
+    server = harness.zabd(tmp_path)
+    shutil.copytree(RECORDED, server.data_dir)
+    with harness.zabd(tmp_path / "other", clientPort=server.port):
+        assert "ZooKeeper may still run" in zabd(server.config_file, code=3).stderr
+    flip(server.data_dir / "version-2/log.32", b"/")
+    assert "log.32" in zabd(server.config_file, code=3).stderr
+    assert [path.name for path in server.data_dir.iterdir()] == ["version-2"]
+
+
+def test_an_interrupted_import_is_repeated_and_unrelated_data_are_refused(tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path, SETTINGS) as server:
+        empty = tree_of(server)
+    shutil.copytree(RECORDED, server.data_dir, dirs_exist_ok=True)
+    assert "not known which are newer" in zabd(server.config_file, code=3).stderr
+    (server.data_dir / "zabd-adopted").write_text("")
+    with server:
+        assert len(tree_of(server)) > len(empty)
+
+
+def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path, "zookeeper") as ensemble:
+        for number in (*ensemble.followers(), ensemble.leader()):
+            create(ensemble[number], f"/{number}")
+            ensemble.become(number, "zabd", keeps_files=True)
+            ensemble.launch(number)
+            ensemble.await_all_in()
+            ensemble[number].await_in_log("took over the data of ZooKeeper")
+        ensemble.kill(1)
+        shutil.rmtree(ensemble[1].data_dir / "zabd")
+        ensemble.launch(1)
+        ensemble[1].await_in_log("this member starts empty")
+        ensemble.await_converged()
+        assert set(ensemble.tree(1)) == {"/", "/1", "/2", "/3"}
