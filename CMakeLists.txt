@@ -114,7 +114,7 @@ function(zabd_group_files target)
     endif()
 endfunction()
 
-set(folders base wire znode session zab core storage backup tls sasl net server client recipes admin/http admin zabd)
+set(folders base wire znode session zab core storage backup tls sasl net server client recipes backup/past admin/http admin zabd)
 if(NOT ZABD_SANITIZE)
     list(APPEND folders testing zabctl)     # which are nothing but the client's users
 endif()

@@ -1,5 +1,5 @@
 zabd_folder(zabd_admin
-    LINK zabd_server zabd_http zabd_client zabd_contenders nlohmann_json::nlohmann_json prometheus-cpp::core)
+    LINK zabd_server zabd_past zabd_http zabd_client zabd_contenders nlohmann_json::nlohmann_json prometheus-cpp::core)
 
 find_library(RE2_LIBRARY re2 REQUIRED)      # regular expressions in linear time, for searches
 target_link_libraries(zabd_admin PUBLIC ${RE2_LIBRARY})

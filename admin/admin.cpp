@@ -81,6 +81,7 @@ struct Admin::Impl final : public RuntimeObserver {
         add_command_routes(router, services);
         add_snapshot_routes(router, services);
         add_backup_routes(router, services);
+        add_past_routes(router, services);
         add_metric_routes(router, services);
         add_tree_routes(router, services);
         add_event_routes(router, services);

@@ -40,6 +40,7 @@ struct Services {
 void add_command_routes(Router& router, Services& services);   // commands.cpp: ZooKeeper's /commands
 void add_snapshot_routes(Router& router, Services& services);  // commands_snapshot.cpp
 void add_backup_routes(Router& router, Services& services);    // api/backup.cpp
+void add_past_routes(Router& router, Services& services);      // api/past.cpp
 void add_metric_routes(Router& router, Services& services);    // metrics.cpp: /metrics
 void add_tree_routes(Router& router, Services& services);      // api/tree_reads.cpp, api/tree_writes.cpp
 void add_event_routes(Router& router, Services& services);     // api/events.cpp

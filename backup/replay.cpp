@@ -33,10 +33,11 @@ Result<void> Replay::read_base(FileReader& reader) {
         if (fits) return {};
         return failure(ErrorKind::kDamaged, Name::of(header_).text() + ": its nodes do not form a tree");
     };
-    const auto on_element = [&](wire::SnapshotElement&& element) {
+    const auto on_element = [&](wire::SnapshotElement&& element) -> Result<void> {
         const auto* node = std::get_if<wire::SnapshotNode>(&element);
-        const bool left_out = node != nullptr && filter_.node && !filter_.node(node->path);
-        return expect(left_out || state_->take(std::move(element)));
+        const auto wanted = node != nullptr && filter_.node ? filter_.node(*node) : true;
+        if (!wanted) return std::unexpected(wanted.error());
+        return expect(!*wanted || state_->take(std::move(element)));
     };
     return reader.read({.on_element = on_element,
                         .on_state = [&] { return expect(state_->load(header_.from.zxid)); },

@@ -18,7 +18,7 @@ class Replay {
 public:
     /// What goes into the state. Each function is optional.
     struct Filter {
-        std::function<bool(std::string_view path)> node{};              // of the base; must include the parents
+        std::function<Result<bool>(const wire::SnapshotNode&)> node{};  // of the base; must include the parents
         std::function<Result<bool>(const Transaction&)> transaction{};  // after the base
     };
 

@@ -5,7 +5,7 @@ set_target_properties(edit::edit PROPERTIES
     IMPORTED_LOCATION ${EDIT_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${EDIT_INCLUDE_DIR})
 
 zabd_folder(zabd_zabctl
-    LINK zabd_zab zabd_backup zabd_client zabd_recipes
+    LINK zabd_zab zabd_past zabd_client zabd_recipes
     CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto edit::edit)
 target_compile_options(zabd_zabctl PUBLIC $<$<CONFIG:Release>:-Og>)   # builds faster; speed does not matter here
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS "ZABD_VERSION=\"${PROJECT_VERSION}\"")

@@ -53,7 +53,9 @@ class Backup : public Command {
 }  // namespace
 
 CommandFamily backup_commands() {
-    return {"Backup and the past", {entry<Backup>("backup", "Saves the whole state of a zabd server while it serves")}};
+    return {"Backup and the past",
+            {entry<Backup>("backup", "Saves the whole state of a zabd server while it serves"), at_command(),
+             undo_command()}};
 }
 
 }  // namespace zabd::zabctl

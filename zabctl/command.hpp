@@ -63,6 +63,9 @@ CommandFamily bench_commands();
 CommandFamily shell_commands();
 // Belongs to the family of bench.
 CommandEntry top_command();
+// Belong to the family of backup.
+CommandEntry at_command();
+CommandEntry undo_command();
 
 /// All families, in the order of the help and the documentation.
 const std::vector<CommandFamily>& command_families();

@@ -1,5 +1,7 @@
 // POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
 // port (clients.hpp), so they get the same checks, log and audit as those of any client.
+#include "admin/api/tree_writes.hpp"
+
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/audit_log.hpp"
@@ -33,6 +35,8 @@ constexpr std::size_t kDeletedMax = 200'000;  // nodes per recursive delete
 constexpr std::size_t kBatchNodes = 100;      // nodes per transaction
 constexpr std::size_t kBatchBytes = 64 << 10;
 
+}  // namespace
+
 HttpResponse failure_reply(const std::error_code& error, std::string_view path) {
     using enum client::Errc;
     if (error == kNotSent || error == kTooManyRequests)
@@ -46,8 +50,6 @@ HttpResponse failure_reply(const std::error_code& error, std::string_view path) 
 
 HttpResponse unable_reply() { return error_reply(503, "NotServing", "the server accepts no writes at the moment"); }
 
-/// Null: the server does not serve clients, or all sessions are in use. This is checked first, because a client would
-/// only notice after its timeout.
 asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller) {
     auto query = [](QueryContext& context) { return context.core().status().serving; };
     const bool serving = co_await ask(services.queries, std::move(query));
@@ -60,6 +62,8 @@ asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, 
     services.audit.name_session(writer->session().id, caller.user);
     co_return writer;
 }
+
+namespace {
 
 /// The path from the URL; throws BadRequest if it is invalid. A server does not check the path of a delete, and would
 /// answer NoNode.

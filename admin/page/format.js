@@ -88,3 +88,5 @@ export const sessionLink = (id) => `#/session/${id}`;
 /// Paths of a node and of its ACL in the API.
 export const treeAddress = (path) => `/api/v1/tree${encoded(path)}`;
 export const aclAddress = (path) => `/api/v1/acl${encoded(path)}`;
+export const pastAddress = (path) => `/api/v1/past${encoded(path)}`;
+export const undoAddress = (path) => `/api/v1/undo${encoded(path)}`;

@@ -8,6 +8,7 @@ import { badge, copy, copyButton, empty, errorBox, flash, h, iconButton, loading
 import { Editor } from './editor.js';
 import { bytes, count, duration, nameOf, nodeLink, parentOf, treeAddress } from './format.js';
 import * as live from './live.js';
+import { showHistory } from './past.js';
 import { throttled } from './poll.js';
 import { Table } from './table.js';
 import { pathLinks } from './tree.js';
@@ -113,7 +114,7 @@ export class NodePanel {
             return;
         }
         this.element.replaceChildren(
-            h('div.head', h('div.title', pathLinks(this.path))),
+            h('div.head', h('div.title', pathLinks(this.path)), h('div.actions', this.#historyButton())),
             empty(
                 was ? 'This node has just been deleted' : 'This node does not exist',
                 this.path,
@@ -121,6 +122,16 @@ export class NodePanel {
                 h('a', { href: nodeLink(parentOf(this.path)) }, 'Go to the parent'),
             ),
         );
+    }
+
+    #historyButton() {
+        const { path } = this;
+        const click = async () => {
+            if (!(await showHistory(path))) return;
+            this.wrote(path);
+            this.#read();
+        };
+        return this.who.can_write ? h('button', { type: 'button', on: { click } }, 'History') : null;
     }
 
     #trouble(error) {
@@ -177,6 +188,7 @@ export class NodePanel {
                 ),
                 h(
                     'div.actions',
+                    this.#historyButton(),
                     write
                         ? h('button', { type: 'button', title: 'n', on: { click: () => this.create() } }, 'New child')
                         : null,

@@ -142,6 +142,8 @@ CASES = {
                ("/api/v1/acl/n", {"acl": [], "version": -1}, 400)],
     "deleteNode": [("/api/v1/tree/n?version=0", 409), ("/api/v1/tree/n?version=1", 200),
                    ("/api/v1/tree/none?recursive=true", 404), ("/api/v1/tree/a/b?recursive=true", 200)],
+    "readPast": [("/api/v1/past/a", 200), ("/api/v1/past/a?at=noon", 400)],
+    "undo": [("/api/v1/undo/n", {"to": "0x1"}, 200), ("/api/v1/undo/n", {}, 400)],
     "followEvents": [("/api/v1/events?path=relative", 400)],
     "listSessions": [("/api/v1/sessions", 200), ("/api/v1/sessions?limit=1", 200), ("/api/v1/sessions?limit=x", 400)],
     "readSession": [("/api/v1/sessions/SESSION", 200), ("/api/v1/sessions/0x1", 404)],

@@ -50,7 +50,7 @@ class EnsembleWithPages(Ensemble):
 
 class Stage:
     def __init__(self, directory):
-        self.ensemble = EnsembleWithPages(directory, config=CONFIG)
+        self.ensemble = EnsembleWithPages(directory, config={**CONFIG, "zabd.archive.directory": directory})
         self._contenders = {}
 
     def __enter__(self):

@@ -36,6 +36,7 @@ const std::map<std::string, Folder> kFolders{
     {"backup",
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/disk", "storage/checkpoint", "storage/zookeeper"}}},
+    {"backup/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client"}}},
     {"tls", {.pure = false, .may_include = {"base"}}},
     {"sasl", {.pure = false, .may_include = {"base"}}},
     {"net", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
@@ -60,12 +61,13 @@ const std::map<std::string, Folder> kFolders{
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin",
-                      "backup"}}},
+                      "backup", "backup/past", "wire"}}},
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "backup", "admin/http",
                       "admin", "tls"}}},
-    {"zabctl", {.pure = false, .may_include = {"base", "zab", "sasl", "client", "recipes", "backup"}}},
+    {"zabctl",
+     {.pure = false, .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "backup/past", "wire"}}},
 };
 
 const std::set<std::string> kStandardNotForPure{

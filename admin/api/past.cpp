@@ -1,0 +1,166 @@
+// GET /api/v1/past: a subtree at an earlier moment, and its changes since. POST /api/v1/undo: brings it back.
+//
+// Access    The past is read without regard to ACLs, like a backup. An undo writes with the caller's permissions.
+#include "admin/api/tree_reads.hpp"
+#include "admin/api/tree_writes.hpp"
+#include "admin/audit_log.hpp"
+#include "admin/body.hpp"
+#include "admin/data_jobs.hpp"
+#include "admin/node_values.hpp"
+#include "backup/past/undo.hpp"
+#include "base/text.hpp"
+#include "server/data_access.hpp"
+#include "wire/jute.hpp"
+
+#include <algorithm>
+
+namespace zabd::server::admin {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kPastBytesMax = 64 << 20;
+constexpr std::size_t kDifferencesMax = 1000;
+constexpr std::size_t kDifferenceBytesMax = 4096;  // of each node's data
+constexpr std::size_t kAuditBytesMax = 64 << 20;
+
+backup::Target target_in(const std::string& text) {
+    const auto target = backup::parse_target(text, backup::wall_clock());
+    if (!target) throw BadRequest{target.error().where};
+    return *target;
+}
+
+/// The audit log knows the clients of this server only.
+void add_users(const AuditLog& audit, const std::string& path, std::vector<backup::Change>& changes) {
+    if (!audit.enabled() || changes.empty()) return;
+    std::map<json, std::string> users;  // by zxid
+    for (auto& record :
+         audit.search({.path = path, .result = "success", .limit = changes.size(), .bytes_max = kAuditBytesMax})
+             .records)
+        if (record["user"].is_string()) users[record["zxid"]] = record["user"];
+    for (auto& change : changes) change.user = users[hex(change.zxid)];
+}
+
+/// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
+Result<backup::Past> read_past(Services& services, backup::PastQuery query) {
+    const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
+    std::optional<backup::Catalog> archive;
+    if (const auto& directory = services.config.backup.archive_directory; !directory.empty()) {
+        auto opened = backup::Catalog::open(storage::real_file_system(), directory);
+        if (!opened) return std::unexpected(opened.error());
+        archive = std::move(*opened);
+    }
+    if (!query.target.zxid && !query.target.time_ms)
+        query.target.time_ms =
+            std::max(*target_in("1h").time_ms, archive ? archive->files().begin()->first.time_ms : 0);
+    query.bytes_max = kPastBytesMax;
+    auto past = backup::look_back(query, archive ? &*archive : nullptr, source.get());
+    if (past) add_users(services.audit, query.path, past->changes);
+    return past;
+}
+
+json past_node_json(const backup::PastNode* node) {
+    if (node == nullptr) return nullptr;
+    return {{"data", json_of(shown(node->data, Format::kAuto, kDifferenceBytesMax))},
+            {"acl", json_of(node->acl)},
+            {"ephemeral", node->stat.ephemeral_owner != 0}};
+}
+
+json past_json(const backup::Past& past) {
+    auto changes = json::array();
+    for (const auto& change : past.changes) {
+        changes.push_back({{"zxid", hex(change.zxid)},
+                           {"time_ms", change.time_ms},
+                           {"session", hex(change.session)},
+                           {"user", change.user.empty() ? json() : json(change.user)},
+                           {"operation", change.operation},
+                           {"path", change.path}});
+    }
+    const auto all = backup::differences(past.nodes, past.nodes_end);
+    auto differences = json::array();
+    for (const auto& one : std::span(all).first(std::min(all.size(), kDifferencesMax)))
+        differences.push_back({{"path", one.path()},
+                               {"what", one.what()},
+                               {"then", past_node_json(one.then)},
+                               {"now", past_node_json(one.now)}});
+    return {{"zxid", hex(past.zxid)},     {"zxid_end", hex(past.zxid_end)},
+            {"changes", changes},         {"changes_total", past.changes_total},
+            {"differences", differences}, {"differences_total", all.size()}};
+}
+
+boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs& jobs, Call call) {
+    Parameters parameters(call.request);
+    backup::PastQuery query{.path = znode_path(call),
+                            .shallow = parameters.flag("shallow"),
+                            .with_changes = !parameters.flag("no_changes")};
+    if (const auto at = parameters.text("at")) query.target = target_in(*at);
+    const bool binary = parameters.flag("binary");
+    parameters.finish();
+    if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
+    const auto read = [&services, query] { return read_past(services, query); };
+    const auto past = co_await jobs.run(read);
+    if (!past) co_return error_reply(past.error());
+    if (!binary) co_return json_reply(past_json(*past));
+    net::HttpResponse response;
+    response.content_type = "application/octet-stream";
+    response.body = wire::encoded(*past);
+    co_return response;
+}
+
+net::HttpResponse undo_failure_reply(const backup::UndoFailure& failed) {
+    const auto response = failure_reply(failed.error, failed.path);
+    auto body = json::parse(response.body);
+    body["error"]["message"].get_ref<std::string&>() += "; " + failed.effect;
+    return json_reply(body, response.status);
+}
+
+boost::asio::awaitable<net::HttpResponse> post_undo(Services& services, DataJobs& jobs, Call call) {
+    Parameters(call.request).finish();
+    Body body(call.request.body);
+    const auto to = body.text("to");
+    const auto seen = body.text("unchanged_since");
+    body.finish();
+    if (!to) throw BadRequest{"to is missing"};
+    const auto unchanged_since = seen ? target_in(*seen) : backup::Target{};
+    const backup::PastQuery query{.path = znode_path(call), .target = target_in(*to), .with_changes = false};
+    const auto read = [&services, query] { return read_past(services, query); };
+    const auto past = co_await jobs.run(read);
+    if (!past) co_return error_reply(past.error());
+
+    const auto writer = co_await writer_for(services, call.caller);
+    if (!writer) co_return unable_reply();
+    const auto plan = co_await backup::prepare_undo(*writer, query.path, *past);
+    if (!plan) co_return undo_failure_reply(plan.error());
+    for (const auto& step : plan->steps)
+        if (unchanged_since.is_before(step.now.stat.mzxid, step.now.stat.mtime))
+            co_return error_reply(409, "BadVersion", step.now.path + " was written meanwhile; nothing was changed");
+    const auto failed = co_await backup::write_undo(*writer, *plan, backup::UndoMode::kWhole);
+    if (failed) co_return undo_failure_reply(*failed);
+    const json answer{{"zxid", hex(past->zxid)}, {"steps", plan->steps.size()}, {"notes", plan->notes}};
+    co_return json_reply(answer);
+}
+
+boost::asio::awaitable<net::HttpResponse> answer_past(Services& services, DataJobs& jobs, Call call) {
+    const bool undoes = call.request.method == "POST";
+    if (auto refusal =
+            refusal_of_data(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
+        co_return std::move(*refusal);
+    try {
+        auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
+        co_return co_await std::move(task);
+    } catch (const BadRequest& wrong) {
+        co_return bad_request_reply(wrong);
+    }
+}
+
+}  // namespace
+
+void add_past_routes(Router& router, Services& services) {
+    const auto handler = [&services, jobs = std::make_shared<DataJobs>()](Call call) {
+        return answer_past(services, *jobs, std::move(call));
+    };
+    router.add({"GET", "/api/v1/past*", Role::kOperator, handler});
+    router.add({"POST", "/api/v1/undo*", Role::kOperator, handler});
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,100 @@
+// The history of a node and of all nodes below it, and bringing them back to an earlier moment.
+
+import { get, post } from './api.js';
+import { formDialog, note } from './dialog.js';
+import { diffView } from './diff.js';
+import { errorBox, h, loading } from './dom.js';
+import { count, pastAddress, time, undoAddress } from './format.js';
+import { Table } from './table.js';
+
+const ROWS = 100;
+const UNDONE = { created: 'is deleted', deleted: 'is created again' };
+
+function table(label, columns, rows) {
+    const made = new Table(columns, { key: (row) => row, label });
+    made.update(rows);
+    return made.element;
+}
+
+function changesView(past, choose) {
+    const before = (change) => `0x${(BigInt(change.zxid) - 1n).toString(16)}`;
+    const button = (change) =>
+        h('button.small', { type: 'button', on: { click: () => choose(before(change)) } }, 'Before this');
+    const columns = [
+        { title: 'Time', cell: (change) => time(change.time_ms) },
+        { title: 'Operation', cell: (change) => change.operation },
+        { title: 'Node', cell: (change) => change.path, wide: true },
+        { title: 'User or session', cell: (change) => change.user ?? change.session },
+        { title: 'Go back', cell: button },
+    ];
+    const shown = past.changes.slice(-ROWS).reverse();
+    return [
+        h('p.hint', `The last ${count(shown.length)} of ${count(past.changes_total)} changes after ${past.zxid}.`),
+        table('Changes', columns, shown),
+    ];
+}
+
+function effectOf({ path, what, then, now }) {
+    if ((now ?? then).ephemeral) return 'is ephemeral, and is left out';
+    if (!what.includes('data')) return UNDONE[what] ?? 'gets its former ACL';
+    return h(
+        'details',
+        h('summary', what === 'data' ? 'gets its former data' : 'gets its former data and ACL'),
+        diffView(now.data.value, then.data.value, `Data of ${path}`),
+    );
+}
+
+function differencesView(past) {
+    const columns = [
+        { title: 'Node', cell: (one) => one.path },
+        { title: 'When brought back', cell: effectOf, wide: true },
+    ];
+    return [
+        h('p.hint', `${count(past.differences_total)} nodes differ from then.`),
+        table('Differences', columns, past.differences.slice(0, ROWS)),
+    ];
+}
+
+/// Resolves to true if the user has brought the nodes back.
+export function showHistory(path) {
+    const field = h('input', { type: 'text', autocomplete: 'off', placeholder: '10m, 15:00, or a zxid' });
+    const view = h('div.stack');
+    let shown = null; // {at, past}
+
+    async function load(at) {
+        field.value = at;
+        view.replaceChildren(loading('Reading the past'));
+        try {
+            const past = await get(pastAddress(path), { at });
+            if (at !== field.value) return;
+            shown = { at, past };
+            view.replaceChildren(...changesView(past, load), ...(at ? differencesView(past) : []));
+        } catch (error) {
+            if (at !== field.value) return;
+            shown = null;
+            view.replaceChildren(errorBox(error));
+        }
+        view.dispatchEvent(new Event('change', { bubbles: true }));
+    }
+
+    async function bringBack() {
+        const { notes } = await post(undoAddress(path), { to: shown.past.zxid, unchanged_since: shown.past.zxid_end });
+        note(`Brought back ${path}`);
+        notes.forEach((text) => note(text, 'bad'));
+        return true;
+    }
+
+    field.addEventListener('keydown', (event) => {
+        if (event.key !== 'Enter') return;
+        event.preventDefault(); // it shows the moment, and must not write
+        load(field.value);
+    });
+    load('');
+    return formDialog(`History of ${path}`, h('div.stack', h('label', 'Moment (Enter shows it)', field), view), {
+        button: 'Bring back',
+        danger: true,
+        kind: 'wide',
+        ready: () => Boolean(shown?.at) && shown.at === field.value && shown.past.differences_total > 0,
+        act: bringBack,
+    });
+}

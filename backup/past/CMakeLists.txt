@@ -1,0 +1,1 @@
+zabd_folder(zabd_past LINK zabd_backup zabd_client)

@@ -1,0 +1,145 @@
+"""zabctl at and zabctl undo, and their routes."""
+
+import json
+import os
+import pathlib
+import pty
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from kazoo.client import KazooClient
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+
+import wire
+from admin import READER, WithAdmin, admin_server
+from backups import archiving, await_archived, create, eventually, run, session, zabctl, zxid_of
+from every_kind import tree_of
+from mixed import SETTINGS
+from wire import Mode, Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+NO_DELETE = [make_acl("world", "anyone", read=True, write=True, create=True, admin=True)]
+
+
+@pytest.fixture
+def server(tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
+    with admin_server(tmp_path, {**SETTINGS, "audit.enable": "true"}) as running:
+        create(running, "/other", "/app", "/app/a", "/app/a/deep", "/app/b ?%", data=b"old")
+        running.write_config(**archiving(tmp_path / "archive"))
+        await_archived(running.restart(), tmp_path / "archive")
+        yield running
+
+
+@pytest.fixture
+def client(server: WithAdmin) -> Iterator[KazooClient]:
+    client = KazooClient(server.address, auth_data=[("digest", "ben:secret")])
+    client.start()
+    yield client
+    client.stop()
+    client.close()
+
+
+def contents(server: WithAdmin) -> dict[str, Any]:
+    return {path: (data, acl) for path, (data, _, acl) in tree_of(server).items()}
+
+
+def test_at_shows_what_was_there_and_who_changed_it(server: WithAdmin, client: KazooClient) -> None:
+    then = client.set("/app/b ?%", b"then").mtime
+    eventually(lambda: client.set("/other", b"").mtime > then)
+    client.delete("/app/a", recursive=True)
+    client.set("/app/b ?%", b"\x1b[2J")
+    client.create("/app/new")
+    failing = client.transaction()
+    failing.create("/app/never")
+    failing.delete("/none")
+    failing.commit()
+    archive = server.directory / "archive"
+    await_archived(server, archive)
+
+    def at(*words: str, code: int = 0) -> str:
+        printed = zabctl(server, "at", then, *words, code=code).stdout
+        assert printed == run(os.environ["ZABCTL_BINARY"], "at", then, *words, "--archive", archive, code=code).stdout
+        return printed
+
+    assert at("ls", "/app") == "[a, b ?%]\n"
+    assert at("ls", "/") == "[app, other, zookeeper]\n"
+    assert at("get", "/app/b ?%") == "then\n"
+    assert at("tree", "/app/a") == "/app/a\n/app/a/deep\n"
+    at("get", "/app/new", code=5)
+    eventually(lambda: zabctl(server, "at", then, "diff", "/app").stdout.count("digest:ben") == 4)
+    assert "'then' -> '\\x1b[2J'" in zabctl(server, "at", then, "diff", "/app").stdout
+    diff = json.loads(zabctl(server, "--json", "at", then, "diff", "/app").stdout)
+    assert [one["what"] for one in diff["differences"]] == ["deleted", "deleted", "data", "created"]
+    assert [one["session"] for one in diff["changes"]] == [hex(client.client_id[0])] * 4
+
+    zabctl(server, "at", then, "ls", "/", token=READER, code=9)
+    for moment, path in (("noon", "/"), ("1d", "/"), ("0xffff", "/"), (then, "/a//b"), (then, "a")):
+        zabctl(server, "at", moment, "ls", path, code=2)
+
+
+def test_undo_brings_back_all_but_ephemerals(server: WithAdmin, client: KazooClient) -> None:
+    with session(server) as link:
+        link.result(Op.CREATE_CONTAINER, wire.create("/app/a/queue", flags=Mode.CONTAINER))
+        items = [client.create("/app/a/queue/item-", b"\xff", NO_DELETE, sequence=True) for _ in range(5)]
+    for item in items[:3]:
+        client.delete(item)
+    before = contents(server)
+    client.create("/app/a/gone", ephemeral=True)
+    then = hex(zxid_of(server))
+    client.delete("/app/a", recursive=True)
+    client.set("/app/b ?%", b"new")
+    client.set_acls("/app/b ?%", NO_DELETE)
+    client.create("/app/new/below", makepath=True)
+    client.create("/app/locks/held", ephemeral=True, makepath=True)
+
+    shown = zabctl(server, "undo", "/app", "--to", then, code=1).stderr
+    assert "create   /app/a/deep" in shown and "/app/locks stays" in shown and not client.exists("/app/a")
+    zabctl(server, "undo", "/app", "--to", then, "--yes")
+    assert client.exists("/app/a/deep").czxid == client.exists("/app/b ?%").mzxid
+    client.delete("/app/locks/held")
+    client.delete("/app/locks")
+    assert contents(server) == before
+    assert server.get("/api/v1/tree/app/a/queue")[1]["kind"] == "container"
+    assert client.create("/app/a/queue/item-", sequence=True) > items[-1]
+
+
+def test_a_write_while_undo_asks_leaves_everything_as_it_is(server: WithAdmin, client: KazooClient) -> None:
+    client.set_acls("/app/a", NO_DELETE)
+    then = hex(zxid_of(server))
+    await_archived(server, server.directory / "archive")
+    client.set_acls("/app/a", OPEN_ACL_UNSAFE)
+    client.delete("/app/a/deep")
+    client.set("/app", b"new")
+    keyboard, terminal = pty.openpty()
+    command = [os.environ["ZABCTL_BINARY"], "--server", f"{server.address}/app", "undo", "/", "--to", then,
+               "--archive", server.directory / "archive"]
+    with subprocess.Popen(command, stdin=terminal, stderr=subprocess.PIPE, text=True) as undo, \
+            open(keyboard, "wb", buffering=0) as keys, open(terminal):
+        assert undo.stderr and any("Type yes" in line for line in undo.stderr)
+        client.set("/app", b"newer")
+        before = contents(server)
+        keys.write(b"yes\n")
+        assert "nothing was changed" in undo.stderr.read()
+    assert undo.returncode == 7 and contents(server) == before
+
+
+def test_more_than_a_transaction_holds_needs_in_parts(server: WithAdmin, client: KazooClient) -> None:
+    create(server, "/app/a/1", "/app/a/2", data=bytes(600_000))
+    then = hex(zxid_of(server))
+    client.delete("/app", recursive=True)
+    assert "--in-parts" in zabctl(server, "undo", "/app/a", "--to", then, "--yes", code=1).stderr
+    assert not client.exists("/app")
+    zabctl(server, "undo", "/app/a", "--to", then, "--yes", "--in-parts")
+    assert client.get("/app")[0] == b"old" and sorted(client.get_children("/app/a")) == ["1", "2", "deep"]
+
+
+def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, snapCount=1) as server:
+        create(server, "/a", "/b")
+        assert server.http("POST", "/api/v1/undo/", body={"to": "0x2", "unchanged_since": "0x2"}).status == 409
+        assert server.http("POST", "/api/v1/undo/", body={"to": "0x2"}).json()["steps"] == 1
+        create(server, "/b", "/c", "/d", data=bytes(900_000))
+        eventually(lambda: "set zabd.archive.directory" in server.http("GET", "/api/v1/past/a?at=0x2").text)
