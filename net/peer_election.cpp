@@ -88,6 +88,11 @@ public:
         connect();
         if (link_) mesh_.schedule_turn();
     }
+    void offer(std::string_view payload) {
+        if (!link_ || next_message_ || link_->waiting_bytes() != 0) return;
+        link_->send(wire::encoded(payload));
+        link_->flush();
+    }
     void adopt(std::unique_ptr<PeerSocket> link, std::string_view bytes_after_hello);
     void call_back();
     /// The peer has dialled us from there, so that is where it is, whatever DNS says.
@@ -339,6 +344,11 @@ void PeerElection::send(ServerId to, std::string_view payload) {
 
 void PeerElection::flush() {
     for (const auto& [id, peer] : impl_->peers) peer->flush();
+}
+
+void PeerElection::offer(ServerId to, std::string_view payload) {
+    const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
+    if (found != impl_->peers.end()) found->second->offer(payload);
 }
 
 }  // namespace zabd::net

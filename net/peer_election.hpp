@@ -23,6 +23,7 @@ public:
     void accept(const Accepted& accepted);
     void send(ServerId to, std::string_view payload);
     void flush();
+    void offer(ServerId to, std::string_view payload);
 
 private:
     struct Impl;

@@ -155,6 +155,8 @@ std::string PeerLinks::obstacle() const { return impl_->obstacle(); }
 
 void PeerLinks::send_election(ServerId to, std::string_view payload) { impl_->election.send(to, payload); }
 
+void PeerLinks::offer_election(ServerId to, std::string_view payload) { impl_->election.offer(to, payload); }
+
 void PeerLinks::dial_leader(ServerId leader) { impl_->quorum.dial(leader); }
 
 void PeerLinks::send(LinkId link, std::string_view bytes) { impl_->quorum.send(link, bytes); }

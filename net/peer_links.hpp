@@ -151,6 +151,8 @@ public:
 
     /// Queues a message for a server of the configuration. Without a connection it dials until one is up.
     void send_election(ServerId to, std::string_view payload);
+    /// Sends a message only if there is a connection on which nothing waits. It never replaces a queued one.
+    void offer_election(ServerId to, std::string_view payload);
 
     /// Ends in on_peer_opened or on_peer_unreachable. Cancels an earlier attempt that is still running.
     void dial_leader(ServerId leader);

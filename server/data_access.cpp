@@ -1,6 +1,5 @@
 #include "server/data_access.hpp"
 
-#include "backup/file_stream.hpp"
 #include "backup/moment.hpp"
 #include "base/text.hpp"
 #include "server/storage_shell.hpp"
@@ -9,12 +8,14 @@ namespace zabd::server {
 
 class DataAccess::LiveSource final : public backup::Source {
 public:
+    /// Several times the distance of the marks in the log's index, as each read begins at one.
+    static constexpr std::size_t kLogReadBytes = 1 << 20;
+
     LiveSource(DataAccess& access, std::uint64_t mebibytes_per_second)
         : access_(access), bytes_per_second_(mebibytes_per_second << 20), kept_(access.storage_.log_holds().add()) {}
 
     Result<backup::Present> present() override {
-        const auto& ensemble = access_.config_.ensemble;
-        const auto server = ensemble ? static_cast<std::int32_t>(ensemble->self) : 0;
+        const auto server = static_cast<std::int32_t>(access_.self_);
         auto answer = access_.ask([server](QueryContext& context, StorageShell& storage) {
             const auto status = context.core().status();
             const backup::Point point{status.zxid_applied, static_cast<std::int64_t>(status.digest),
@@ -38,7 +39,7 @@ public:
     Result<std::vector<LogRecord>> read_log(Zxid after) override {
         auto records = access_.await<std::vector<LogRecord>>(
             [&storage = access_.storage_, after](QueryContext&, const auto& answer) {
-                storage.read_log(after, backup::FileStream::kPieceBytes, answer);
+                storage.read_log(after, kLogReadBytes, answer);
             });
         if (!records || !records->empty()) return records;
         return failure(ErrorKind::kDamaged, "the log does not have the transactions after " + hex(after));

@@ -27,7 +27,10 @@ public:
 
     /// The references must outlive the object. `reopen` runs on the io thread; false: the server stops already.
     DataAccess(const Config& config, Queries& queries, StorageShell& storage, std::function<bool(Work)> reopen)
-        : config_(config), queries_(queries), storage_(storage), reopen_(std::move(reopen)) {}
+        : queries_(queries),
+          storage_(storage),
+          reopen_(std::move(reopen)),
+          self_(config.ensemble ? config.ensemble->self : ServerId{}) {}
 
     /// From any thread. Paced at `mebibytes_per_second`; 0: not at all.
     [[nodiscard]] std::unique_ptr<backup::Source> source(std::uint64_t mebibytes_per_second);
@@ -73,10 +76,10 @@ private:
         std::condition_variable changed;
     };
 
-    const Config& config_;
     Queries& queries_;
     StorageShell& storage_;
     std::function<bool(Work)> reopen_;
+    ServerId self_;
     std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();  // answers may be dropped after this object's end
     std::atomic<bool> stopping_ = false;
 };

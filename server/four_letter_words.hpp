@@ -48,6 +48,14 @@ struct Recovery {
     std::uint64_t records = 0;   // read from the log
 };
 
+struct CheckFigures {
+    std::uint64_t scrubs = 0;
+    bool damaged = false;
+    std::size_t members_agreeing = 0;  // in their digests
+    std::size_t members_differing = 0;
+    std::uint64_t repairs = 0;
+};
+
 struct ArchiveFigures {
     std::int64_t lag_ms = 0;        // since the archive last had everything
     std::int64_t base_time_ms = 0;  // 0: there is no base yet
@@ -76,6 +84,7 @@ struct ServerFigures {
     std::int64_t checkpoint_at = 0;        // wall ms: when it was written; 0: there is none
     bool disk_full = false;                // writes are refused when the log has no room left
     std::optional<ArchiveFigures> archive{};
+    CheckFigures checks{};
     Recovery recovery{};
     ProposalSizes proposals{};
     milliseconds time_in_role{0};  // since this server became leader, follower, ...

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "server/self_repair.hpp"
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
@@ -61,7 +62,12 @@ void PeerShell::send(LinkId link, std::string_view bytes) {
 }
 
 void PeerShell::send_election(ServerId to, std::string_view payload) {
-    if (links_) links_->send_election(to, payload);
+    if (links_) links_->send_election(to, repair_->with_report(to, payload));
+}
+
+void PeerShell::send_reports(const std::set<ServerId>& to) {
+    for (const auto server : to)
+        if (links_) links_->offer_election(server, repair_->with_report(server, {}));
 }
 
 void PeerShell::flush() {
@@ -140,11 +146,13 @@ void PeerShell::snapshot_streamed(LinkId link) {
 // --- events ----------------------------------------------------------------------------------------------------------
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
-    feed_.give(core::ElectionFrame{from, payload});
+    const auto notification = repair_->on_frame(from, payload);
+    if (!notification.empty()) feed_.give(core::ElectionFrame{from, notification});
 }
 
 void PeerShell::on_election_link(ServerId peer, bool up) {
     if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
+    repair_->on_link_change(peer);
     feed_.give(core::ElectionLink{peer, up});
 }
 

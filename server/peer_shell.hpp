@@ -21,6 +21,8 @@
 
 namespace zabd::server {
 
+class SelfRepair;
+
 class PeerShell final : public net::PeerEvents {
 public:
     /// All arguments must outlive the object.
@@ -34,6 +36,9 @@ public:
 
     void send(LinkId link, std::string_view bytes);
     void send_election(ServerId to, std::string_view payload);
+    /// Before listen(): all frames of the election port pass through it.
+    void set_repair(SelfRepair& repair) { repair_ = &repair; }
+    void send_reports(const std::set<ServerId>& to);
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -70,6 +75,7 @@ private:
     CoreFeed& feed_;
     StorageShell& storage_;
     RecurringLog& log_;
+    SelfRepair* repair_ = nullptr;
     std::optional<net::PeerLinks> links_;  // empty after stop()
     std::map<LinkId, Snapshot> snapshots_;
     struct Obstacle {

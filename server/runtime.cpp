@@ -12,7 +12,9 @@
 #include "server/query_queue.hpp"
 #include "server/recurring_log.hpp"
 #include "server/refused_clients.hpp"
+#include "server/scrubber.hpp"
 #include "server/security_shell.hpp"
+#include "server/self_repair.hpp"
 #include "server/server_log.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
@@ -61,6 +63,7 @@ public:
     explicit Impl(const Config& config) : config_(config) {}
 
     Result<void> recover();
+    void begin_checks(std::shared_ptr<LastRepair> last_repair);
     Result<void> listen(Handover taken);
     void run();
     [[nodiscard]] std::optional<Succession> succession();
@@ -170,6 +173,9 @@ private:
     std::optional<PeerShell> peers_;  // in an ensemble only
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<ArchiveThread> archive_;
+    std::optional<Scrubber> scrubber_;
+    std::shared_ptr<LastRepair> last_repair_;
+    std::optional<SelfRepair> repair_;  // in an ensemble only
     DataAccess::Work closed_work_;
     bool reopens_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
@@ -270,12 +276,23 @@ void Runtime::Impl::warn_of_own_name() {
     }
 }
 
+void Runtime::Impl::begin_checks(std::shared_ptr<LastRepair> last_repair) {
+    last_repair_ = std::move(last_repair);
+    scrubber_.emplace(config_, data_, std::move(last_repair_->odd_state));
+    if (!peers_) return;
+    repair_.emplace(config_, *core_, storage_.hard_state(), *last_repair_, [this](DataAccess::Work work) {
+        asio::post(io_, [this, work = std::move(work)] { reopen(work); });
+    });
+    peers_->set_repair(*repair_);
+}
+
 void Runtime::Impl::start_ticking() {
     const auto shortest = std::min(config_.tick / 2, config_.container_check_interval);
     tick_timer_.expires_after(std::clamp(shortest, milliseconds{1}, kTickMax));
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         update_time();
+        if (repair_) peers_->send_reports(repair_->on_tick(scrubber_->damage()));
         service_manager_.alive();
         storage_.on_tick();
         warn_of_own_name();
@@ -436,6 +453,8 @@ ServerFigures Runtime::Impl::figures() const {
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     storage_.add_figures(figures);
     if (archive_) figures.archive = archive_->figures();
+    if (scrubber_) figures.checks = {.scrubs = scrubber_->readings(), .damaged = !scrubber_->damage().empty()};
+    if (repair_) repair_->add_figures(figures.checks);
     security_.add_figures(figures);
     return figures;
 }
@@ -527,12 +546,13 @@ void Runtime::Impl::close_once_drained() {
 void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
     data_.stop();
-    archive_.reset();
     storage_.stop_log();
     update_time();
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
+    archive_.reset();
+    scrubber_.reset();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     if (!closed_work_) return;
     storage_.close();
@@ -587,10 +607,11 @@ std::optional<Runtime::Succession> Runtime::Impl::succession() {
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config) {
+Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
     for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
     auto impl = std::make_unique<Impl>(config);
     if (auto recovered = impl->recover(); !recovered) return std::unexpected(recovered.error());
+    impl->begin_checks(last_repair ? std::move(last_repair) : std::make_shared<LastRepair>());
     return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
 }
 

@@ -27,11 +27,13 @@
 namespace zabd::server {
 
 class DataAccess;
+struct LastRepair;
 
 class Runtime {
 public:
-    /// Locks the data directory. Also logs the configuration's warnings and what was recovered.
-    static Result<std::unique_ptr<Runtime>> open(const Config& config);
+    /// Locks the data directory. Also logs the configuration's warnings and what was recovered. `last_repair` is shared
+    /// by the runtimes that follow each other in a process.
+    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes.

@@ -281,7 +281,7 @@ void StorageShell::on_tick() {
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
     discard_log();
     warn_of_slow_syncs(before, now);
-    if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log for a learner: {}", now.read_error);
+    if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
     idle_ticks_ = now.records == before.records ? idle_ticks_ + 1 : 0;

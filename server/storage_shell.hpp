@@ -65,6 +65,7 @@ public:
     void read_log(Zxid after, std::size_t bytes_max, std::function<void(storage::Log::Records)> done) {
         if (!log_stopped_ && !installing_) storage_.log->read(after, bytes_max, std::move(done));
     }
+    [[nodiscard]] storage::Log::Figures log_figures() const { return storage_.log->figures(); }
     [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
     /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }

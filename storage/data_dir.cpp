@@ -189,7 +189,7 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
     const auto identity = value_of(*text, "identity");
     (void)std::from_chars(identity.data(), identity.data() + identity.size(), format.identity, 16);
     if (written(format) != *text)
-        return failure(ErrorKind::kDamaged, path.string() + ": is damaged. Restore zabd/ from a backup");
+        return failure(ErrorKind::kDamaged, path.string() + ": is damaged. Restore a backup, or start a member empty");
     return format;
 }
 

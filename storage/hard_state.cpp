@@ -74,7 +74,9 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     const auto names = files.list(path.parent_path());
     if (!names) return std::unexpected(names.error());
     if (!std::ranges::binary_search(*names, path.filename().string())) {
-        if (!initial) return failure(ErrorKind::kDamaged, path.string() + ": is missing. Restore zabd/ from a backup");
+        if (!initial)
+            return failure(ErrorKind::kDamaged,
+                           path.string() + ": is missing. Restore a backup, or start a member empty");
         const auto content = file_content({.write = 1, .state = *initial});
         if (auto made = replace_file(files, path, content, true); !made) return std::unexpected(made.error());
     }
@@ -100,7 +102,7 @@ Result<void> HardStateFile::read() {
         return failure(ErrorKind::kDamaged,
                        path_.string() +
                            ": damaged: it is unknown which epochs this server accepted and whether its history is "
-                           "complete. Restore zabd/ from a backup. A member may start with an empty directory instead "
+                           "complete. Restore a backup. One member must start with an empty directory instead "
                            "if a majority of the others is intact");
     }
     return file_->sync_data();  // it may have been read from the page cache only

@@ -36,6 +36,12 @@ public:
         return std::move(storage_);
     }
 
+    Result<std::filesystem::path> only_quarantine() {
+        if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
+        if (auto moved = quarantine({}); !moved) return std::unexpected(moved.error());
+        return storage_.quarantine->directory;
+    }
+
 private:
     [[nodiscard]] DataDir::Generation generation() const { return hard_state_->current().generation; }
 
@@ -87,7 +93,7 @@ private:
         return failure(ErrorKind::kDamaged,
                        directory.string() +
                            ": the log is lost: this server has a history, but there is no segment. "
-                           "Mount its disk, or restore zabd/ from a backup");
+                           "Mount its disk, or restore a backup");
     }
 
     Result<void> open_checkpoint() {
@@ -153,6 +159,10 @@ private:
 
 Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisitor& visitor) {
     return Recovery(options, visitor).run();
+}
+
+Result<std::filesystem::path> quarantine_data(const StorageOptions& options) {
+    return Recovery(options, {}).only_quarantine();
 }
 
 }  // namespace zabd::storage

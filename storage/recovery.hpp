@@ -78,4 +78,7 @@ struct Storage {
 
 Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisitor& visitor);
 
+/// Treats the log and checkpoint of a stopped member as damaged. Returns where they are now.
+Result<std::filesystem::path> quarantine_data(const StorageOptions& options);
+
 }  // namespace zabd::storage

@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "server/convert/adoption.hpp"
 #include "server/runtime.hpp"
+#include "server/self_repair.hpp"
 #include "server/succession.hpp"
 #include "storage/data_dir_check.hpp"
 #include "zabd/command_line.hpp"
@@ -68,11 +69,11 @@ Result<void> adopt_zookeeper_data(const Config& config) {
 
 /// `predecessor` is told as soon as nothing can fail any more.
 Outcome serve_once(const Config& config, const ServingOptions& options, Handover taken,
-                   std::optional<Predecessor> predecessor) {
+                   std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
     const auto& service_manager = options.service_manager;
     std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
     if (const auto adopted = adopt_zookeeper_data(config); !adopted) return {fail(adopted.error(), kExitNoData)};
-    auto runtime = Runtime::open(config);
+    auto runtime = Runtime::open(config, last_repair);
     if (!runtime) return {fail(runtime.error(), kExitNoData)};
     auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return {fail(admin.error(), kExitUnexpected)};
@@ -124,9 +125,10 @@ int serve(const Config& config, const ServingOptions& options) {
     } else if (options.take_over) {
         spdlog::info("no server runs with this data directory: starting one");
     }
+    const auto last_repair = std::make_shared<LastRepair>();
     for (;;) {
         auto [code, succession, reopens] =
-            serve_once(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}));
+            serve_once(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}), last_repair);
         if (reopens) continue;
         if (!succession) return code;
         const ServiceManager::Patience patience(options.service_manager);

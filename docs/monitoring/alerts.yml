@@ -132,3 +132,16 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
           description: Its directory or its command fails, or the server has no leader. The server's log says why.
+      - alert: ZabdDataDamaged
+        expr: zabd_data_damaged > 0 or zabd_members_differing > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The data of {{ $labels.instance }} are damaged, or differ from another member's"
+          description: It was not repaired. Look at the server's log before you stop it.
+      - alert: ZabdRepairedItself
+        expr: increase(zabd_repairs_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has replaced its data by its leader's"
+          description: Its log says why. Check its disk and memory.

@@ -95,7 +95,10 @@ struct BackupConfig {
     std::chrono::seconds base_interval{21'600};
     std::chrono::hours keep_time{168};
     std::size_t keep_bases = 2;
-    std::uint64_t log_mebibytes_max = 2048;  // a larger log is no longer kept for the archive
+    std::uint64_t log_mebibytes_max = 2048;       // a larger log is no longer kept for the archive
+    std::chrono::seconds scrub_interval{86'400};  // 0: never
+    std::uint64_t scrub_mebibytes_per_second = 8;
+    bool repairs = true;
 
     [[nodiscard]] bool archives() const { return !archive_directory.empty() || !archive_command.empty(); }
 };

@@ -145,6 +145,9 @@ constexpr Row kRows[] = {
     {"zabd.archive.keepHours", show_part<&Config::backup, &BackupConfig::keep_time>},
     {"zabd.archive.keepBases", show_part<&Config::backup, &BackupConfig::keep_bases>},
     {"zabd.archive.backlogMaxMiB", show_part<&Config::backup, &BackupConfig::log_mebibytes_max>},
+    {"zabd.scrub.intervalSeconds", show_part<&Config::backup, &BackupConfig::scrub_interval>},
+    {"zabd.scrub.MiBPerSecond", show_part<&Config::backup, &BackupConfig::scrub_mebibytes_per_second>},
+    {"zabd.scrub.repair", show_part<&Config::backup, &BackupConfig::repairs>},
     {"zabd.slowRequestMs", show<&Config::slow_request>},
 };
 

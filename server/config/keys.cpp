@@ -211,6 +211,9 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.archive.keepHours", set_backup_number<&BackupConfig::keep_time, 0>},
     {"zabd.archive.keepBases", set_backup_number<&BackupConfig::keep_bases, 1>},
     {"zabd.archive.backlogMaxMiB", set_backup_number<&BackupConfig::log_mebibytes_max, 1>},
+    {"zabd.scrub.intervalSeconds", set_backup_number<&BackupConfig::scrub_interval, 0>},
+    {"zabd.scrub.MiBPerSecond", set_backup_number<&BackupConfig::scrub_mebibytes_per_second, 1>},
+    {"zabd.scrub.repair", set_repairs},
     {"zabd.slowRequestMs", set_milliseconds<&Config::slow_request, 0, From::kParser>},
 
     // Checked only: zabd works in one way.

@@ -15,4 +15,8 @@ KeyOutcome set_archive_command(ConfigDraft& draft, std::string_view value) {
     return with_secret_value(names_file ? accepted() : error("has no %p, which stands for the file to archive"));
 }
 
+KeyOutcome set_repairs(ConfigDraft& draft, std::string_view value) {
+    return with_bool(value, [&](bool yes) { return draft.config.backup.repairs = yes, accepted(); });
+}
+
 }  // namespace zabd::server

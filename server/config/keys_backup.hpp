@@ -1,4 +1,4 @@
-// Apply the keys for backups and the archive. For the table in keys.cpp.
+// Apply the keys for backups, the archive and the scrubber. For the table in keys.cpp.
 #pragma once
 
 #include "server/config/key_values.hpp"
@@ -7,6 +7,7 @@ namespace zabd::server {
 
 KeyOutcome set_archive_directory(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_archive_command(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_repairs(ConfigDraft& draft, std::string_view value);
 
 /// For members that have the unit of their key.
 template <auto kMember, std::int64_t kMin>

@@ -409,9 +409,8 @@ Result<void> LmdbEnvironment::checked(int code, std::string_view call) const {
 }
 
 Error checkpoint_damage(const fs::path& directory, std::string_view what) {
-    return {ErrorKind::kDamaged, (directory / "data.mdb").string() +
-                                     ": the checkpoint is damaged: " + std::string(what) +
-                                     ". Nothing was changed. Keep the file, and restore zabd/ from a backup"};
+    return {ErrorKind::kDamaged, (directory / "data.mdb").string() + ": the checkpoint is damaged: " +
+                                     std::string(what) + ". Nothing was changed. Keep the file, and restore a backup"};
 }
 
 }  // namespace zabd::storage

@@ -109,7 +109,8 @@ public:
         std::uint64_t sync_us_now = 0;  // how long the running sync has taken so far; 0: none is running
         std::uint64_t size_bytes = 0;   // of the segments on disk
         std::uint64_t reads_failed = 0;
-        std::string read_error{};  // of the last failed read, with file and offset
+        std::uint64_t reads_damaged = 0;  // those of them that found damage
+        std::string read_error{};         // of the last failed read, with file and offset
     };
     [[nodiscard]] virtual Figures figures() const = 0;  // from any thread
 };

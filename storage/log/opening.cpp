@@ -81,7 +81,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
 
 std::unexpected<Error> LogSegments::Opening::damage(const std::string& what) const {
     return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is damaged: " + what +
-                                            ". Nothing was changed. Restore zabd/ from a backup");
+                                            ". Nothing was changed. Restore a backup");
 }
 
 // --- before any record is read ---------------------------------------------------------------------------------------

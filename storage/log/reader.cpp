@@ -52,6 +52,7 @@ void LogReadThread::run() {
         if (!records) {
             const std::lock_guard relock(mutex_);
             ++failures_.count;
+            if (records.error().code == ErrorKind::kDamaged) ++failures_.damaged;
             failures_.last = records.error().where;
         }
         read.done(records ? std::move(*records) : Log::Records());

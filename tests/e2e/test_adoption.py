@@ -22,7 +22,7 @@ def files_of_zookeeper(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
 
 
 def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
-    keys = {**SETTINGS, "dataDir": tmp_path / "data", "dataLogDir": tmp_path / "log"}
+    keys: dict[str, object] = {**SETTINGS, "dataDir": tmp_path / "data", "dataLogDir": tmp_path / "log"}
     java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
     with java:
         assert f"as process {java.pid}" in zabd(ours.config_file, code=3).stderr

@@ -38,7 +38,7 @@ def server(tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
 def test_a_backup_has_all_that_was_acknowledged(server: WithAdmin, tmp_path: pathlib.Path) -> None:
     zabctl(server, "backup", tmp_path / "backups")
     create(server, "/last")
-    nodes = tree_of(server)
+    nodes = tree_of(server.server)
     saved = json.loads(zabctl(server, "--json", "backup", tmp_path / "backups").stdout)
     assert os.stat(saved["file"]).st_mode & 0o077 == 0
     assert f"zxid={saved['zxid']} " in zabd("verify", tmp_path / "backups").stdout
@@ -90,11 +90,11 @@ def test_what_cannot_be_restored_changes_nothing(server: WithAdmin, tmp_path: pa
     file, target = tmp_path / "any name", tmp_path / "target"
     file.write_bytes(server.http("GET", "/api/v1/backup").body)
     restore = ("restore", "--from", file, "--to", target)
-    for more, why in ((["--at", "noon"], "is not a moment"), (["--at", ""], "--at|moment"), (["--zxid", "7"], "0x"),
-                      (["--at", "1d"], "first one after it"), (["--zxid", "0xffff"], "last one before it"),
-                      (["--epoch", "0"], "must be above"), ([target], "two members"), ([server.data_dir], "not empty")):
-        printed = zabd(*restore, *more, code=2).stderr
-        assert any(part in printed for part in why.split("|"))
+    for *more, why in (["--at", "noon", "is not a moment"], ["--at", "", "is not a moment"], ["--zxid", "7", "0x"],
+                       ["--at", "1d", "first one after it"], ["--zxid", "0xffff", "last one before it"],
+                       ["--epoch", "0", "must be above"], [str(target), "two members"],
+                       [str(server.data_dir), "not empty"]):
+        assert why in zabd(*restore, *more, code=2).stderr
     flip(file, b"/leased")
     assert "wrong checksum" in zabd("verify", file, code=3).stdout
     assert "at byte" in zabd(*restore, code=3).stderr
@@ -150,7 +150,7 @@ def post_restore(server: WithAdmin, file: pathlib.Path) -> int:
 
 def test_snapshot_and_restore_work_as_in_zookeepers_guide(server: WithAdmin, tmp_path: pathlib.Path) -> None:
     create(server, "/a", "/b", "/c", data=bytes(900_000))
-    nodes, file = tree_of(server), tmp_path / "snapshot"
+    nodes, file = tree_of(server.server), tmp_path / "snapshot"
     head = curl(server, "snapshot?streaming=true", "--output", file, "--dump-header", "-")
     assert f"snapshot_size: {file.stat().st_size}\n" in head
     assert server.http("GET", "/commands/snap").status == 429
@@ -160,7 +160,7 @@ def test_snapshot_and_restore_work_as_in_zookeepers_guide(server: WithAdmin, tmp
     zxid = post_restore(server, file)
     assert f"last_zxid: {zxid:#x}\n" in head
     eventually(lambda: server.log_text().count("listens on") == 2)
-    assert lasting(tree_of(server)) == lasting(nodes)
+    assert lasting(tree_of(server.server)) == lasting(nodes)
     assert (server.data_dir / "zabd/quarantine-1/checkpoint").is_dir()
     assert server.http("POST", "/commands/restore", FILE, b"").status == 429
     assert server.get("/commands/snapshot?streaming=false") == (200, {"command": "snapshot", "error": None})

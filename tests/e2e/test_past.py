@@ -43,7 +43,7 @@ def client(server: WithAdmin) -> Iterator[KazooClient]:
 
 
 def contents(server: WithAdmin) -> dict[str, Any]:
-    return {path: (data, acl) for path, (data, _, acl) in tree_of(server).items()}
+    return {path: (data, acl) for path, (data, _, acl) in tree_of(server.server).items()}
 
 
 def test_at_shows_what_was_there_and_who_changed_it(server: WithAdmin, client: KazooClient) -> None:

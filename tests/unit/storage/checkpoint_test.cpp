@@ -281,7 +281,7 @@ TEST_CASE("S-22: a flipped bit in a record is told by its checksum", "[storage][
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
     CHECK_THAT(loaded.error.where, Contains(file.string()) && Contains("at byte ") &&
-                                       Contains("id 2 fails its checksum") && Contains("restore zabd/"));
+                                       Contains("id 2 fails its checksum") && Contains("restore a backup"));
 }
 
 TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[storage][checkpoint]") {
@@ -443,7 +443,7 @@ TEST_CASE("S-22: a checkpoint without its head, or with another's, is refused", 
     SECTION("another file") { write_file(head, "something else"); }
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, Contains("its file head") && Contains("restore zabd/"));
+    CHECK_THAT(loaded.error.where, Contains("its file head") && Contains("restore a backup"));
 }
 
 TEST_CASE("S-22: what LMDB's first pages say does not count", "[storage][checkpoint]") {

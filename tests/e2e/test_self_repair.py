@@ -1,0 +1,91 @@
+"""Members that are old copies, have damaged files or another tree; the scrubber."""
+
+import pathlib
+import shutil
+
+import pytest
+
+import harness
+import wire
+from admin import admin_server
+from admin_ensemble import AdminEnsemble
+from backups import create, eventually, flip, metric, session
+from ensemble import Ensemble
+from wire import Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+SCRUBBING = {"zabd.scrub.intervalSeconds": 1, "snapCount": 1}
+PRECIOUS = b"these bytes will rot"
+
+
+def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
+    with AdminEnsemble(tmp_path) as ensemble:
+        create(ensemble[2], "/early")
+        ensemble.kill(2)
+        shutil.copytree(ensemble[2].data_dir, tmp_path / "copy", ignore=lambda place, names: [
+            name for name in names if pathlib.Path(place, name).is_socket()])
+        create(ensemble[ensemble.await_leader()], "/after-the-copy")
+        eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 1)
+        ensemble.launch(2)
+        eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 2)
+        ensemble.pause(3)
+        create(ensemble[ensemble.await_leader()], "/acknowledged")
+        ensemble.kill(1, 2)
+        shutil.rmtree(ensemble[2].data_dir)
+        (tmp_path / "copy").rename(ensemble[2].data_dir)
+
+        ensemble.resume(3)
+        ensemble.launch(2)
+        ensemble[2].await_in_log("(?s)is an old copy.*quarantine-1.*has lost its history", timeout=60)
+        assert ensemble.leader() is None
+        ensemble.launch(1)
+        ensemble.await_converged()
+        assert "/acknowledged" in ensemble.tree(2)
+        assert "old copy" not in ensemble[1].log_text()
+
+
+def rot(server: harness.Server, pattern: str) -> None:
+    """In a node with pages of its own, which later batches of the checkpoint do not write again."""
+    create(server, "/precious", data=PRECIOUS + bytes(10_000))
+    file = max(server.data_dir.glob(pattern))
+    eventually(lambda: PRECIOUS in file.read_bytes())
+    flip(file, PRECIOUS)
+    server.await_in_log("the scrubber found damage")
+
+
+@pytest.mark.parametrize("pattern", ["zabd/log*/*1.log", "zabd/checkpoint*/data.mdb"])
+def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) -> None:
+    with Ensemble(tmp_path, config=SCRUBBING) as ensemble:
+        rot(ensemble[3], pattern)
+        ensemble[3].await_in_log("moved log and checkpoint to", timeout=60)
+        ensemble.await_converged()
+        assert ensemble.tree(3)["/precious"][0].startswith(PRECIOUS)
+        assert "found damage" not in ensemble[1].log_text()
+
+
+def test_a_standalone_server_reports_damage_and_serves(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, SCRUBBING) as server:
+        rot(server, "zabd/log/*1.log")
+        eventually(lambda: metric(server, "zabd_data_damaged") == 1)
+        create(server, "/later")
+
+
+def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_path: pathlib.Path) -> None:
+    ensemble = Ensemble(tmp_path)
+
+    def copy(source: int, target: int) -> None:
+        harness.run("cp", "-a", ensemble[source].data_dir / "zabd", ensemble[target].data_dir)
+
+    with harness.zabd(tmp_path / "alone", dataDir=ensemble[1].data_dir) as alone:
+        create(alone, "/same", "/changed")
+    copy(1, 3)
+    for number, word in ((1, "right"), (3, "wrong")):  # with the same zxids
+        with harness.zabd(tmp_path / "alone", dataDir=ensemble[number].data_dir) as alone, session(alone) as link:
+            link.result(Op.SET_DATA, wire.set_data("/changed", word.encode()))
+            link.result(Op.CREATE, wire.create(f"/{word}"))
+    copy(1, 2)
+    with ensemble:
+        ensemble[3].await_in_log(r"3 differed: /changed \(data\), /right \(missing\), /wrong \(extra\)", timeout=60)
+        ensemble.await_converged()
+        assert ensemble.tree(3)["/changed"][0] == b"right"

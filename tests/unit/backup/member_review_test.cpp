@@ -1,0 +1,88 @@
+#include "backup/member_review.hpp"
+
+#include "wire/election_packets.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace zabd::backup {
+namespace {
+
+/// Each letter is a voter's tree; a capital has damaged files, and '-' does not serve. Returns an x for each member that
+/// repairs itself. `lag`: by how much each is ahead of the one before.
+std::string repairs(const std::string& members, Counter lag) {
+    std::set<ServerId> voters;
+    std::vector<MemberReview> reviews;
+    for (std::uint32_t at = 0; at < members.size(); ++at)
+        voters.insert(ServerId{at}), reviews.emplace_back(ServerId{at});
+    std::string outcome(members.size(), '.');
+    for (int round = 0; round < 20; ++round) {
+        for (std::uint32_t at = 0; at < members.size(); ++at) {
+            const auto tree = static_cast<std::uint64_t>(std::tolower(members[at]));
+            const auto zxid = Zxid::of(1, 130 + at * lag);
+            const MemberReview::Own own{{7, 1, zxid},
+                                        {{Zxid::of(1, 128), tree}, {zxid, tree + zxid.value}},
+                                        std::isupper(members[at]) != 0,
+                                        voters};
+            reviews[at].next_round(members[at] == '-' ? MemberReview::Own{} : own);
+            if (reviews[at].needs_repair()) outcome[at] = 'x';
+            for (std::uint32_t to = 0; to < members.size(); ++to)
+                if (to != at) reviews[to].on_report(ServerId{at}, reviews[at].report_for(ServerId{to}));
+        }
+    }
+    return outcome;
+}
+
+}  // namespace
+
+TEST_CASE("a member repairs itself only if a majority without it is well", "[backup]") {
+    const auto [members, expected] = GENERATE(table<std::string, std::string>({
+        {"aaa", "..."},
+        {"aba", ".x."},
+        {"abc", "..."},
+        {"ab-", "..."},
+        {"ab", ".."},
+        {"aabb", "...."},
+        {"aabba", "..xx."},
+        {"Aaa", "x.."},
+        {"AAa", "..."},
+        {"Aa-", "..."},
+        {"Aab", "..."},
+        {"AAaaa", "xx..."},
+    }));
+    const auto lag = GENERATE(0u, 3u);
+    CAPTURE(members, lag);
+    CHECK(repairs(members, lag) == expected);
+}
+
+TEST_CASE("a member that starts with less than it had is an old copy", "[backup]") {
+    MemberReview other(ServerId{1});
+    other.on_report(ServerId{2}, {.sender = {7, 3, Zxid::of(3, 5)}});
+    other.on_report(ServerId{2}, {});  // it has started again
+    const auto report = other.report_for(ServerId{2});
+    CHECK(is_old_copy({7, 3, Zxid::of(3, 4)}, report));
+    CHECK(is_old_copy({7, 2, Zxid::of(2, 9)}, report));
+    CHECK_FALSE(is_old_copy({7, 3, Zxid::of(3, 5)}, report));
+    CHECK_FALSE(is_old_copy({8, 1, Zxid::of(1, 1)}, report));
+    CHECK_FALSE(is_old_copy({}, other.report_for(ServerId{3})));
+}
+
+TEST_CASE("a report leaves its notification as it is, also for servers that know none", "[backup]") {
+    const wire::Notification vote{.leader = 1, .zabd = wire::NotificationExtension{.ensemble = 7}};
+    const auto plain = wire::encoded_notification(vote);
+    const auto bytes = plain + report_trailer({.digest = 9});
+    CHECK(wire::decode_notification(bytes) == vote);
+    for (std::size_t cut = 0; cut <= bytes.size(); ++cut) {
+        auto frame = std::string_view(bytes).substr(cut);
+        const auto report = cut_report(frame);
+        REQUIRE(report.has_value() == (cut <= plain.size()));
+        if (report) CHECK((report->digest == 9 && frame == plain.substr(cut)));
+    }
+}
+
+TEST_CASE("observers do not count, and with groups nobody does", "[backup]") {
+    const std::string lines = "server.1=a:1:2:participant\nserver.22=b:1:2:observer\n";
+    CHECK(majority_voters(lines) == std::set{ServerId{1}});
+    CHECK(majority_voters(lines + "group.1=1\n").empty());
+}
+
+}  // namespace zabd::backup
