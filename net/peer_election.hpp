@@ -25,6 +25,7 @@ public:
     void follow_options();
     void send(ServerId to, std::string_view payload);
     void flush();
+    void offer(ServerId to, std::string_view payload);
 
 private:
     struct Impl;

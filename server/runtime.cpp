@@ -2,8 +2,10 @@
 
 #include "base/text.hpp"
 #include "net/connection.hpp"
+#include "server/archive_thread.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/core_feed.hpp"
+#include "server/data_access.hpp"
 #include "server/event_log.hpp"
 #include "server/members_export.hpp"
 #include "server/peer_shell.hpp"
@@ -11,7 +13,9 @@
 #include "server/query_queue.hpp"
 #include "server/recurring_log.hpp"
 #include "server/refused_clients.hpp"
+#include "server/scrubber.hpp"
 #include "server/security_shell.hpp"
+#include "server/self_repair.hpp"
 #include "server/server_log.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
@@ -61,6 +65,7 @@ public:
     explicit Impl(const Config& config) : config_(config) {}
 
     Result<void> recover();
+    void begin_checks(std::shared_ptr<LastRepair> last_repair);
     Result<void> listen(Handover taken);
     void run();
     [[nodiscard]] std::optional<Succession> succession();
@@ -73,6 +78,8 @@ public:
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
+    [[nodiscard]] DataAccess& data() { return data_; }
+    [[nodiscard]] bool reopens() const { return reopens_; }
 
 private:
     class Context final : public QueryContext {
@@ -149,6 +156,7 @@ private:
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     void drain();
+    bool reopen(DataAccess::Work work);
     void close_once_drained();
     void finish();
 
@@ -171,6 +179,13 @@ private:
     std::optional<MembersExport> members_export_;  // only where they may change
     std::optional<Zxid> members_reported_;         // their version
     bool client_port_moves_ = false;               // the server does not listen where `config_` says
+    DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
+    std::optional<ArchiveThread> archive_;
+    std::optional<Scrubber> scrubber_;
+    std::shared_ptr<LastRepair> last_repair_;
+    std::optional<SelfRepair> repair_;  // in an ensemble only
+    DataAccess::Work closed_work_;
+    bool reopens_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     asio::signal_set hangups_{io_, SIGHUP};
     asio::signal_set restarts_{io_, SIGUSR2};
@@ -252,6 +267,7 @@ Result<void> Runtime::Impl::recover() {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (config_.ensemble) join_ensemble();
+    if (config_.backup.archives()) archive_.emplace(config_, data_);
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
@@ -278,12 +294,23 @@ void Runtime::Impl::warn_of_own_name() {
     }
 }
 
+void Runtime::Impl::begin_checks(std::shared_ptr<LastRepair> last_repair) {
+    last_repair_ = std::move(last_repair);
+    scrubber_.emplace(config_, data_, std::move(last_repair_->odd_state));
+    if (!peers_) return;
+    repair_.emplace(config_, *core_, storage_.hard_state(), *last_repair_, [this](DataAccess::Work work) {
+        asio::post(io_, [this, work = std::move(work)] { reopen(work); });
+    });
+    peers_->set_repair(*repair_);
+}
+
 void Runtime::Impl::start_ticking() {
     const auto shortest = std::min(config_.tick / 2, config_.container_check_interval);
     tick_timer_.expires_after(std::clamp(shortest, milliseconds{1}, kTickMax));
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         update_time();
+        if (repair_) peers_->send_reports(repair_->on_tick(scrubber_->damage()));
         service_manager_.alive();
         storage_.on_tick();
         warn_of_own_name();
@@ -467,6 +494,9 @@ ServerFigures Runtime::Impl::figures() const {
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     storage_.add_figures(figures);
+    if (archive_) figures.archive = archive_->figures();
+    if (scrubber_) figures.checks = {.scrubs = scrubber_->readings(), .damaged = !scrubber_->damage().empty()};
+    if (repair_) repair_->add_figures(figures.checks);
     security_.add_figures(figures);
     return figures;
 }
@@ -478,6 +508,7 @@ void Runtime::Impl::run() {
     signals_.async_wait([this](const error_code& error, int signal) {
         if (error) return;
         spdlog::info("stopping signal={}", signal);
+        reopens_ = false;
         drain();
     });
     wait_for_hangup();
@@ -527,9 +558,17 @@ void Runtime::Impl::on_child_end() {
     }
 }
 
+bool Runtime::Impl::reopen(DataAccess::Work work) {
+    if (draining_ || closing_) return false;
+    closed_work_ = std::move(work);
+    reopens_ = true;
+    drain();
+    return true;
+}
+
 void Runtime::Impl::drain() {
     if (closing_ || std::exchange(draining_, true)) return;
-    service_manager_.stopping();
+    if (!reopens_) service_manager_.stopping();
     if (successor_) successor_->refuse("it was told to stop"), successor_.reset();
     drain_deadline_ = steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax);
     server_->stop_accepting();
@@ -548,12 +587,18 @@ void Runtime::Impl::close_once_drained() {
 
 void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
+    data_.stop();
     storage_.stop_log();
     update_time();
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
+    archive_.reset();
+    scrubber_.reset();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
+    if (!closed_work_) return;
+    storage_.close();
+    closed_work_();
 }
 
 // --- another process takes over --------------------------------------------------------------------------------------
@@ -604,10 +649,11 @@ std::optional<Runtime::Succession> Runtime::Impl::succession() {
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config) {
+Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
     for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
     auto impl = std::make_unique<Impl>(config);
     if (auto recovered = impl->recover(); !recovered) return std::unexpected(recovered.error());
+    impl->begin_checks(last_repair ? std::move(last_repair) : std::make_shared<LastRepair>());
     return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
 }
 
@@ -617,6 +663,8 @@ void Runtime::set_on_restart(std::function<pid_t()> on_restart) { impl_->set_on_
 void Runtime::set_service_manager(const ServiceManager& manager) { impl_->set_service_manager(manager); }
 
 Queries& Runtime::queries() { return impl_->queries(); }
+DataAccess& Runtime::data() { return impl_->data(); }
+bool Runtime::reopens() const { return impl_->reopens(); }
 void Runtime::set_observer(RuntimeObserver& observer) { impl_->set_observer(observer); }
 std::uint16_t Runtime::port() const { return impl_->port(); }
 void Runtime::run() { impl_->run(); }

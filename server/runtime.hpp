@@ -26,10 +26,14 @@
 
 namespace zabd::server {
 
+class DataAccess;
+struct LastRepair;
+
 class Runtime {
 public:
-    /// Locks the data directory. Also logs the configuration's warnings and what was recovered.
-    static Result<std::unique_ptr<Runtime>> open(const Config& config);
+    /// Locks the data directory. Also logs the configuration's warnings and what was recovered. `last_repair` is shared
+    /// by the runtimes that follow each other in a process.
+    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes.
@@ -38,11 +42,14 @@ public:
 
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
     [[nodiscard]] Queries& queries();
+    [[nodiscard]] DataAccess& data();
     /// Call it before run(). `observer` must outlive the runtime.
     void set_observer(RuntimeObserver& observer);
 
     /// Serves clients until the server is stopped, or another process takes its place. Call it once.
     void run();
+    /// After run(): it ended for DataAccess::reopen(), so the server shall start again.
+    [[nodiscard]] bool reopens() const;
     struct Succession {
         Successor successor;
         Handover handover;

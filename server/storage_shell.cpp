@@ -99,6 +99,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
 }
 
 void StorageShell::start() {
+    hard_state_ = storage_.hard_state_found;
     progress_ = {storage_.log_found.zxid_last, storage_.checkpoint_found.zxid};
     log_begin_reported_ = storage_.log_found.zxid_begin;
     const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
@@ -150,6 +151,7 @@ void StorageShell::carry_out(core::ReadLog& output) {
 
 void StorageShell::carry_out(core::SaveHardState& output) {
     if (installing_) return void(deferred_.emplace_back(output));
+    hard_state_ = output.state;
     storage_.hard_state->update(
         [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
         [this] {
@@ -238,7 +240,9 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 
 /// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
 void StorageShell::discard_log() {
-    const auto zxid = std::min(progress_.checkpoint().zxid_durable, feed_.log_needed());
+    const bool may_hold = !out_of_space_ && log_figures_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
+    const auto zxid = std::min(
+        {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
     if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
     zxid_discarded_ = zxid;
     storage_.log->discard_through(zxid);
@@ -279,7 +283,7 @@ void StorageShell::on_tick() {
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
     discard_log();
     warn_of_slow_syncs(before, now);
-    if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log for a learner: {}", now.read_error);
+    if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
     idle_ticks_ = now.records == before.records ? idle_ticks_ + 1 : 0;

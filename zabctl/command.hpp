@@ -56,6 +56,7 @@ CommandFamily acl_commands();
 CommandFamily watch_commands();
 CommandFamily quota_commands();
 CommandFamily transfer_commands();
+CommandFamily backup_commands();
 CommandFamily ensemble_commands();
 CommandFamily lock_commands();
 CommandFamily bench_commands();
@@ -64,6 +65,9 @@ CommandFamily shell_commands();
 CommandEntry top_command();
 // Belongs to the family of the ensemble.
 CommandEntry members_command();
+// Belong to the family of backup.
+CommandEntry at_command();
+CommandEntry undo_command();
 
 /// All families, in the order of the help and the documentation.
 const std::vector<CommandFamily>& command_families();

@@ -93,7 +93,7 @@ def test_every_operation_is_described_whole(document):
         assert all(set(requirement) <= schemes for requirement in operation["security"])
         needs_header = "X-Zabd-Request" in {parameter["name"] for parameter in parameters}
         assert needs_header == (method != "get")
-        assert ({} in operation["security"]) == (method == "get")
+        assert ({} in operation["security"]) == (method == "get" and operation["x-role"] != "operator")
 
 
 # --- and the server --------------------------------------------------------------------------------------------------
@@ -142,6 +142,8 @@ CASES = {
                ("/api/v1/acl/n", {"acl": [], "version": -1}, 400)],
     "deleteNode": [("/api/v1/tree/n?version=0", 409), ("/api/v1/tree/n?version=1", 200),
                    ("/api/v1/tree/none?recursive=true", 404), ("/api/v1/tree/a/b?recursive=true", 200)],
+    "readPast": [("/api/v1/past/a", 200), ("/api/v1/past/a?at=noon", 400)],
+    "undo": [("/api/v1/undo/n", {"to": "0x1"}, 200), ("/api/v1/undo/n", {}, 400)],
     "followEvents": [("/api/v1/events?path=relative", 400)],
     "listSessions": [("/api/v1/sessions", 200), ("/api/v1/sessions?limit=1", 200), ("/api/v1/sessions?limit=x", 400)],
     "readSession": [("/api/v1/sessions/SESSION", 200), ("/api/v1/sessions/0x1", 404)],
@@ -154,6 +156,9 @@ CASES = {
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
+    "takeBackup": [("/api/v1/backup", 200), ("/api/v1/backup?at=1", 400)],
+    "takeSnapshot": [("/commands/snapshot", 200), ("/commands/snapshot", 429)],
+    "restoreSnapshot": [("/commands/restore", 400)],
     "readConfig": [("/api/v1/config", 200)],
     "readTop": [("/api/v1/top", 200), ("/api/v1/top?by=writes&limit=1", 200), ("/api/v1/top?by=x", 400)],
     "readHistory": [("/api/v1/history", 200), ("/api/v1/history?seconds=5", 200), ("/api/v1/history?seconds=x", 400),
@@ -228,7 +233,7 @@ def test_refusals_are_described_and_have_one_form(server, document):
         for headers, token, status in (({"Host": "elsewhere.example"}, READER, 421), ({}, "wrong", 401),
                                        ({}, READER, 403)):
             everybody = {} in operation["security"] and operation.get("x-role") == "nobody"
-            if status == 401 and everybody or status == 403 and method == "get":
+            if status == 401 and everybody or status == 403 and {} in operation["security"]:
                 continue
             answer = server.http(method.upper(), address(path), headers=headers, token=token)
             assert answer.status == status, (method, path, answer)
