@@ -82,12 +82,17 @@ Result<std::vector<Name>> Catalog::chain_ending_with(Name last) const {
 }
 
 std::optional<Name> Catalog::log_after(const Name& name) const {
-    for (auto next = paths_.upper_bound(name); next != paths_.end(); ++next) {
-        if (next->first.server != name.server || next->first.kind != Kind::kLog) continue;
-        const auto log = reader(next->first);
-        const bool continues = log && log->header().from.zxid <= name.zxid && name.zxid <= next->first.zxid;
-        return continues ? std::optional(next->first) : std::nullopt;
-    }
+    const auto continues = [&](const Name& next) {
+        if (next.kind != Kind::kLog || next.zxid < name.zxid) return false;
+        const auto log = reader(next);
+        return log && log->header().from.zxid <= name.zxid;
+    };
+    const auto own = std::find_if(paths_.upper_bound(name), paths_.end(), [&](const auto& file) {
+        return file.first.server == name.server && file.first.kind == Kind::kLog;
+    });
+    if (own != paths_.end() && continues(own->first)) return own->first;
+    for (const auto& other : candidates({.zxid = Zxid{name.zxid.value + 1}}))
+        if (other.server != name.server && continues(other)) return other;
     return std::nullopt;
 }
 

@@ -28,7 +28,7 @@ public:
     /// files: up to the highest zxid.
     [[nodiscard]] Result<std::vector<Name>> chain_to(const Target& target) const;
     [[nodiscard]] Result<std::vector<Name>> chain_ending_with(Name last) const;
-    /// The same member's next log, which may overlap. nullopt: there is none, or a gap.
+    /// The same member's next log, or else another member's. It may overlap. nullopt: there is none, or a gap.
     [[nodiscard]] std::optional<Name> log_after(const Name& name) const;
 
 private:

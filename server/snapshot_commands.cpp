@@ -58,7 +58,8 @@ Result<bool> has_joined_restored(const Config& config, const HardState& own, con
 Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
     const auto directory = storage::NewDirectory::replace(config.data_dir, config.log_dir);
     if (!directory) return std::unexpected(directory.error());
-    if (auto written = history.write(**directory); !written) return written;
+    const bool joined_meanwhile = (*directory)->ensemble() == history.ensemble();
+    if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
     spdlog::warn("restored a snapshot, and {}", history.text());
     if (const auto& aside = (*directory)->quarantine(); !aside.empty())
         spdlog::info("the former data are in {}", aside.string());
@@ -109,7 +110,7 @@ RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, std:
     if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), RestoredSnapshot{zxid};
 
     const auto history =
-        backup::NewHistory::begin(**state, backup::raised_epoch(std::max(zxid.epoch(), own->accepted_epoch)));
+        backup::NewHistory::begin(**state, backup::raised_epoch(std::max(zxid.epoch(), own->current_epoch)));
     if (!history) return {std::unexpected(history.error())};
     return replace_when_closed(config, access, *history, zxid);
 }

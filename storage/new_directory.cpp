@@ -91,6 +91,10 @@ Result<void> NewDirectory::open(const fs::path& root, const fs::path& log_root) 
     return {};
 }
 
+std::optional<std::uint64_t> NewDirectory::ensemble() const {
+    return wire::ensemble_number(hard_state_->current().secret);
+}
+
 Result<void> NewDirectory::put(StateImages images) {
     pending_.add(std::move(images));
     return pending_.bytes() < kBatchBytes ? Result<void>() : commit();
@@ -123,13 +127,12 @@ Result<void> NewDirectory::switch_hard_state(const ImportedEpochs& brought) {
     StoredHardState state;
     state.secret = hard_state_->current().secret;
     if (brought.ensemble) wire::mark_as_new(state.secret, *brought.ensemble);
-    state.accepted_epoch = brought.accepted_epoch;
+    state.accepted_epoch = std::max(brought.accepted_epoch, hard_state_->current().accepted_epoch);
     state.current_epoch = brought.current_epoch;
     state.provisional = brought.provisional;
     state.has_history = true;
     state.generation = generation_;
-    if (const auto& old = hard_state_->current();
-        old.accepted_epoch > state.accepted_epoch || old.current_epoch > state.current_epoch)
+    if (hard_state_->current().current_epoch > state.current_epoch)
         return failure(ErrorKind::kBadConfig,
                        directory_->hard_state_path().string() + ": has a later epoch than the new state");
     if (auto saved = hard_state_->save(state); !saved) return saved;

@@ -52,6 +52,8 @@ public:
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
+    /// The id of the ensemble that the directory belongs to now.
+    [[nodiscard]] std::optional<std::uint64_t> ensemble() const;
     /// After finish(): where the replaced data are. Empty: there were none.
     [[nodiscard]] const std::filesystem::path& quarantine() const { return quarantine_; }
 

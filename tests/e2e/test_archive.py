@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import json
+import os
 import pathlib
 import random
 import threading
@@ -13,7 +14,7 @@ import harness
 import releases
 import wire
 from admin import admin_server
-from backups import (archiving, await_archived, create, eventually, lasting, metric, restored_tree, session, zabd)
+from backups import archiving, await_archived, create, eventually, lasting, metric, restored_tree, run, session, zabd
 from ensemble import Ensemble
 from wire import Op
 
@@ -60,9 +61,20 @@ def test_ten_random_moments_are_what_clients_saw(tmp_path: pathlib.Path, seed: i
         assert {path: node[:2] for path, node in nodes.items() if node[1].version > 0} == expected, moment
 
 
+def test_the_files_of_other_members_continue_those_of_one_that_stopped(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with Ensemble(tmp_path, config=archiving(archive)) as ensemble:
+        eventually(lambda: len(list(archive.glob("*.base"))) == 3)
+        ensemble.kill(int(min(archive.glob("*.base")).stem[-1]))
+        leader = ensemble[ensemble.await_leader()]
+        create(leader, "/later")
+        await_archived(leader, archive)
+    assert "/later" in run(os.environ["ZABCTL_BINARY"], "at", "0x0", "diff", "/", "--archive", archive).stdout
+
+
 def test_a_command_is_tried_again_until_it_succeeds(tmp_path: pathlib.Path) -> None:
     store = tmp_path / "store"
-    command = f"PASSWORD=hidden cp '%p' {store}/part && mv {store}/part \"{store}/%f\""
+    command = f"PASSWORD=hidden cp '%p' {store}/part-%f && mv {store}/part-%f \"{store}/%f\""
     keys = {"zabd.archive.command": command, "zabd.archive.logIntervalMs": 50, "snapCount": 2}
     with admin_server(tmp_path / "it's $(a) name", keys) as server:
         server.await_in_log("cannot archive.*ended with code 1.*No such file")
@@ -95,7 +107,7 @@ def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib
         create(server, "/a", "/b", "/c", data=bytes(900_000))
         server.restart()
         server.await_in_log("(?s)stopped.*cannot archive")
-        eventually(lambda: metric(server, "zabd_archive_failures_total") > 2)
+        eventually(lambda: metric(server, "zabd_archive_failures_total") > 3)
         (tmp_path / "away").rename(archive)
         await_archived(server, archive)
         server.await_in_log("the archive has a gap")

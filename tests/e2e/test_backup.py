@@ -172,15 +172,15 @@ def test_snapshot_and_restore_work_as_in_zookeepers_guide(server: WithAdmin, tmp
         assert lasting(tree_of(java)) == lasting(nodes)
 
 
-@pytest.mark.parametrize("used", [False, True])
-def test_members_restored_one_by_one_form_one_ensemble(tmp_path: pathlib.Path, used: bool) -> None:
+@pytest.mark.parametrize("used, pauses", [(False, False), (False, True), (True, True)])
+def test_members_restored_one_by_one_form_one_ensemble(tmp_path: pathlib.Path, used: bool, pauses: bool) -> None:
     file = pathlib.Path(__file__).parents[1] / "vectors/zookeeper-3.8.snapshot.31"
     with AdminEnsemble(tmp_path, config=ROOT_USER) as ensemble:
         if used:
             create(ensemble[1], "/former")
         for number in ensemble.members:
             post_restore(ensemble.admin(number), file)
-            if number == 2:
+            if number == 2 and pauses:
                 ensemble.eventually(lambda: ensemble.mode(1) and ensemble.mode(2) and (used or ensemble.mode(3)),
                                     "the restored members do not serve")
         ensemble.await_converged(node_by_node=False)
