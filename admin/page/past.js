@@ -10,6 +10,8 @@ import { Table } from './table.js';
 const ROWS = 100;
 const UNDONE = { created: 'is deleted', deleted: 'is created again' };
 
+const total = (rows) => (rows > ROWS ? `${count(rows)}, of which ${ROWS} are shown` : count(rows));
+
 function table(label, columns, rows) {
     const made = new Table(columns, { key: (row) => row, label });
     made.update(rows);
@@ -29,7 +31,7 @@ function changesView(past, choose) {
     ];
     const shown = past.changes.slice(-ROWS).reverse();
     return [
-        h('p.hint', `The last ${count(shown.length)} of ${count(past.changes_total)} changes after ${past.zxid}.`),
+        h('p.hint', `Changes from ${past.zxid} to ${past.zxid_end}: ${total(past.changes_total)}`),
         table('Changes', columns, shown),
     ];
 }
@@ -50,7 +52,7 @@ function differencesView(past) {
         { title: 'When brought back', cell: effectOf, wide: true },
     ];
     return [
-        h('p.hint', `${count(past.differences_total)} nodes differ from then.`),
+        h('p.hint', `Nodes that differ: ${total(past.differences_total)}`),
         table('Differences', columns, past.differences.slice(0, ROWS)),
     ];
 }

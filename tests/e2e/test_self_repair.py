@@ -22,6 +22,7 @@ PRECIOUS = b"these bytes will rot"
 def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
     with AdminEnsemble(tmp_path) as ensemble:
         create(ensemble[2], "/early")
+        eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 2)
         ensemble.kill(2)
         shutil.copytree(ensemble[2].data_dir, tmp_path / "copy", ignore=lambda place, names: [
             name for name in names if pathlib.Path(place, name).is_socket()])

@@ -37,7 +37,7 @@ NODE_NAMES = (f"n{number}" for number in itertools.count(1))
 COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals", "create", "set", "delete",
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "reconfig", "lock", "elect", "top", "bench", "help",
-            "version"}
+            "version", "backup", "at", "undo"}
 SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "history", "redo", "quit",
                   "exit"}
 

@@ -273,8 +273,8 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
         {"ssl.context.supplier.class=com.example.Supplier",
          "zoo.cfg:3: ssl.context.supplier.class=*** has no effect: it is for Java's side of TLS, or "
          "zabd does not know it"},
-        {"admin.rateLimiterIntervalInMS=1",
-         "zoo.cfg:3: admin.rateLimiterIntervalInMS has no effect: it is for a feature that zabd does not support yet"},
+        {"admin.somethingElse=1",
+         "zoo.cfg:3: admin.somethingElse has no effect: it is for a feature that zabd does not support yet"},
         {"forceSync=no", "zoo.cfg:3: forceSync=no has no effect: zabd always syncs a write to disk before it answers"},
         {"skipACL=yes", "zoo.cfg:3: skipACL=yes turns off ACLs: every client can read and change every node"},
         {"server.1=127.0.0.1:2888:3888", "zoo.cfg: there is only one server line, so this server is standalone"},
