@@ -3,8 +3,6 @@
 #include "wire/jute.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <sstream>
 
 namespace zabd::backup {
 namespace {
@@ -96,20 +94,6 @@ std::map<ServerId, Zxid> MemberReview::compared(bool agrees) const {
     for (const auto& [server, peer] : peers_)
         if (peer.agrees == agrees) found[server] = peer.compared_at;
     return found;
-}
-
-std::set<ServerId> majority_voters(const std::string& members) {
-    constexpr std::string_view kKey = "server.";
-    std::set<ServerId> voters;
-    std::istringstream lines(members);
-    for (std::string line; std::getline(lines, line);) {
-        if (line.starts_with("group.")) return {};
-        if (!line.starts_with(kKey) || line.contains(":observer")) continue;
-        std::uint32_t number = 0;
-        std::from_chars(line.data() + kKey.size(), line.data() + line.size(), number);
-        voters.insert(ServerId{number});
-    }
-    return voters;
 }
 
 }  // namespace zabd::backup

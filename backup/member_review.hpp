@@ -95,7 +95,4 @@ private:
     int rounds_to_repair_ = kPatienceRounds;
 };
 
-/// Of the text of /zookeeper/config. Empty if it has groups.
-[[nodiscard]] std::set<ServerId> majority_voters(const std::string& members);
-
 }  // namespace zabd::backup

@@ -10,10 +10,11 @@
 #include "base/result.hpp"
 #include "core/imported_state.hpp"
 #include "storage/new_directory.hpp"
+#include "zab/ensemble_id.hpp"
 
 namespace zabd::backup {
 
-inline constexpr Epoch kEpochStep = 1000;
+inline constexpr Epoch kEpochStep = zab::kRestoreEpochGap;
 inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections below 2^31
 
 /// A multiple of kEpochStep that is more than one step above `known`.

@@ -30,7 +30,8 @@ enum class Recurring : std::uint8_t {
     kClientLogin,  // by SASL
     kClientLoginLimit,
     kReconfigRefused,
-    kOwnName,  // does not lead to this machine yet
+    kClientPortMove,  // the port that a reconfig has named cannot be opened
+    kOwnName,         // does not lead to this machine yet
     kPeerUnreachable,
     kPeerNotAServer,     // something else than a server connected to the election port
     kPeerNotConfigured,  // a server that is not in the configuration

@@ -7,12 +7,13 @@
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
 #include "server/event_log.hpp"
-#include "server/members_export.hpp"
+#include "server/members_shell.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
 #include "server/query_queue.hpp"
 #include "server/recurring_log.hpp"
 #include "server/refused_clients.hpp"
+#include "server/reload_signals.hpp"
 #include "server/scrubber.hpp"
 #include "server/security_shell.hpp"
 #include "server/self_repair.hpp"
@@ -27,9 +28,7 @@
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <csignal>
@@ -69,7 +68,7 @@ public:
     Result<void> listen(Handover taken);
     void run();
     [[nodiscard]] std::optional<Succession> succession();
-    void set_on_restart(std::function<pid_t()> on_restart) { on_restart_ = std::move(on_restart); }
+    void set_on_restart(std::function<pid_t()> on_restart) { reloads_.set_on_restart(std::move(on_restart)); }
     void set_service_manager(const ServiceManager& manager) { service_manager_ = manager; }
     void stop() {
         asio::post(io_, [this] { drain(); });
@@ -142,10 +141,6 @@ private:
     }
 
     void run_query(Queries::Query& query);
-    void wait_for_hangup();
-    void wait_for_restart();
-    void wait_for_child();
-    void on_child_end();
     Result<void> listen_for_tls();
     void go_on_with(Handover taken);
     void on_successor(Successor successor);
@@ -175,10 +170,8 @@ private:
     SecurityShell security_{io_, config_, *this, recurring_};
     std::optional<net::ClientServer> server_;
     StorageShell storage_{io_, config_, *this};
-    std::optional<PeerShell> peers_;               // in an ensemble only
-    std::optional<MembersExport> members_export_;  // only where they may change
-    std::optional<Zxid> members_reported_;         // their version
-    bool client_port_moves_ = false;               // the server does not listen where `config_` says
+    std::optional<PeerShell> peers_;  // in an ensemble only
+    MembersShell members_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<ArchiveThread> archive_;
     std::optional<Scrubber> scrubber_;
@@ -187,12 +180,8 @@ private:
     DataAccess::Work closed_work_;
     bool reopens_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
-    asio::signal_set hangups_{io_, SIGHUP};
-    asio::signal_set restarts_{io_, SIGUSR2};
-    asio::signal_set children_{io_, SIGCHLD};
-    std::function<pid_t()> on_restart_;
-    pid_t child_ = 0;  // which shall take this process's place
     ServiceManager service_manager_;
+    ReloadSignals reloads_{io_, service_manager_};
     std::optional<SuccessorDoor> successor_door_;
     std::optional<Successor> successor_;  // takes this process's place as soon as no request is in flight
     Handover handover_;                   // for it
@@ -279,7 +268,6 @@ void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
     if (config_.reconfig_enabled) {
         config_.set_members(core_->members().committed());
-        members_export_.emplace();
         links.admits_guests = true;
     }
     peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_);
@@ -393,26 +381,13 @@ void Runtime::Impl::carry_out(core::Event& output) {
 }
 
 void Runtime::Impl::carry_out(core::MembersChanged&) {
-    const auto& members = core_->members().committed();
-    const auto listens_at = std::pair(config_.client_address, config_.client_port);
-    config_.set_members(members);
-    peers_->set_members(*config_.ensemble, core_->members().proposed());
-    if (std::exchange(members_reported_, members.version()) == members.version()) return;
-    client_port_moves_ = client_port_moves_ || listens_at != std::pair(config_.client_address, config_.client_port);
+    if (!members_.follow(core_->members(), *peers_)) return;
     move_client_port();
-    members_export_->write(config_, members.lines);
-    if (observer_) observer_->on_members(members);
-    const bool member = members.lines.servers.contains(config_.ensemble->self);
-    spdlog::info("members {}{}", fmt::join(wire::list_items(members.text), " "),
-                 member ? "" : ". This server is not one of them, and follows without a vote");
+    if (observer_) observer_->on_members(core_->members().committed());
 }
 
-/// Connected clients stay.
 void Runtime::Impl::move_client_port() {
-    if (!client_port_moves_ || draining_ || successor_) return;
-    const auto moved = server_->listen(config_.client_address, config_.client_port);
-    client_port_moves_ = !moved;
-    if (!moved) recurring_.warn(Recurring::kOwnName, "", [&] { return moved.error().where + ". Trying again"; });
+    if (members_.client_port_moves() && !draining_ && !successor_) members_.move_client_port(*server_);
 }
 
 /// Outputs for the storage and for the peers.
@@ -511,51 +486,12 @@ void Runtime::Impl::run() {
         reopens_ = false;
         drain();
     });
-    wait_for_hangup();
-    wait_for_restart();
-    wait_for_child();
+    reloads_.start([this] {
+        if (observer_) observer_->on_hangup();
+    });
     start_ticking();
     io_.run();
     finish();
-}
-
-void Runtime::Impl::wait_for_hangup() {
-    hangups_.async_wait([this](const error_code& error, int) {
-        if (error) return;
-        service_manager_.reloading();
-        if (observer_) observer_->on_hangup();
-        service_manager_.ready();
-        wait_for_hangup();
-    });
-}
-
-void Runtime::Impl::wait_for_restart() {
-    restarts_.async_wait([this](const error_code& error, int) {
-        if (error) return;
-        if (on_restart_ && child_ == 0) child_ = on_restart_();
-        if (child_ != 0) service_manager_.reloading();
-        wait_for_restart();
-    });
-}
-
-void Runtime::Impl::wait_for_child() {
-    on_child_end();  // of one that had the clients for a while, and then failed
-    children_.async_wait([this](const error_code& error, int) {
-        if (!error) wait_for_child();
-    });
-}
-
-/// A process that has come to serve does not end while this one lives.
-void Runtime::Impl::on_child_end() {
-    int status = 0;
-    for (pid_t ended = 0; (ended = ::waitpid(-1, &status, WNOHANG)) > 0;) {
-        if (ended != child_) continue;
-        const bool exited = WIFEXITED(status);
-        spdlog::error("this process goes on: process={} ended before it took over, {}={}", ended,
-                      exited ? "code" : "signal", exited ? WEXITSTATUS(status) : WTERMSIG(status));
-        child_ = 0;
-        service_manager_.ready();
-    }
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
@@ -605,7 +541,7 @@ void Runtime::Impl::finish() {
 
 void Runtime::Impl::on_successor(Successor successor) {
     if (draining_ || successor_) return successor.refuse("it is stopping already");
-    if (!core_->status().serving || !server_->obstacle().empty() || client_port_moves_)
+    if (!core_->status().serving || !server_->obstacle().empty() || members_.client_port_moves())
         return successor.refuse("it does not serve clients now");
     if (!service_manager_.would_follow(successor.process()))
         return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");

@@ -1,11 +1,15 @@
 #include "server/scrubber.hpp"
 
 #include "backup/file_stream.hpp"
+#include "server/config/stored_members.hpp"
 #include "server/odd_nodes.hpp"
 #include "server/storage_shell.hpp"
 #include "storage/disk/file.hpp"
 
 #include <spdlog/spdlog.h>
+
+#include <cerrno>
+#include <system_error>
 
 namespace zabd::server {
 namespace {
@@ -31,7 +35,11 @@ Result<void> scrub_checkpoint(backup::Source& source) {
     }
 }
 
-bool found_damage(const Result<void>& outcome) { return !outcome && outcome.error().code == ErrorKind::kDamaged; }
+/// A block that the disk cannot read counts. A lack of memory or descriptors does not.
+bool found_damage(const Result<void>& outcome) {
+    return !outcome && (outcome.error().code == ErrorKind::kDamaged ||
+                        outcome.error().where.contains(std::generic_category().message(EIO)));
+}
 
 }  // namespace
 
@@ -59,10 +67,13 @@ void Scrubber::run() {
 
 void Scrubber::report(const Result<void>& outcome) {
     if (found_damage(outcome)) {
-        spdlog::error("the scrubber found damage: {}. {}", outcome.error().where,
-                      config_.ensemble ? "This member needs the state of the others"
-                                       : "The tree in memory is whole: save it with zabctl backup or zabctl export "
-                                         "before you stop the server");
+        const auto alone =
+            access_.ask([&config = config_](QueryContext&, StorageShell&) { return votes_alone(config); });
+        spdlog::error(
+            "the scrubber found damage: {}. {}", outcome.error().where,
+            alone.value_or(true)
+                ? "The tree in memory is whole: save it with zabctl backup or zabctl export before you stop the server"
+                : "This member needs the state of the others");
     } else if (!outcome) {
         if (outcome.error().code != ErrorKind::kInUse)
             spdlog::warn("the scrubber cannot read: {}", outcome.error().where);
@@ -97,8 +108,9 @@ Result<void> Scrubber::read_log(backup::Source& source) {
     }
     const auto after = access_.ask(figures);
     if (!after) return std::unexpected(after.error());
-    return after->reads_damaged > before->reads_damaged ? failure(ErrorKind::kDamaged, after->read_error)
-                                                        : Result<void>();
+    if (after->reads_failed == before->reads_failed) return {};
+    return failure(after->reads_damaged > before->reads_damaged ? ErrorKind::kDamaged : ErrorKind::kIo,
+                   after->read_error);
 }
 
 }  // namespace zabd::server

@@ -4,6 +4,7 @@
 #include "server/stored_state.hpp"
 #include "storage/recovery.hpp"
 #include "wire/ensemble_key.hpp"
+#include "zab/members.hpp"
 
 #include <spdlog/spdlog.h>
 
@@ -20,6 +21,13 @@ void move_data_aside(const Config& config) {
     if (moved) return spdlog::warn("moved log and checkpoint to {}; the leader will send new ones", moved->string());
     spdlog::error("cannot move the data to quarantine: {}", moved.error().where);
     std::this_thread::sleep_for(std::chrono::seconds{1});  // an old copy comes here again at once
+}
+
+/// Empty if a majority of them may be no quorum: with groups, and during a change.
+std::set<ServerId> majority_voters(const zab::Members& members) {
+    const auto& membership = members.committed().membership;
+    const bool plain = !members.proposed() && membership.has_quorums_of(zab::Membership(membership.voters()));
+    return plain ? membership.voters() : std::set<ServerId>();
 }
 
 }  // namespace
@@ -49,15 +57,19 @@ std::string_view SelfRepair::on_frame(ServerId from, std::string_view frame) {
     if (const auto report = backup::cut_report(frame)) {
         reporting_.insert(from);
         review_.on_report(from, *report);
-        if (start_ && backup::is_old_copy(*start_, *report)) {
-            repair(fmt::format("this member's directory is an old copy: it has epoch={} zxid={}, but server={} knew it "
-                               "at epoch={} zxid={}",
-                               start_->epoch, hex(start_->zxid), number_of(from), report->receiver.epoch,
-                               hex(report->receiver.zxid)),
-                   false);
-        }
+        if (start_ && core_.members().committed().membership.votes(from) && backup::is_old_copy(*start_, *report))
+            on_old_copy(fmt::format(
+                "this member's directory is an old copy: it has epoch={} zxid={}, but server={} knew it at epoch={} "
+                "zxid={}",
+                start_->epoch, hex(start_->zxid), number_of(from), report->receiver.epoch, hex(report->receiver.zxid)));
     }
-    return repairing_ ? std::string_view() : frame;
+    return repairing_ || (start_ && old_copy_) ? std::string_view() : frame;
+}
+
+void SelfRepair::on_old_copy(const std::string& why) {
+    if (std::exchange(old_copy_, true)) return;
+    if (config_.backup.repairs) return repair(why, false);
+    spdlog::error("{}. It stays out of elections, as zabd.scrub.repair=false: start it with an empty directory", why);
 }
 
 std::set<ServerId> SelfRepair::on_tick(const std::string& damage) {
@@ -86,7 +98,7 @@ void SelfRepair::begin_round(bool damaged) {
     auto digests = core_.inspect().digests();
     digests.push_back({status.zxid_applied, status.digest});
     review_.next_round(
-        {standing_at(status.zxid_applied), std::move(digests), damaged, backup::majority_voters(members_of(core_))});
+        {standing_at(status.zxid_applied), std::move(digests), damaged, majority_voters(core_.members())});
 }
 
 void SelfRepair::add_figures(CheckFigures& figures) const {

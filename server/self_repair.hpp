@@ -41,6 +41,7 @@ public:
 private:
     [[nodiscard]] backup::Standing standing_at(Zxid zxid) const;
     void begin_round(bool damaged);
+    void on_old_copy(const std::string& why);
     void repair(const std::string& why, bool keeps_state);
 
     const Config& config_;
@@ -52,6 +53,7 @@ private:
     std::optional<backup::Standing> start_;  // if this member had a history, until it has served
     std::set<ServerId> reporting_;
     std::chrono::steady_clock::time_point round_at_;
+    bool old_copy_ = false;
     bool repairing_ = false;
 };
 

@@ -58,6 +58,7 @@ Result<bool> has_joined_restored(const Config& config, const HardState& own, con
 Result<void> replace_data(const Config& config, const backup::NewHistory& history) {
     const auto directory = storage::NewDirectory::replace(config.data_dir, config.log_dir);
     if (!directory) return std::unexpected(directory.error());
+    (*directory)->keep_members();
     const bool joined_meanwhile = (*directory)->ensemble() == history.ensemble();
     if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
     spdlog::warn("restored a snapshot, and {}", history.text());

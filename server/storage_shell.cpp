@@ -1,10 +1,11 @@
 #include "server/storage_shell.hpp"
 
 #include "base/assert.hpp"
-#include "server/config/dynamic_files.hpp"
+#include "server/config/stored_members.hpp"
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "storage/log/sync_probe.hpp"
+#include "znode/path.hpp"
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
@@ -69,17 +70,21 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         auto recovered = restorer.finish(found.checkpoint);
         if (!recovered) return std::unexpected(recovered.error());
         recovered->hard_state = found.hard_state;
+        if (const auto* node = recovered->state.tree.find(znode::kConfigPath))
+            recovered->hard_state.members = members_at_start(config_, found.hard_state, node->data.view());
         recovered->log_begin = found.log_begin;
         recovered->epoch_ends = found.epoch_ends;
         callbacks.on_state(std::move(*recovered));
         return {};
     };
+    const auto alone = [&](const HardState& found) { return votes_alone(config_, found.members); };
     auto opened = storage::open_storage({.data_root = config_.data_dir,
                                          .log_root = config_.log_dir,
                                          .segment_bytes = config_.log_segment_bytes,
                                          .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
                                          .checkpoint = config_.checkpoint,
-                                         .quarantine = config_.ensemble.has_value()},
+                                         .quarantine = config_.ensemble.has_value(),
+                                         .votes_alone = alone},
                                         {.state = std::move(state),
                                          .on_state = on_state,
                                          .on_record =

@@ -3,11 +3,34 @@
 #include "backup/new_history.hpp"
 #include "base/text.hpp"
 #include "server/config/config.hpp"
+#include "server/convert/adoption.hpp"
 #include "wire/ensemble_key.hpp"
+#include "zab/ensemble_id.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace zabd::server {
+namespace {
+
+/// Without it the directory can neither be read nor be replaced.
+Result<void> check_hard_state(const std::filesystem::path& data_dir, const std::filesystem::path& log_dir) {
+    const auto directory = storage::DataDir::open(data_dir, log_dir);
+    if (!directory) return std::unexpected(directory.error());
+    const auto file =
+        storage::HardStateFile::open(storage::real_file_system(), (*directory)->hard_state_path(), std::nullopt);
+    return file ? Result<void>() : std::unexpected(file.error());
+}
+
+/// Zxids of different ensembles say nothing about each other, unless one was recovered from the other.
+bool are_rivals(const StoredState& one, const StoredState& other) {
+    const auto [low, high] = std::minmax(one.hard_state.current_epoch, other.hard_state.current_epoch);
+    return high - low <= zab::kRestoreEpochGap && zab::foreign(zab::ensemble_id(one.hard_state, one.state->zxid()),
+                                                               zab::ensemble_id(other.hard_state, other.state->zxid()));
+}
+
+}  // namespace
 
 Result<Survivors> Survivors::find(const std::vector<std::string>& members) {
     Survivors survivors;
@@ -36,8 +59,19 @@ Result<std::string> Survivors::add(const Directory& directory) {
         if (std::filesystem::equivalent(other.data_dir, directory.data_dir, error)) return "given twice";
     const bool has_data = std::filesystem::exists(directory.data_dir / "zabd" / "format", error);
     if (error) return "not reachable: " + error.message();
+    const auto adoption = check_adoption({directory.data_dir, directory.log_dir, true});
+    if (!adoption) return std::unexpected(adoption.error());
+    if (*adoption == Adoption::kDue)
+        return failure(ErrorKind::kBadConfig,
+                       directory.data_dir.string() +
+                           ": has data of ZooKeeper. Start zabd on it, which takes them over, stop it, and try again");
     if (!has_data && !std::filesystem::exists(directory.data_dir / "myid", error))
         return "not reachable: there is neither zabd/ nor myid";
+    if (const auto opened = has_data ? check_hard_state(directory.data_dir, directory.log_dir) : Result<void>();
+        !opened) {
+        if (opened.error().code != ErrorKind::kDamaged) return std::unexpected(opened.error());
+        return "not reachable: " + opened.error().where;
+    }
     reachable_.push_back(directory);
     if (!has_data) return "empty";
 
@@ -48,6 +82,10 @@ Result<std::string> Survivors::add(const Directory& directory) {
     const auto zxid = stored->state->zxid();
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
     if (!hard.has_history || zxid == Zxid{} || zxid < hard.fuzzy_until) return "has no whole history";
+    if (best_.state && are_rivals(best_, *stored))
+        return failure(ErrorKind::kBadConfig,
+                       fmt::format("{} and {} belong to different ensembles: leave one of them out",
+                                   best_place_.string(), directory.data_dir.string()));
     auto text = fmt::format("epoch={} zxid={} nodes={} ensemble={:016x}", hard.current_epoch, hex(zxid),
                             stored->state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0));
     if (!best_.state ||
@@ -83,7 +121,9 @@ Result<std::string> Survivors::recover() {
         if (auto written = history->write(*target); !written) return std::unexpected(written.error());
         if (!target->quarantine().empty()) report += "the former data are in " + target->quarantine().string() + "\n";
     }
-    return report + "Start these members now. Then start all other members of zoo.cfg with empty directories.\n";
+    return report +
+           "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"
+           "Start the recovered ones. Then start all others with empty directories.\n";
 }
 
 }  // namespace zabd::server

@@ -3,7 +3,8 @@
 // Best      as in an election: the highest current epoch, then the highest zxid, of those with a whole history.
 // Effects   find() reads. recover() replaces the data of each directory that is there, each in one step, and keeps the
 //           former ones in its quarantine. After a crash in between, run it again: the new history is then the best.
-// Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history; those of the disk.
+// Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their
+//           histories cannot be compared; those of the disk.
 #pragma once
 
 #include "server/stored_state.hpp"

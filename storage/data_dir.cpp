@@ -82,6 +82,7 @@ Result<void> make_directories(const fs::path& path) {
 
 constexpr std::string_view kLog = "log";
 constexpr std::string_view kCheckpoint = "checkpoint";
+constexpr std::string_view kQuarantineMark = "keep";
 
 std::string name_of(std::string_view kind, DataDir::Generation generation) {
     return std::string(kind) + (generation == 0 ? "" : "." + std::to_string(generation));
@@ -345,6 +346,8 @@ Result<void> DataDir::make_generation(Generation generation) const {
 }
 
 Result<void> DataDir::remove_other_generations(Generation generation) const {
+    if (std::error_code error; generation > 0 && fs::exists(quarantine_mark(generation - 1), error))
+        if (auto moved = quarantine(generation - 1); !moved) return std::unexpected(moved.error());
     for (const auto& root : roots()) {
         for (const auto& directory : generations_in(root)) {
             if (generation_of(directory.filename()) == generation) continue;
@@ -357,6 +360,14 @@ Result<void> DataDir::remove_other_generations(Generation generation) const {
     return {};
 }
 
+fs::path DataDir::quarantine_mark(Generation generation) const {
+    return root_ / "zabd" / name_of(kQuarantineMark, generation);
+}
+
+Result<void> DataDir::mark_for_quarantine(Generation generation) const {
+    return replace_file(real_file_system(), quarantine_mark(generation), "");
+}
+
 Result<fs::path> DataDir::quarantine(Generation generation) const {
     std::error_code error;
     std::string name;
@@ -367,6 +378,7 @@ Result<fs::path> DataDir::quarantine(Generation generation) const {
         return std::unexpected(moved.error());
     if (auto moved = move_directory(checkpoint_directory(generation), root_ / "zabd" / name); !moved)
         return std::unexpected(moved.error());
+    fs::remove(quarantine_mark(generation), error);  // if it stays, it finds nothing to move
     return root_ / "zabd" / name;
 }
 

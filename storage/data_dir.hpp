@@ -52,11 +52,14 @@ public:
     Result<void> make_generation(Generation generation) const;
     /// Removes the log and checkpoint directories of all other generations, whose content is no longer valid.
     Result<void> remove_other_generations(Generation generation) const;
+    /// Once the next generation is the valid one, remove_other_generations() moves this one to quarantine instead.
+    Result<void> mark_for_quarantine(Generation generation) const;
     /// Durably moves both directories to quarantine-N, where N is the next free number. Returns the path.
     Result<std::filesystem::path> quarantine(Generation generation) const;
 
 private:
     class Opening;
+    [[nodiscard]] std::filesystem::path quarantine_mark(Generation generation) const;
     DataDir() = default;
     [[nodiscard]] std::vector<std::filesystem::path> roots() const;
 

@@ -150,6 +150,12 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     return {};
 }
 
+Result<void> HardStateFile::forget_members() {
+    if (std::exchange(current_.members, {}).empty()) return {};
+    if (auto removed = files_.remove(path_.parent_path() / kMembersFile); !removed) return removed;
+    return files_.sync_directory(path_.parent_path());
+}
+
 Result<void> HardStateFile::overwrite(const HardStateSlot& slot) {
     const auto at = slot.write % kHardStateSlots * kHardStateSlotBytes;
     if (auto written = file_->write_at(at, encode_slot(slot)); !written) return written;

@@ -45,6 +45,8 @@ public:
     /// goes into a new file, because nobody knows what the old file's slot holds on disk. After any other error no
     /// function may be called any more.
     Result<void> save(const StoredHardState& state);
+    /// Durably removes the file of the members.
+    Result<void> forget_members();
 
 private:
     HardStateFile(FileSystem& files, std::filesystem::path path, std::unique_ptr<File> file)

@@ -19,7 +19,6 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr const char* kUnfinishedName = "unfinished";
-constexpr const char* kMembersName = "members";  // of a reconfigured ensemble
 /// lost+found: the directory is the root of a disk. myid: a member has it before there is data.
 constexpr std::array<std::string_view, 2> kNamesAllowed{"lost+found", "myid"};
 
@@ -115,6 +114,8 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
     log->reset();
     if (auto synced = real_file_system().sync_directory(log_directory); !synced) return synced;
     const bool had_history = hard_state_->current().has_history;
+    if (had_history)
+        if (auto marked = directory_->mark_for_quarantine(generation_ - 1); !marked) return marked;
     if (auto switched = switch_hard_state(brought); !switched) return switched;
     if (!had_history) return move_into_place();
     auto moved = directory_->quarantine(generation_ - 1);
@@ -126,6 +127,7 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
 Result<void> NewDirectory::switch_hard_state(const ImportedEpochs& brought) {
     StoredHardState state;
     state.secret = hard_state_->current().secret;
+    state.members = hard_state_->current().members;
     if (brought.ensemble) wire::mark_as_new(state.secret, *brought.ensemble);
     state.accepted_epoch = std::max(brought.accepted_epoch, hard_state_->current().accepted_epoch);
     state.current_epoch = brought.current_epoch;
@@ -135,12 +137,8 @@ Result<void> NewDirectory::switch_hard_state(const ImportedEpochs& brought) {
     if (hard_state_->current().current_epoch > state.current_epoch)
         return failure(ErrorKind::kBadConfig,
                        directory_->hard_state_path().string() + ": has a later epoch than the new state");
-    if (auto saved = hard_state_->save(state); !saved) return saved;
-
-    const auto members = directory_->hard_state_path().replace_filename(kMembersName);  // those of zoo.cfg count now
-    std::error_code error;
-    if (fs::remove(members, error)) return real_file_system().sync_directory(members.parent_path());
-    return error ? std::unexpected(system_error(error.value(), members, "remove")) : Result<void>();
+    if (auto saved = hard_state_->save(state); !saved || keeps_members_) return saved;
+    return hard_state_->forget_members();  // only now: the former history must never go by other members
 }
 
 Result<void> NewDirectory::move_into_place() {

@@ -3,8 +3,8 @@
 // Place     ROOT is missing, or empty except for myid. Everything is built in ROOT/unfinished; the last step renames
 //           ROOT/unfinished/zabd to ROOT/zabd. After a crash before that there is no data directory, and the next
 //           attempt removes the rest.
-// Replacing In an existing data directory the state becomes the next generation, and one write of the hard state switches
-//           to it. The old log and checkpoint then go to quarantine.
+// Replacing In an existing data directory the state becomes the next generation, and one write of the hard state
+//           switches to it. The old log and checkpoint then go to quarantine, after a crash at the next start.
 // Threads   the caller's.
 // Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. An unfinished
 //           directory is removed.
@@ -49,6 +49,8 @@ public:
                                                          const std::filesystem::path& log_root);
     ~NewDirectory();
 
+    /// The members that the directory has stored stay valid. Otherwise those of zoo.cfg count again.
+    void keep_members() { keeps_members_ = true; }
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
@@ -64,9 +66,10 @@ private:
     Result<void> move_into_place();
     Result<void> commit();
 
-    std::vector<std::filesystem::path>
-        roots_;  // in which ROOT/unfinished is built, the dataDir last; none when replacing
+    /// In which ROOT/unfinished is built, the dataDir last; none when replacing.
+    std::vector<std::filesystem::path> roots_;
     std::filesystem::path quarantine_;
+    bool keeps_members_ = false;
     DataDir::Generation generation_ = 0;
     std::unique_ptr<DataDir> directory_;
     std::unique_ptr<HardStateFile> hard_state_;

@@ -19,7 +19,8 @@ public:
     Result<Storage> run() {
         if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
         auto opened = open_generation();
-        if (!opened && opened.error().code == ErrorKind::kDamaged && options_.quarantine) {
+        if (!opened && opened.error().code == ErrorKind::kDamaged && options_.quarantine &&
+            !options_.votes_alone(hard_state_->current())) {
             if (auto moved = quarantine(opened.error()); !moved) return std::unexpected(moved.error());
             visitor_.on_quarantine();
             opened = open_generation();

@@ -33,6 +33,8 @@ struct StorageOptions {
     /// For members of an ensemble: damage of the log or checkpoint does not prevent the start. Both are moved to
     /// quarantine, and the member starts with empty ones and without a history, so that its leader sends it the state.
     bool quarantine = false;
+    /// Whether no other voter could send the state. Damage then prevents the start, as that of a standalone server does.
+    std::function<bool(const HardState&)> votes_alone = [](const HardState&) { return false; };
 };
 
 /// An operator creates this file in the data directory, or in the log directory, to declare that an empty server

@@ -81,6 +81,7 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     standing_ = own.zxid ? Standing::kHistory : Standing::kNone;
     disk_is_new_ = !own.zxid && own.disk_is_new;
     ensemble_ = own.ensemble;
+    current_epoch_ = own.current_epoch;
     has_records_ = own.zxid.value_or(Zxid{}) != Zxid{};
     new_ensemble_.begin(now);
     votes_.clear();
@@ -268,7 +269,7 @@ bool Election::leader_agrees(const Votes& votes, const PeerVote& peer) const {
 bool Election::foreign(ServerId server) const {
     const auto last = new_ensemble_.messages().find(server);
     return last != new_ensemble_.messages().end() && has_records_ &&
-           zab::foreign(ensemble_, last->second.notification.zabd.value_or(wire::NotificationExtension{}).ensemble);
+           zab::foreign(ensemble_, current_epoch_, last->second.notification);
 }
 
 // --- without a history -----------------------------------------------------------------------------------------------
@@ -437,6 +438,7 @@ Notification Election::notification() const {
 void Election::established(Epoch epoch, std::uint64_t ensemble) {
     vote_.epoch = epoch;
     ensemble_ = ensemble;
+    current_epoch_ = epoch;
     established_ = true;
 }
 

@@ -154,6 +154,7 @@ private:
     Standing standing_ = Standing::kHistory;
     bool may_form_;
     bool disk_is_new_ = false;
+    Epoch current_epoch_ = 0;
     std::uint64_t ensemble_ = 0;  // of our history
     bool has_records_ = false;    // our history is not empty
     NewEnsemble new_ensemble_;

@@ -17,6 +17,13 @@ std::uint64_t ensemble_id(const HardState& state, Zxid last) {
     return number ? std::max(*number, kLegacyEnsemble + 1) : kLegacyEnsemble;
 }
 
+bool foreign(std::uint64_t own, std::int64_t epoch, const wire::Notification& said) {
+    const auto other = said.zabd ? said.zabd->ensemble : 0;
+    if ((own == 0) == (other == 0)) return foreign(own, other);
+    if (epoch <= 0 || said.epoch <= 0 || said.zxid < 0) return false;
+    return (own == 0 ? said.epoch - epoch : epoch - said.epoch) > kRestoreEpochGap;
+}
+
 bool founder(const HardState& state) {
     return !state.has_history && state.current_epoch == 0 && wire::ensemble_number(state.secret);
 }

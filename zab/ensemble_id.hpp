@@ -2,15 +2,20 @@
 // transactions, so a member with a history compares ensemble ids before it follows a leader.
 //
 // Limits    all histories from before ensemble ids existed share one id. Members do not get an ensemble's key under a
-//           ZooKeeper leader, so a server that ever had a ZooKeeper server beside it has id 0 and is not compared.
+//           ZooKeeper leader, so a server that ever had a ZooKeeper server beside it has id 0. It recognises only
+//           a restored history, by the epoch.
 #pragma once
 
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
+#include "wire/election_packets.hpp"
 
 #include <cstdint>
 
 namespace zabd::zab {
+
+/// A restored or recovered history begins more than this many epochs after the one that it comes from.
+inline constexpr Epoch kRestoreEpochGap = 1000;
 
 /// `last`: last zxid of the log. 0: there is no history, or its ensemble is unknown.
 [[nodiscard]] std::uint64_t ensemble_id(const HardState& state, Zxid last);
@@ -18,6 +23,8 @@ namespace zabd::zab {
 [[nodiscard]] inline bool foreign(std::uint64_t own, std::uint64_t other) {
     return own != 0 && other != 0 && own != other;
 }
+/// The same for the sender of a notification. `epoch`: our current one.
+[[nodiscard]] bool foreign(std::uint64_t own, std::int64_t epoch, const wire::Notification& said);
 /// Our disk dates from when the ensemble was new, and we have not synchronised since. So it holds everything that we
 /// ever acknowledged, which is nothing.
 [[nodiscard]] bool founder(const HardState& state);

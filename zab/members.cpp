@@ -42,8 +42,12 @@ bool Members::outdate(std::string_view config_text) const {
     return !theirs || !theirs->membership.has_quorums_of(committed_.membership);
 }
 
+std::string Members::stored_change(const Configuration& members) {
+    return std::string(kBeforeAnnounced) + members.text;
+}
+
 std::string Members::stored() const {
-    if (proposed_ && !logged_) return committed_.text + std::string(kBeforeAnnounced) + proposed_->text;
+    if (proposed_ && !logged_) return committed_.text + stored_change(*proposed_);
     return committed_.version() == Zxid{} ? "" : committed_.text;
 }
 

@@ -26,6 +26,8 @@ public:
 
     /// The committed ones in stored(); nullopt: there are none.
     static std::optional<Configuration> committed_in(std::string_view stored);
+    /// The part of stored() for a proposed change that is not in the log. It is valid alone, too.
+    static std::string stored_change(const Configuration& members);
 
     [[nodiscard]] bool fixed() const { return fixed_; }
     [[nodiscard]] const Configuration& committed() const { return committed_; }

@@ -490,7 +490,7 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     if (said.leader == static_cast<std::int64_t>(message.from) && looking && replica.members().outdate(said.config))
         return true;
     if (theirs <= ours || learner || (leader && leader->established())) return false;
-    if (said.zabd && replica.history().last() != Zxid{} && foreign(said.zabd->ensemble, replica.ensemble_id()))
+    if (replica.history().last() != Zxid{} && foreign(replica.ensemble_id(), replica.hard_state().current_epoch, said))
         return false;
     auto members = Configuration::parse(said.config);
     if (!members || members->version() != theirs) return false;

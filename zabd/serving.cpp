@@ -2,7 +2,9 @@
 
 #include "admin/admin.hpp"
 #include "base/text.hpp"
+#include "server/config/stored_members.hpp"
 #include "server/convert/adoption.hpp"
+#include "server/held_signals.hpp"
 #include "server/runtime.hpp"
 #include "server/self_repair.hpp"
 #include "server/succession.hpp"
@@ -38,7 +40,7 @@ void end_soon() {
 }
 
 Result<void> adopt_zookeeper_data(const Config& config) {
-    const AdoptionOptions options{config.data_dir, config.log_dir, config.ensemble.has_value()};
+    const AdoptionOptions options{config.data_dir, config.log_dir, !votes_alone(config)};
     const auto adoption = check_adoption(options);
     if (!adoption) return std::unexpected(adoption.error());
     if (*adoption == Adoption::kEmptied) {
@@ -98,6 +100,15 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     return {kExitNormal, std::move(succession)};
 }
 
+/// Starts again whenever the runtime has replaced its data.
+Outcome serve_to_end(const Config& config, const ServingOptions& options, Handover taken,
+                     std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
+    HeldSignals signals;
+    auto outcome = serve_once(config, options, std::move(taken), std::move(predecessor), last_repair);
+    while (outcome.reopens && !signals.stop_requested()) outcome = serve_once(config, options, {}, {}, last_repair);
+    return outcome;
+}
+
 /// A process that has just ended may still hold the lock.
 void await_free_data(const Config& config) {
     constexpr int kTries = 200;
@@ -128,8 +139,7 @@ int serve(const Config& config, const ServingOptions& options) {
     const auto last_repair = std::make_shared<LastRepair>();
     for (;;) {
         auto [code, succession, reopens] =
-            serve_once(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}), last_repair);
-        if (reopens) continue;
+            serve_to_end(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}), last_repair);
         if (!succession) return code;
         const ServiceManager::Patience patience(options.service_manager);
         const auto replaced = succession->successor.hand_over(succession->handover);

@@ -1,6 +1,7 @@
 #include "zabd/start_check.hpp"
 
 #include "net/listen_check.hpp"
+#include "server/config/stored_members.hpp"
 #include "server/convert/adoption.hpp"
 #include "server/security_shell.hpp"
 #include "server/storage_shell.hpp"
@@ -67,7 +68,7 @@ Result<void> check_listening(const Config& config, std::vector<std::string>& obs
 
 Result<void> check_data(const Config& config, std::vector<std::string>& obstacles) {
     if (auto there = check_directories(config); !there) return there;
-    const auto adoption = check_adoption({config.data_dir, config.log_dir, config.ensemble.has_value()});
+    const auto adoption = check_adoption({config.data_dir, config.log_dir, !votes_alone(config)});
     if (adoption == Adoption::kDue) {
         obstacles.push_back(config.data_dir.string() +
                             ": holds files of Apache ZooKeeper (version-2), whose data zabd takes over");

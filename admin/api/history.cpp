@@ -25,16 +25,11 @@ using nlohmann::json;
 
 constexpr std::int64_t kMillisPerSecond = 1000;
 
-WallTime wall_now() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
-}
-
 /// The parameter `at`. nullopt: it is missing.
 std::optional<WallTime> moment_in(const net::HttpRequest& request) {
     const auto text = request.parameter("at");
     if (!text) return std::nullopt;
-    const auto moment = backup::parse_moment(*text, wall_now());
+    const auto moment = backup::parse_moment(*text, backup::wall_clock());
     if (!moment)
         throw BadRequest{"at must be a time such as 15:00, 2026-11-23T15:00, 2026-11-23T14:00Z or ms since 1970"};
     return moment;
@@ -94,7 +89,7 @@ Wanted wanted_rows(const net::HttpRequest& request) {
 net::HttpResponse history(Services& services, const net::HttpRequest& request) {
     const auto wanted = wanted_rows(request);
     const auto& newest = services.history.newest();
-    const auto end = newest ? newest->at : wall_now();
+    const auto end = newest ? newest->at : backup::wall_clock();
     const auto until = std::min(moment_in(request).value_or(end), end);
     const auto points = services.history.figures().rows(wanted.interval, wanted.count,
                                                         static_cast<std::int64_t>(until) / kMillisPerSecond);
@@ -122,7 +117,7 @@ net::HttpResponse slow_requests(Services& services, const net::HttpRequest& requ
     (void)parameters.text("at");
     parameters.finish();
     json requests = json::array();
-    for (const auto& slow : services.slow_requests.until(moment_in(request).value_or(wall_now()), limit))
+    for (const auto& slow : services.slow_requests.until(moment_in(request).value_or(backup::wall_clock()), limit))
         requests.push_back({{"at_ms", static_cast<std::int64_t>(slow.at)},
                             {"session", slow.session},
                             {"zxid", slow.zxid},

@@ -4,7 +4,6 @@
 #include "base/text.hpp"
 #include "server/config/key_values.hpp"
 #include "storage/disk/file.hpp"
-#include "zab/members.hpp"
 
 #include <fmt/format.h>
 #include <sys/stat.h>
@@ -135,26 +134,6 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
     }
     return replace_like(target, rewritten + "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n",
                         target);
-}
-
-Result<void> check_stored_members(const Config& config, std::string_view stored) {
-    const auto members = zab::Members::committed_in(stored);
-    if (!members) return {};
-    const auto& given = config.ensemble;
-    std::string_view problem;
-    if (given && config.reconfig_enabled) {
-        if (wire::version_in(given->config_text) == members->version() && given->config_text != members->text)
-            problem = "the dynamic file has other members under the same version. Undo the edit and use reconfig";
-    } else if (given ? !given->membership.has_quorums_of(members->membership)
-                     : members->membership.voters().size() > 1) {
-        problem =
-            "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
-            "standaloneEnabled=false, and check myid";
-    }
-    if (problem.empty()) return {};
-    return failure(ErrorKind::kBadConfig,
-                   fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
-                               (config.data_dir / "zabd" / "members").string(), problem));
 }
 
 }  // namespace zabd::server

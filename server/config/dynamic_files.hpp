@@ -22,7 +22,4 @@ Result<std::filesystem::path> write_dynamic_file(const std::filesystem::path& st
 /// lines stay. zoo.cfg.bak gets the former text, unless it exists. `lines` have one for this server.
 Result<void> write_config_files(const Config& config, const EnsembleLines& lines);
 
-/// Refuses a start whose files contradict the members in the data directory, unless it is clear which are newer.
-Result<void> check_stored_members(const Config& config, std::string_view stored);
-
 }  // namespace zabd::server

@@ -69,8 +69,10 @@ std::unexpected<Error> two_states(const AdoptionOptions& options, std::string_vi
 
 Result<Adoption> check_adoption(const AdoptionOptions& options) {
     if (!is_there(options.data_dir / storage::kZookeeperVersion) &&
-        !is_there(options.log_dir / storage::kZookeeperVersion))
-        return Adoption::kNone;
+        !is_there(options.log_dir / storage::kZookeeperVersion)) {
+        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
+        return read_adoption(options.data_dir / storage::kAdoptionFile) == "" ? Adoption::kDue : Adoption::kNone;
+    }
     if (const auto process = zookeeper_process(options.data_dir, options.log_dir)) {
         return failure(ErrorKind::kInUse,
                        fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",
@@ -91,8 +93,12 @@ Result<Adoption> check_adoption(const AdoptionOptions& options) {
         if (!has_own) return Adoption::kDue;
         return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since zabd took over");
     }
-    if (has_own) return Adoption::kNone;
-    return options.member ? Adoption::kEmptied : Adoption::kDue;
+    if (has_own || files->empty()) return Adoption::kNone;
+    if (options.member) return Adoption::kEmptied;
+    return failure(ErrorKind::kUnsupported,
+                   fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since zabd took "
+                               "over. Put zabd/ back, or remove {} to take them over again",
+                               options.data_dir.string(), storage::kAdoptionFile));
 }
 
 Result<std::optional<ImportReport>> adopt(const AdoptionOptions& options) {

@@ -3,7 +3,7 @@
 // Record    The file storage::kAdoptionFile is empty during the import, so that a crash leads to another import. Then it
 //           lists ZooKeeper's files, so that a later start notices if ZooKeeper has written since.
 // Errors    ErrorKind::kInUse while ZooKeeper runs; ErrorKind::kUnsupported if both kinds of data are there, and zabd's
-//           do not continue ZooKeeper's; those of import.hpp.
+//           do not continue ZooKeeper's, or if zabd's are gone and no other voter has them; those of import.hpp.
 #pragma once
 
 #include "server/convert/import.hpp"
@@ -15,7 +15,7 @@ namespace zabd::server {
 struct AdoptionOptions {
     std::filesystem::path data_dir;
     std::filesystem::path log_dir;
-    bool member = false;  // of an ensemble
+    bool member = false;  // of an ensemble with another voter
 };
 
 enum class Adoption {

@@ -11,8 +11,10 @@ from typing import Any
 
 import harness
 import wire
+from histories import Load
 from mixed import SUPER_AUTH, ZABD, MixedEnsemble
 from wire import Err, Op
+from writers import Writer
 
 CONFIG = "/zookeeper/config"
 
@@ -84,6 +86,17 @@ class ChangingEnsemble(MixedEnsemble):
         done = subprocess.run([*command, *map(str, words)], capture_output=True, text=True, timeout=120)
         assert done.returncode == code, f"{done.stdout}{done.stderr}\n{self._logs()}"
         return done.stdout + done.stderr
+
+    def grow_and_shrink(self, lines: dict[int, str], seed: int, writes_at: int) -> tuple[Load, Writer]:
+        """Adds the lines and removes servers 1 and 2. Returns the clients that have worked meanwhile."""
+        with Load({number: [server] for number, server in self.members.items()}, seed) as load:
+            writer = Writer("writer", [self[writes_at]])
+            for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
+                load.await_answers()
+                self.zabctl("members", *words)
+            load.await_answers()
+            writer.stop()
+        return load, writer
 
     def await_files(self, *numbers: int) -> None:
         """Waits until their zoo.cfg names the current version."""

@@ -69,6 +69,22 @@ def test_an_interrupted_import_is_repeated_and_unrelated_data_are_refused(tmp_pa
         assert len(tree_of(server)) > len(empty)
 
 
+def test_zookeepers_old_files_never_replace_later_writes(tmp_path: pathlib.Path) -> None:
+    server = harness.zabd(tmp_path, SETTINGS)
+    shutil.copytree(RECORDED, server.data_dir)
+    with server:
+        create(server, "/later")
+    shutil.rmtree(server.data_dir / "zabd")
+    assert "zabd/ is missing" in zabd(server.config_file, code=3).stderr
+
+    (server.data_dir / "zabd-adopted").write_text("")
+    shutil.rmtree(server.data_dir / "version-2")
+    with server:
+        create(server, "/later")
+    shutil.copytree(RECORDED, server.data_dir, dirs_exist_ok=True)
+    assert "has data of both" in zabd(server.config_file, code=3).stderr
+
+
 def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
     with Ensemble(tmp_path, "zookeeper") as ensemble:
         for number in (*ensemble.followers(), ensemble.leader()):

@@ -1,5 +1,6 @@
-"""zabctl backup, zabd verify and zabd restore; ZooKeeper's commands snapshot and restore."""
+"""zabctl backup, zabd verify and zabd restore; ZooKeeper's commands snapshot and restore (hazard Z-52)."""
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -170,6 +171,19 @@ def test_snapshot_and_restore_work_as_in_zookeepers_guide(server: WithAdmin, tmp
     shutil.copy(file, java.data_dir / f"version-2/snapshot.{zxid:x}")
     with java:
         assert lasting(tree_of(java)) == lasting(nodes)
+
+
+def test_a_server_that_is_stopped_during_a_restore_ends_after_it(server: WithAdmin, tmp_path: pathlib.Path) -> None:
+    create(server, *(f"/{n}" for n in range(30)), data=bytes(900_000))
+    curl(server, "snapshot?streaming=true", "--output", tmp_path / "snapshot")
+    create(server, "/later")
+    with concurrent.futures.ThreadPoolExecutor() as other:
+        restored = other.submit(post_restore, server, tmp_path / "snapshot")
+        eventually(lambda: "stopped zxid" in server.log_text())
+        assert server.stop() == 0 and restored.result()
+    server.start()
+    with session(server) as link:
+        assert "later" not in link.result(wire.Op.GET_CHILDREN, wire.get_children("/"))
 
 
 @pytest.mark.parametrize("used, pauses", [(False, False), (False, True), (True, True)])

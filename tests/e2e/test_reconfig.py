@@ -1,4 +1,4 @@
-"""Dynamic reconfiguration of zabd servers: every part of a line, the files, members that were away, priorities."""
+"""Dynamic reconfiguration (hazard Z-30): every part of a line, the files, members that were away, priorities."""
 
 import contextlib
 import pathlib
@@ -10,7 +10,6 @@ import pytest
 import harness
 import wire
 from changing import CONFIG, ChangingEnsemble, as_observer, as_super, client_port, new_line
-from histories import Load
 from linear import UNKNOWN
 from mixed import ZABD
 from wire import Err, Op
@@ -28,13 +27,7 @@ def ensemble(tmp_path: pathlib.Path) -> Iterator[ChangingEnsemble]:
 def test_one_grows_to_three_and_five_and_shrinks_to_three_others(tmp_path: pathlib.Path, seed: int) -> None:
     with ChangingEnsemble(tmp_path, {1: ZABD}, config={"zabd.holdMs": 10000}) as ensemble:
         lines = {number: ensemble.newcomer(number) for number in (2, 3, 4, 5)}
-        with Load({number: [server] for number, server in ensemble.members.items()}, seed) as load:
-            writer = Writer("writer", [ensemble[1]])
-            for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
-                load.await_answers()
-                ensemble.zabctl("members", *words)
-            load.await_answers()
-            writer.stop()
+        load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=1)
         load.judge()
         for client in load.clients.values():
             assert len(client.sessions) == 1 and not client.closed

@@ -6,7 +6,6 @@ import pytest
 
 import wire
 from changing import CONFIG, ChangingEnsemble, as_observer, as_super, new_line
-from histories import Load
 from mixed import KINDS, ZABD, ZOOKEEPER, needs_java, second_try
 from test_migrate import Operator, replace_all
 from wire import Err, Op
@@ -48,13 +47,7 @@ def test_one_three_five_three_with_a_zookeeper_member(tmp_path: pathlib.Path, se
     kinds = {number: ZOOKEEPER if number == zookeeper else ZABD for number in range(1, 6)}
     with ChangingEnsemble(tmp_path, {1: kinds[1]}, config={"zabd.holdMs": 10000}) as ensemble:
         lines = {number: ensemble.newcomer(number, kinds[number]) for number in (2, 3, 4, 5)}
-        with Load({number: [server] for number, server in ensemble.members.items()}, seed) as load:
-            writer = Writer("writer", [ensemble[3]])
-            for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
-                load.await_answers()
-                ensemble.zabctl("members", *words)
-            load.await_answers()
-            writer.stop()
+        load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=3)
         load.judge()
         assert [len(client.sessions) for client in load.clients.values()] == [1] * 5
         assert [number for number in ensemble.of_kind(ZABD) if load.clients[number].closed] == []

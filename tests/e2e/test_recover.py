@@ -1,4 +1,4 @@
-"""zabd recover, in the steps of docs/backup.md."""
+"""zabd recover, in the steps of docs/backup.md (hazard Z-52)."""
 
 import pathlib
 import shutil
@@ -7,6 +7,7 @@ import pytest
 
 from backups import create, flip, zabd
 from ensemble import Ensemble
+from test_adoption import RECORDED
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -21,12 +22,10 @@ def test_two_of_three_directories_are_lost(tmp_path: pathlib.Path) -> None:
         ensemble.kill_all()
         shutil.rmtree(ensemble[2].data_dir)
         ensemble[3].data_dir.rename(tmp_path / "found later")
-        (ensemble[1].data_dir / "zabd/members").write_text("")
 
         shown = zabd(*recover, code=1).stdout
         assert shown.count("not reachable") == 2 and "zxid=0x" in shown and "are lost" in shown
         assert zabd(*recover, typed="yes\n").stdout.startswith(shown[:shown.index("Type yes")])
-        assert not (ensemble[1].data_dir / "zabd/members").exists()
         ensemble.launch(1)
         ensemble[1].await_in_log("recovered zxid=0x7d0")
         for number in (2, 3):
@@ -58,3 +57,18 @@ def test_the_best_whole_directory_goes_to_all(tmp_path: pathlib.Path) -> None:
         assert shown.count("quarantine-1") == 3
         ensemble.launch(1, 3)
         assert "/newer" in ensemble.tree(ensemble.await_leader())
+
+
+def test_directories_that_cannot_be_compared_or_replaced_are_left_alone(tmp_path: pathlib.Path) -> None:
+    directories = []
+    for name in ("one", "other"):
+        with Ensemble(tmp_path / name) as ensemble:
+            create(ensemble[1], f"/{name}")
+            directories.append(ensemble[1].data_dir)
+    recover = ("recover", "--yes", "--members", *directories)
+    assert "different ensembles" in zabd(*recover, code=2).stderr
+    (directories[1] / "zabd/hard-state").write_bytes(b"")
+    shutil.copytree(RECORDED, tmp_path / "java")
+    assert "has data of ZooKeeper" in zabd(*recover, tmp_path / "java", code=2).stderr
+    shown = zabd(*recover).stdout
+    assert "hard-state: damaged" in shown and shown.count("quarantine-1") == 1

@@ -1,4 +1,4 @@
-"""Members that are old copies, have damaged files or another tree; the scrubber."""
+"""Members that are old copies (hazard Z-15), have damaged files or another tree; the scrubber."""
 
 import pathlib
 import shutil
@@ -37,6 +37,12 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
         (tmp_path / "copy").rename(ensemble[2].data_dir)
 
         ensemble.resume(3)
+        ensemble[2].write_config(**{"zabd.scrub.repair": "false"})
+        ensemble.launch(2)
+        ensemble[2].await_in_log("is an old copy.*stays out of elections", timeout=60)
+        assert ensemble.leader() is None and not list(ensemble[2].data_dir.glob("zabd/quarantine*"))
+        ensemble.kill(2)
+        ensemble[2].write_config(**{"zabd.scrub.repair": "true"})
         ensemble.launch(2)
         ensemble[2].await_in_log("(?s)is an old copy.*quarantine-1.*has lost its history", timeout=60)
         assert ensemble.leader() is None

@@ -69,6 +69,6 @@ def test_only_the_parent_s_own_things_are_built_tested_and_installed(parent: pat
 
 def test_headers_of_the_same_names_and_warnings_as_errors_do_no_harm(parent: pathlib.Path) -> None:
     """Of the library just one group of files, because a test of the package builds all of it."""
-    group = sorted(parent.glob("zabd/CMakeFiles/zabd_client.dir/Unity/*.cxx"))[-1]
-    assert "wire/jute.cpp" in group.read_text()
+    groups = parent.glob("zabd/CMakeFiles/zabd_client.dir/Unity/*.cxx")
+    [group] = [one for one in groups if "wire/jute.cpp" in one.read_text()]
     run("ninja", "-C", parent, "CMakeFiles/program.dir/program.cpp.o", f"{group.relative_to(parent)}.o")

@@ -79,10 +79,4 @@ TEST_CASE("a report leaves its notification as it is, also for servers that know
     }
 }
 
-TEST_CASE("observers do not count, and with groups nobody does", "[backup]") {
-    const std::string lines = "server.1=a:1:2:participant\nserver.22=b:1:2:observer\n";
-    CHECK(majority_voters(lines) == std::set{ServerId{1}});
-    CHECK(majority_voters(lines + "group.1=1\n").empty());
-}
-
 }  // namespace zabd::backup

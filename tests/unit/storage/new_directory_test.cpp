@@ -45,6 +45,12 @@ TEST_CASE("killed at any call of the disk, a restore leaves what was there or th
         REQUIRE(server.nodes == std::map<NodeId, std::string>{{NodeId::kRoot, "new"}});
         REQUIRE(server.found.hard_state.current_epoch == 2000);
         REQUIRE(wire::ensemble_number(server.found.hard_state.secret) == 77);
+        const auto is_kept = [&](const char* name) {
+            return std::filesystem::exists(root / "zabd/quarantine-1" / name) ||
+                   std::filesystem::exists(root / "zabd/quarantine-2" / name);
+        };
+        REQUIRE(is_kept("log") == replaces);
+        REQUIRE(is_kept("checkpoint") == replaces);
     }
     CHECK(unfinished > 10);
 }

@@ -1,0 +1,46 @@
+#include "server/config/stored_members.hpp"
+
+#include "zab/members.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+
+namespace zabd::server {
+
+bool votes_alone(const Config& config, std::string_view stored) {
+    if (!config.ensemble) return true;
+    const auto members = zab::Members::committed_in(stored);
+    const bool newer = members && members->version() > wire::version_in(config.ensemble->config_text);
+    return (newer ? members->membership : config.ensemble->membership).voters() == std::set{config.ensemble->self};
+}
+
+std::string members_at_start(const Config& config, const HardState& found, std::string_view config_node) {
+    if (!found.members.empty() || !found.provisional || !config.ensemble || !config.reconfig_enabled)
+        return found.members;
+    const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
+    const auto change = zab::Configuration::parse(config_node);
+    return change && given != Zxid{} && change->version() > given ? zab::Members::stored_change(*change) : "";
+}
+
+Result<void> check_stored_members(const Config& config, std::string_view stored) {
+    const auto members = zab::Members::committed_in(stored);
+    if (!members) return {};
+    const auto& given = config.ensemble;
+    std::string_view problem;
+    if (given && config.reconfig_enabled) {
+        if (wire::version_in(given->config_text) == members->version() && given->config_text != members->text)
+            problem = "the dynamic file has other members under the same version. Undo the edit and use reconfig";
+    } else if (given ? !given->membership.has_quorums_of(members->membership)
+                     : members->membership.voters().size() > 1) {
+        problem =
+            "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
+            "standaloneEnabled=false, and check myid";
+    }
+    if (problem.empty()) return {};
+    return failure(ErrorKind::kBadConfig,
+                   fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
+                               (config.data_dir / "zabd" / "members").string(), problem));
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,23 @@
+// What a start makes of the members in the data directory, beside those of the configuration.
+#pragma once
+
+#include "base/hard_state.hpp"
+#include "base/result.hpp"
+#include "server/config/config.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace zabd::server {
+
+/// Whether this server is standalone, or the only voter of its ensemble. `stored`: HardState::members.
+[[nodiscard]] bool votes_alone(const Config& config, std::string_view stored = {});
+
+/// HardState::members for the core. Data imported from ZooKeeper may end with a change of the members that it had
+/// acknowledged but not yet written to its files. Only `config_node`, the data of /zookeeper/config, shows that change.
+[[nodiscard]] std::string members_at_start(const Config& config, const HardState& found, std::string_view config_node);
+
+/// Refuses a start whose files contradict the members in the data directory, unless it is clear which are newer.
+Result<void> check_stored_members(const Config& config, std::string_view stored);
+
+}  // namespace zabd::server

@@ -1,0 +1,23 @@
+// Catches the server's signals while no runtime waits for them: when it has closed its data to replace them.
+//
+// A request to stop would otherwise be lost, and SIGHUP would end the process.
+#pragma once
+
+#include <memory>
+
+namespace zabd::server {
+
+class HeldSignals {
+public:
+    HeldSignals();
+    ~HeldSignals();
+
+    /// Whether SIGTERM or SIGINT has come since the construction. One that comes later reaches the next runtime.
+    [[nodiscard]] bool stop_requested();
+
+private:
+    struct Impl;
+    std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace zabd::server

@@ -1,0 +1,31 @@
+#include "server/members_shell.hpp"
+
+#include <fmt/ranges.h>
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace zabd::server {
+
+bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {
+    const auto& committed = members.committed();
+    const auto listens_at = std::pair(config_.client_address, config_.client_port);
+    config_.set_members(committed);
+    peers.set_members(*config_.ensemble, members.proposed());
+    if (std::exchange(version_, committed.version()) == committed.version()) return false;
+    if (listens_at != std::pair(config_.client_address, config_.client_port)) client_port_moves_ = true;
+    if (!export_) export_.emplace();
+    export_->write(config_, committed.lines);
+    const bool member = committed.lines.servers.contains(config_.ensemble->self);
+    spdlog::info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
+                 member ? "" : ". This server is not one of them, and follows without a vote");
+    return true;
+}
+
+void MembersShell::move_client_port(net::ClientServer& server) {
+    const auto moved = server.listen(config_.client_address, config_.client_port);
+    client_port_moves_ = !moved;
+    if (!moved) log_.warn(Recurring::kClientPortMove, "", [&] { return moved.error().where + ". Trying again"; });
+}
+
+}  // namespace zabd::server
