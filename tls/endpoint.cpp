@@ -47,9 +47,11 @@ public:
         if (thread_.joinable()) thread_.join();
     }
     asio::io_context& io() { return io_; }
+    HandshakeQueue& queue() { return queue_; }
 
 private:
     asio::io_context io_{1};
+    HandshakeQueue queue_{io_};
     asio::executor_work_guard<asio::io_context::executor_type> work_ = asio::make_work_guard(io_);
     std::thread thread_;
 };
@@ -75,11 +77,12 @@ public:
         const int duplicate = ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
         const std::lock_guard lock(mutex_);
         auto& io = next_->io();
+        auto& queue = next_->queue();
         if (++next_ == workers_.end()) next_ = workers_.begin();
         if (duplicate < 0) {
             return asio::post(io, [done = std::move(done)] { done({.error = "no file descriptor is left"}); });
         }
-        auto handshaking = std::make_shared<Handshaking>(io, duplicate, socket, std::move(done));
+        auto handshaking = std::make_shared<Handshaking>(io, queue, duplicate, socket, std::move(done));
         asio::post(io, [handshaking = std::move(handshaking), context = context_, side, options = std::move(options)] {
             handshaking->begin(context, side, options);
         });

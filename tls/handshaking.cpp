@@ -9,8 +9,8 @@ namespace zabd::tls {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-Handshaking::Handshaking(asio::io_context& io, int socket, int original, Endpoint::OnDone done)
-    : socket_(io, socket), timer_(io), original_(original), done_(std::move(done)) {}
+Handshaking::Handshaking(asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done)
+    : socket_(io, socket), timer_(io), queue_(queue), original_(original), done_(std::move(done)) {}
 
 void Handshaking::begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options) {
     stream_ = std::make_shared<Stream>(std::move(context), socket_.native_handle(), side, options.hosts);
@@ -18,15 +18,18 @@ void Handshaking::begin(std::shared_ptr<const Context> context, Stream::Side sid
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
         if (!error) self->finish({.error = "the TLS handshake takes too long"});
     });
-    options.plain_too ? look_at_first_byte() : go_on();
+    side == Stream::Side::kServer ? await_hello(options.plain_too) : go_on();
 }
 
-void Handshaking::look_at_first_byte() {
-    socket_.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](const error_code& error) {
-        if (error) return;
-        const auto kind = first_byte(self->socket_.native_handle());
-        kind == FirstByte::kOther ? self->finish({.plain = true}) : self->go_on();
-    });
+/// A client that says nothing takes no place in the queue.
+void Handshaking::await_hello(bool plain_too) {
+    socket_.async_wait(asio::posix::descriptor_base::wait_read,
+                       [self = shared_from_this(), plain_too](const error_code& error) {
+                           if (error || !self->done_) return;
+                           if (plain_too && first_byte(self->socket_.native_handle()) == FirstByte::kOther)
+                               return self->finish({.plain = true});
+                           self->ticket_ = self->queue_.enter([self] { self->go_on(); });
+                       });
 }
 
 void Handshaking::go_on() {
@@ -50,6 +53,7 @@ void Handshaking::finish(Handshake handshake) {
     if (!done) return;
     error_code ignored;
     timer_.cancel();
+    queue_.leave(ticket_);
     socket_.close(ignored);
     done(std::move(handshake));
 }

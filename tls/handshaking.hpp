@@ -3,6 +3,7 @@
 
 #include "tls/context.hpp"
 #include "tls/endpoint.hpp"
+#include "tls/handshake_queue.hpp"
 #include "tls/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -16,18 +17,20 @@ namespace zabd::tls {
 class Handshaking : public std::enable_shared_from_this<Handshaking> {
 public:
     /// `socket` is a duplicate that this object closes. `original` is for the stream.
-    Handshaking(boost::asio::io_context& io, int socket, int original, Endpoint::OnDone done);
+    Handshaking(boost::asio::io_context& io, HandshakeQueue& queue, int socket, int original, Endpoint::OnDone done);
 
     /// As the client, `options` has the server's host.
     void begin(std::shared_ptr<const Context> context, Stream::Side side, const HandshakeOptions& options);
 
 private:
-    void look_at_first_byte();
+    void await_hello(bool plain_too);
     void go_on();
     void finish(Handshake handshake);
 
     boost::asio::posix::stream_descriptor socket_;
     boost::asio::steady_timer timer_;
+    HandshakeQueue& queue_;
+    HandshakeQueue::Ticket ticket_ = 0;
     const int original_;
     std::shared_ptr<Stream> stream_;
     Endpoint::OnDone done_;

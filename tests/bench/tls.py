@@ -1,9 +1,8 @@
 #!/usr/bin/python3
-"""What TLS costs zabd and Apache ZooKeeper, with RSA 2048 on both sides.
+"""What a crowd of TLS handshakes does to zabd and Apache ZooKeeper, with RSA 2048 on both sides.
 
-Reads: getData for each second of a standalone server's processor time; 60 sessions with 16 in flight.
-Handshakes: all TLS clients of one follower reconnect. Before and meanwhile a plain client of the same follower
-reads, and calls sync, which travels between the members as their heartbeats do.
+All TLS clients of one follower reconnect. Before and meanwhile a plain client of the same follower reads, and calls
+sync, which travels between the members as their heartbeats do.
 
     scripts/bench tls --clients 5000 --rounds 3
 """
@@ -37,8 +36,7 @@ KINDS = ("zabd", "zookeeper")
 SESSIONS, IN_FLIGHT = 60, 16
 SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbeats
 CALM_SECONDS = 3
-READ_SECONDS = 5
-CROWD_SECONDS_MAX = 60
+CROWD_SECONDS_MAX = 120
 
 
 def settings(certificates: secured.Certificates) -> dict[str, str]:
@@ -88,10 +86,18 @@ def patiently(link: ssl.SSLSocket, call: Callable[[], Any]) -> Generator[ssl.SSL
             yield link
 
 
+def stand_back(server: int, pinned: bool) -> None:
+    """For the crowd's process. Real clients have other machines, and take no processor that the server keeps free."""
+    os.nice(5)
+    threads = map(int, os.listdir(f"/proc/{server}/task"))
+    handshaking = [thread for thread in threads if os.getpriority(os.PRIO_PROCESS, thread) > 0] if pinned else []
+    processors = sorted(os.sched_getaffinity(0))[-len(handshaking):]
+    for thread in (0, *handshaking):
+        os.sched_setaffinity(thread, processors)
+
+
 def crowd(port: int, certificates: secured.Certificates, requests: list[bytes]) -> list[wire.ConnectResponse]:
-    """All begin before any goes on. In a process of its own, with the lowest priority: real clients have other
-    machines. Returns the answers that have come within CROWD_SECONDS_MAX."""
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    """All begin before any goes on. Returns the answers that have come within CROWD_SECONDS_MAX."""
     tls, end = secured.context(certificates, certificates.app), time.monotonic() + CROWD_SECONDS_MAX
     clients = [reconnecting(port, tls, request) for request in requests]
     sessions: list[wire.ConnectResponse] = []
@@ -119,12 +125,13 @@ def p99_ms(link: wire.RawConnection, over: Callable[[], bool]) -> list[float]:
     return [statistics.quantiles(each, n=100)[-1] for each in waits.values()]
 
 
-def handshakes(server: harness.Server, certificates: secured.Certificates, clients: int, rounds: int) -> str:
-    results, lost, port = [], 0, secured.secure_port(server)
+def handshakes(server: harness.Server, certificates: secured.Certificates, arguments: argparse.Namespace) -> str:
+    results, lost, port, clients = [], 0, secured.secure_port(server), arguments.clients
     with concurrent.futures.ProcessPoolExecutor(1) as other, wire.open_session(server, timeout_ms=SESSION_MS) as plain:
+        other.submit(stand_back, server.pid, arguments.pinned).result()
         sessions = other.submit(crowd, port, certificates, [wire.connect_request(SESSION_MS)] * clients).result()
         again = [wire.connect_request(SESSION_MS, session.session_id, session.password) for session in sessions]
-        for _ in range(rounds):
+        for _ in range(arguments.rounds):
             contestants.await_quiet(server)
             began = time.monotonic() + CALM_SECONDS
             calm = p99_ms(plain, lambda: time.monotonic() > began)
@@ -137,28 +144,25 @@ def handshakes(server: harness.Server, certificates: secured.Certificates, clien
 
 def measure(kind: str, directory: pathlib.Path, arguments: argparse.Namespace) -> str:
     certificates = secured.Certificates(directory, rsa=True)
-    programs = contestants.Programs(pathlib.Path(harness.zabd_binary()).parents[1])
-    with programs.start(kind, directory / "alone", **settings(certificates)) as server:
-        reads_per_cpu_second(server, certificates, 2 * READ_SECONDS)       # to warm up
-        reads = [reads_per_cpu_second(server, certificates, READ_SECONDS) for _ in range(arguments.rounds)]
     ensemble = contestants.ensemble(directory / "ensemble", kind, {})
     for member in ensemble.members.values():
         member.write_config(**settings(certificates))
     with ensemble:
-        flood = handshakes(ensemble[ensemble.followers()[0]], certificates, arguments.clients, arguments.rounds)
-    return f"| {kind} | {statistics.median(reads):,.0f} | {flood} |"
+        flood = handshakes(ensemble[ensemble.followers()[0]], certificates, arguments)
+    return f"| {kind} | {flood} |"
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--clients", type=int, default=5000)
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--pinned", action="store_true", help="the crowd shares the processors of zabd's handshakes")
     parser.add_argument("--kind", choices=KINDS, action="append", help="default: both")
     arguments = parser.parse_args()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    print("| server | reads for each CPU-second | all back after s | p99 of reads in ms: calm, meanwhile "
-          "| p99 of syncs in ms: calm, meanwhile | not back |\n| --- | --- | --- | --- | --- | --- |")
+    print("| server | all back after s | p99 of reads in ms: calm, meanwhile "
+          "| p99 of syncs in ms: calm, meanwhile | not back |\n| --- | --- | --- | --- | --- |")
     for kind in arguments.kind or KINDS:
         with tempfile.TemporaryDirectory(prefix="zabd-tls-") as directory:
             print(measure(kind, pathlib.Path(directory), arguments), flush=True)
