@@ -62,6 +62,13 @@ public:
         }
     }
 
+    Result<void> write_back(std::uint64_t offset, std::uint64_t bytes) override {
+        constexpr unsigned kWritten = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+        if (::sync_file_range(descriptor_, static_cast<off64_t>(offset), static_cast<off64_t>(bytes), kWritten) != 0)
+            return failed(path_, "write");
+        return {};
+    }
+
     Result<void> sync_data() override {
         if (::fdatasync(descriptor_) != 0) return failed(path_, "fdatasync");
         return {};
@@ -152,6 +159,7 @@ Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end) {
     while (begin < end) {
         const auto size = std::min<std::uint64_t>(zeros.size(), end - begin);
         if (auto written = file.write_at(begin, std::string_view(zeros).substr(0, size)); !written) return written;
+        if (auto taken = file.write_back(begin, size); !taken) return taken;
         begin += size;
     }
     return {};

@@ -30,6 +30,8 @@ public:
     /// Reserves disk space for the first `bytes` of the file. ErrorKind::kNoSpace comes here, before anything is
     /// written.
     virtual Result<void> allocate(std::uint64_t bytes) = 0;
+    /// Waits until the disk has taken these bytes, so that a later sync has less to do. Makes nothing durable.
+    virtual Result<void> write_back(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) { return {}; }
     /// Syncs the content, and the metadata that is needed to read it back.
     virtual Result<void> sync_data() = 0;
     virtual Result<void> sync_all() = 0;
@@ -60,7 +62,8 @@ FileSystem& real_file_system();
 
 Result<std::string> read_whole(File& file);
 
-/// Overwrites the bytes from `begin` up to `end` with zeros.
+/// Overwrites the bytes from `begin` up to `end` with zeros. They go to the disk in slices, as the syncs of other files
+/// would wait behind one large write.
 Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end);
 
 /// Replaces the file at `path` by one with this content. After a crash either the old file is there or the new one,
