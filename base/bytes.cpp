@@ -2,20 +2,12 @@
 
 #include "base/assert.hpp"
 
-#include <atomic>
 #include <cstdint>
 #include <cstring>
 #include <limits>
 #include <new>
 
 namespace zabd {
-
-struct Bytes::Block {
-    std::atomic<std::uint32_t> users{1};
-    std::uint32_t size = 0;
-
-    char* content() { return reinterpret_cast<char*>(this + 1); }
-};
 
 namespace {
 
@@ -36,20 +28,12 @@ Bytes Bytes::copy_of(std::string_view content) {
     return Bytes(block);
 }
 
-Bytes::Bytes(const Bytes& other) noexcept : block_(other.block_) {
-    if (block_) block_->users.fetch_add(1, std::memory_order_relaxed);
-}
-
-Bytes::~Bytes() {
-    if (!block_ || block_->users.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+void Bytes::release() {
+    // A sole user needs no locked instruction: nobody else can make a copy.
+    const bool sole = block_->users.load(std::memory_order_acquire) == 1;
+    if (!sole && block_->users.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     block_->~Block();
     ::operator delete(block_);
-}
-
-std::size_t Bytes::size() const { return block_ ? block_->size : 0; }
-
-std::string_view Bytes::view() const {
-    return block_ ? std::string_view(block_->content(), block_->size) : std::string_view();
 }
 
 }  // namespace zabd

@@ -4,8 +4,10 @@
 // Threads   copies may be used and destroyed in different threads. The content never changes.
 #pragma once
 
+#include <atomic>
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -22,25 +24,38 @@ public:
         return content ? copy_of(*content) : Bytes();
     }
 
-    Bytes(const Bytes& other) noexcept;
+    Bytes(const Bytes& other) noexcept : block_(other.block_) {
+        if (block_) block_->users.fetch_add(1, std::memory_order_relaxed);
+    }
     Bytes(Bytes&& other) noexcept : block_(std::exchange(other.block_, nullptr)) {}
     Bytes& operator=(Bytes other) noexcept {
         std::swap(block_, other.block_);
         return *this;
     }
-    ~Bytes();
+    ~Bytes() {
+        if (block_) release();
+    }
 
     [[nodiscard]] bool null() const { return block_ == nullptr; }
-    [[nodiscard]] std::size_t size() const;
+    [[nodiscard]] std::size_t size() const { return block_ ? block_->size : 0; }
     /// Empty for null too.
-    [[nodiscard]] std::string_view view() const;
+    [[nodiscard]] std::string_view view() const {
+        return block_ ? std::string_view(block_->content(), block_->size) : std::string_view();
+    }
     [[nodiscard]] std::optional<std::string_view> nullable_view() const {
         return null() ? std::nullopt : std::optional(view());
     }
 
 private:
-    struct Block;  // reference count and size; the content follows in memory
+    /// The content follows in memory.
+    struct Block {
+        std::atomic<std::uint32_t> users{1};
+        std::uint32_t size = 0;
+
+        char* content() { return reinterpret_cast<char*>(this + 1); }
+    };
     explicit Bytes(Block* block) : block_(block) {}
+    void release();
 
     Block* block_ = nullptr;
 };

@@ -12,15 +12,6 @@ void Encoder::put_counted(std::string_view content) {
     out_.append(content);
 }
 
-std::optional<std::string_view> Decoder::get_counted() {
-    const auto count = get_int();
-    if (failed_ || count == -1) return std::nullopt;
-    if (count < 0 || static_cast<std::size_t>(count) > in_.size()) return fail(), std::nullopt;
-    const auto content = in_.substr(0, static_cast<std::size_t>(count));
-    in_.remove_prefix(content.size());
-    return content;
-}
-
 std::optional<std::size_t> Decoder::get_count(std::size_t element_bytes_min) {
     const auto count = get_int();
     if (failed_ || count == -1) return std::nullopt;

@@ -56,7 +56,14 @@ public:
     std::int32_t get_int() { return static_cast<std::int32_t>(get_big_endian<std::uint32_t>()); }
     std::int64_t get_long() { return static_cast<std::int64_t>(get_big_endian<std::uint64_t>()); }
     /// nullopt for null, and after a failure.
-    std::optional<std::string_view> get_counted();
+    std::optional<std::string_view> get_counted() {
+        const auto count = get_int();
+        if (failed_ || count == -1) return std::nullopt;
+        if (count < 0 || static_cast<std::size_t>(count) > in_.size()) return fail(), std::nullopt;
+        const auto content = in_.substr(0, static_cast<std::size_t>(count));
+        in_.remove_prefix(content.size());
+        return content;
+    }
     /// Number of elements that follow, each at least `element_bytes_min` long. nullopt for null, and after a failure.
     /// Negative counts other than -1 mean an empty vector, as in Java.
     std::optional<std::size_t> get_count(std::size_t element_bytes_min);
@@ -142,6 +149,26 @@ private:
     char* at_;
 };
 
+template <class T>
+inline constexpr bool kIntOrLong = std::is_same_v<T, Zxid> ||
+                                   (sizeof(T) >= 4 && (std::is_integral_v<T> || std::is_enum_v<T>));
+
+template <class T>
+void encode(auto& out, const T& value);
+
+/// Headers and stats are most of what a server writes, so a record of numbers is appended at once.
+template <class Out, class... Field>
+void encode_fields(Out& out, const Field&... field) {
+    if constexpr (std::is_same_v<Out, Encoder> && sizeof...(Field) > 1 && (kIntOrLong<Field> && ...)) {
+        char bytes[(sizeof(Field) + ...)];
+        InPlaceEncoder in_place(bytes);
+        (encode(in_place, field), ...);
+        out.put_raw({bytes, sizeof bytes});
+    } else {
+        (encode(out, field), ...);
+    }
+}
+
 /// `out` is an Encoder. For numbers, and records of numbers, it may be an InPlaceEncoder.
 template <class T>
 void encode(auto& out, const T& value) {
@@ -170,7 +197,7 @@ void encode(auto& out, const T& value) {
         for (const auto& element : value) encode(out, element);
     } else {
         static_assert(Record<const T>, "a field is a number, a string, a vector, an optional or a record");
-        T::fields(value, [&](const auto&... field) { (encode(out, field), ...); });
+        T::fields(value, [&](const auto&... field) { encode_fields(out, field...); });
     }
 }
 
@@ -216,6 +243,10 @@ void decode(Decoder& in, T& value) {
     } else if constexpr (IsOptional<T>::value) {
         value.reset();
         decode_nullable(in, value);
+    } else if constexpr (std::is_same_v<T, std::string_view>) {
+        const auto content = in.get_counted();
+        if (!content) return in.fail();
+        value = *content;
     } else if constexpr (IsVector<T>::value || std::is_convertible_v<const T&, std::string_view>) {
         std::optional<T> nullable;
         decode_nullable(in, nullable);

@@ -354,9 +354,8 @@ State::State() : tree(acls.intern({{wire::kRead, {"world", "anyone"}}})) {}
 
 State::State(AclTable acls_restored, Tree tree_restored)
     : acls(std::move(acls_restored)), tree(std::move(tree_restored)) {
-    const Node* root = tree.find(kRootPath);
-    ZABD_ASSERT(root);
-    tree.for_each_in_subtree(*root, [&](const Node& node) { acls.add_user(node.acl); });
+    ZABD_ASSERT(tree.find(kRootPath));
+    tree.for_each_node([&](const Node& node) { acls.add_user(node.acl); });
     const Node* quota_root = tree.find(kQuotaPath);
     if (!quota_root) return;
     tree.for_each_in_subtree(*quota_root, [&](const Node& node) {

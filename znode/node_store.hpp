@@ -43,6 +43,10 @@ public:
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
 
+    void for_each(auto visit) const {
+        for (Slot slot = 0; slot < slots_used_; ++slot)
+            if (const auto& node = at(slot); node.id != NodeId::kNone) visit(node);
+    }
     [[nodiscard]] std::size_t size() const { return index_.size(); }
 
 private:

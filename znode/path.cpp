@@ -25,11 +25,22 @@ bool legal_component(std::string_view name) {
     return true;
 }
 
+/// Most paths: printable ASCII, and no name that begins with a dot.
+bool plainly_valid(std::string_view path) {
+    char before = 0;
+    for (const char next : path) {
+        if (next < ' ' || next > '~' || (before == '/' && (next == '/' || next == '.'))) return false;
+        before = next;
+    }
+    return before != '/';
+}
+
 }  // namespace
 
 bool valid_path(std::string_view path) {
     if (path == kRootPath) return true;
     if (path.empty() || path.front() != '/') return false;
+    if (plainly_valid(path)) return true;
     while (!path.empty()) {
         path.remove_prefix(1);
         const auto name = path.substr(0, path.find('/'));

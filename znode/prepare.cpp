@@ -90,6 +90,8 @@ bool allowed_in_multi(OpCode op) { return op != OpCode::kSetAcl && op != OpCode:
 std::optional<std::vector<RequestedOperation>> decode_multi(std::string_view body) {
     wire::Decoder in(body);
     std::vector<RequestedOperation> operations;
+    constexpr std::size_t kUsualMax = 16;
+    operations.reserve(kUsualMax);
     for (;;) {
         const auto header = next<wire::MultiHeader>(in);
         if (in.failed()) return std::nullopt;
@@ -193,20 +195,21 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     }
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
 
+    PendingNode node;
+    if (!open(*acl)) node.acl_in_flight = std::make_shared<const AclList>(*acl);
     const auto creations = successor(parent->creations);
     if (op == OpCode::kCreateContainer) {
-        put(wire::CreateContainerTxn{path.path, request.data, *acl, creations}, body);
+        put(wire::CreateContainerTxn{path.path, request.data, std::move(*acl), creations}, body);
     } else if (op == OpCode::kCreateTtl) {
-        put(wire::CreateTtlTxn{path.path, request.data, *acl, creations, creation.ttl_ms}, body);
+        put(wire::CreateTtlTxn{path.path, request.data, std::move(*acl), creations, creation.ttl_ms}, body);
     } else {
-        put(wire::CreateTxn{path.path, request.data, *acl, makes_ephemeral(op, request.mode), creations}, body);
+        put(wire::CreateTxn{path.path, request.data, std::move(*acl), makes_ephemeral(op, request.mode), creations},
+            body);
     }
-    PendingNode node;
     node.exists = true;
     node.owner = owner_of(op, creation);
     node.data_bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     node.mtime_ms = time_ms();
-    if (!open(*acl)) node.acl_in_flight = std::make_shared<const AclList>(std::move(*acl));
     overlay_.create(path, std::move(node), parent_at, std::move(*parent));
     return ErrorCode::kOk;
 }
@@ -351,22 +354,22 @@ ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, s
                     std::string& txn) {
     auto operations = decode_multi(request);
     if (!operations) return ErrorCode::kMarshallingError;
-    std::string bodies;
-    std::vector<std::size_t> ends;
-    for (auto& operation : *operations) {
-        if (const auto error = checker.run(operation, bodies); error != ErrorCode::kOk) {
+    const auto begin = txn.size();
+    put(static_cast<std::int32_t>(operations->size()), txn);  // a wire::MultiTxn, written piece by piece
+    std::size_t body_bytes = 0;
+    for (std::size_t i = 0; i < operations->size(); ++i) {
+        put(wire::SubTxn{(*operations)[i].op, ""}, txn);
+        const auto body = txn.size();
+        if (const auto error = checker.run((*operations)[i], txn); error != ErrorCode::kOk) {
             overlay.rollback();
-            put_failed_multi(operations->size(), ends.size(), error, txn);
+            txn.resize(begin);
+            put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
         }
-        ends.push_back(bodies.size());
-        if (bodies.size() > bytes_max) return ErrorCode::kMarshallingError;
+        body_bytes += txn.size() - body;
+        if (body_bytes > bytes_max) return ErrorCode::kMarshallingError;
+        wire::InPlaceEncoder(&txn[body - sizeof(std::int32_t)]).put_int(static_cast<std::int32_t>(txn.size() - body));
     }
-    wire::MultiTxn multi;
-    std::size_t begin = 0;
-    for (std::size_t i = 0; i < ends.size(); begin = ends[i++])
-        multi.operations.push_back({(*operations)[i].op, std::string_view(bodies).substr(begin, ends[i] - begin)});
-    put(multi, txn);
     return ErrorCode::kOk;
 }
 

@@ -1,7 +1,7 @@
 #include "znode/tree.hpp"
 
 #include "base/assert.hpp"
-#include "base/big_endian.hpp"
+#include "wire/jute.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
@@ -30,32 +30,13 @@ std::uint32_t content_crc(std::string_view path, std::string_view data) {
     return crc_of(crc_of(0, path.data(), path.size()), data.data(), data.size());
 }
 
-/// The fields of a stat in the order and encoding of the digest.
-class StatBytes {
-public:
-    explicit StatBytes(const Node& node) {
-        for (const auto zxid : {node.czxid, node.mzxid, node.pzxid}) put(zxid.value);
-        for (const auto time_ms : {node.ctime_ms, node.mtime_ms}) put(static_cast<std::uint64_t>(time_ms));
-        for (const auto count : {node.version, node.creations, node.aversion}) put(static_cast<std::uint32_t>(count));
-        put(static_cast<std::uint64_t>(node.owner));
-        ZABD_ASSERT(end_ == bytes_.size());
-    }
-
-    [[nodiscard]] std::uint32_t continue_crc(std::uint32_t crc) const { return crc_of(crc, bytes_.data(), end_); }
-
-private:
-    template <class Unsigned>
-    void put(Unsigned value) {
-        store_big_endian(&bytes_[end_], value);
-        end_ += sizeof value;
-    }
-
-    std::array<unsigned char, 60> bytes_;
-    std::size_t end_ = 0;
-};
-
 std::uint64_t digest_of(const Node& node, std::string_view path) {
-    return in_digest(path) ? StatBytes(node).continue_crc(node.content_crc) : 0;
+    if (!in_digest(path)) return 0;
+    std::array<char, 6 * sizeof(std::int64_t) + 3 * sizeof(std::int32_t)> stat;
+    wire::InPlaceEncoder out(stat.data());
+    wire::encode_fields(out, node.czxid, node.mzxid, node.pzxid, node.ctime_ms, node.mtime_ms, node.version,
+                        node.creations, node.aversion, node.owner);
+    return crc_of(node.content_crc, stat.data(), stat.size());
 }
 
 bool reapable(const Node& node) {
@@ -359,14 +340,17 @@ void Tree::update(Node& node, std::string_view path, Change change) {
 bool Tree::restore(const NodeRecord& record, Bytes data) {
     if (record.id < next_id_ || record.id == kLastId) return false;
     const bool root = record.id == NodeId::kRoot;
-    std::string path(kRootPath);
+    auto& path = restoring_.path;
+    path = kRootPath;
     if (root) {
         if (record.parent != NodeId::kNone || !record.name.empty()) return false;
     } else {
         if (record.name.empty() || record.name.find('/') != std::string::npos) return false;
         if (!find_restored_parent(record.parent)) return false;
-        path.insert(0, restoring_.parent_path).append(record.name);
+        path.assign(restoring_.parent_path).append(1, '/').append(record.name);
     }
+    store_.prefetch(path);  // the index is far larger than the caches: compute the checksum meanwhile
+    const auto crc = content_crc(inner_path(path), data.view());
     const Slot slot = insert(path, root ? kNoSlot : restoring_.parent, record.id);
     if (slot == kNoSlot) return false;
     ZABD_ASSERT(slot == restoring_.ids.size());
@@ -383,7 +367,8 @@ bool Tree::restore(const NodeRecord& record, Bytes data) {
     node.version = record.version;
     node.creations = record.creations;
     node.aversion = record.aversion;
-    set_content(node, path, std::move(data));
+    node.content_crc = crc;
+    node.data = std::move(data);
     count(slot, path);
     return true;
 }
@@ -392,8 +377,11 @@ bool Tree::restore(const NodeRecord& record, Bytes data) {
 bool Tree::find_restored_parent(NodeId id) {
     const auto& ids = restoring_.ids;
     if (restoring_.parent != kNoSlot && ids[restoring_.parent] == id) return true;
-    const auto found = std::ranges::lower_bound(ids, id);
-    if (found == ids.end() || *found != id) return false;
+    // Ids ascend from 1, so a node's slot is below its id.
+    const auto end =
+        ids.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(ids.size(), std::to_underlying(id)));
+    const auto found = end != ids.begin() && end[-1] == id ? end - 1 : std::lower_bound(ids.begin(), end, id);
+    if (found == end || *found != id) return false;
     restoring_.parent = static_cast<Slot>(found - ids.begin());
     restoring_.parent_path = inner_path(path_of(at(restoring_.parent)));
     return kind_of(at(restoring_.parent).owner) != Kind::kEphemeral;

@@ -44,6 +44,8 @@ public:
     void for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const;
     /// The node itself, then all nodes below it, parents first.
     void for_each_in_subtree(const Node& node, const std::function<void(const Node&)>& visit) const;
+    /// All nodes in the order of their memory, which is much faster.
+    void for_each_node(auto visit) const { store_.for_each(visit); }
     [[nodiscard]] std::size_t descendant_count(const Node& node) const;
     /// Paths of the session's ephemerals, in order of creation: at most the first `max`.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX) const;
@@ -129,6 +131,7 @@ private:
         std::vector<NodeId> ids;
         Slot parent = kNoSlot;
         std::string parent_path;
+        std::string path;  // scratch
     };
     Restoring restoring_;
 };

@@ -51,7 +51,7 @@ const std::map<std::string, Folder> kFolders{
     {"server",
      {.pure = false,
       .may_include = {"base", "wire", "core", "storage", "storage/log", "storage/checkpoint", "net", "server/config",
-                      "storage/disk", "backup", "tls", "sasl"}}},
+                      "storage/disk", "backup", "tls", "sasl", "zab"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
     {"scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
@@ -68,7 +68,7 @@ const std::map<std::string, Folder> kFolders{
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "backup", "admin/http",
-                      "admin", "tls"}}},
+                      "admin", "tls", "wire", "zab"}}},
     {"zabctl",
      {.pure = false,
       .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "backup/past", "wire", "scaling"}}},
@@ -86,7 +86,7 @@ const std::regex kWordNotForPure{
 
 /// Where a pure folder has what it may not, and why that is no effect.
 const std::set<std::pair<std::string, std::string>> kExceptions{
-    {"base/bytes.cpp", "atomic"},           // threads share a blob, so the count of its owners is one
+    {"base/bytes.hpp", "atomic"},           // threads share a blob, so the count of its owners is one
     {"base/assert.cpp", "fprintf"},         // last words before abort
     {"base/assert.cpp", "unistd.h"},        // alarm(), in case nobody reads them
     {"base/host_port.cpp", "arpa/inet.h"},  // parses addresses, and opens nothing
@@ -217,7 +217,7 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
     };
     const auto c = GENERATE(values<Case>({
         {"znode/a.cpp", "#include \"wire/known.hpp\"\n", ""},
-        {"base/bytes.cpp", "#include <atomic>\n", ""},
+        {"base/bytes.hpp", "#include <atomic>\n", ""},
         {"server/a.cpp", "#include <boost/asio.hpp>\nauto now = std::chrono::steady_clock::now();\n", ""},
         {"znode/a.cpp", "int a;  // unlike steady_clock\n", ""},
         {"znode/a.cpp", "#include \"session/known.hpp\"\n", "znode/a.cpp:1: session/known.hpp is not for znode"},
