@@ -53,6 +53,7 @@ private:
         Stream stream;
         wire::FrameSplitter splitter{kRequestBytesMax};
         bool greeted = false;
+        bool leaves = false;
         bool blocked = false;  // waits for its socket to take more
     };
 
@@ -69,7 +70,7 @@ private:
         const auto bytes = client.stream.read_some(buffer_);
         if (bytes) client.splitter.feed(*bytes);
         while (const auto frame = bytes ? client.splitter.next() : std::nullopt) answer(client, *frame);
-        if (!bytes || client.splitter.failed() || !flush(client, number)) clients_.erase(number);
+        if (!bytes || client.splitter.failed() || !flush(client, number) || client.leaves) clients_.erase(number);
     }
 
     void answer(Client& client, std::string_view frame) {
@@ -78,6 +79,9 @@ private:
             out += kept_.greeting;
             return;
         }
+        wire::Decoder header(frame);
+        header.get_int();
+        client.leaves = wire::OpCode{header.get_int()} == wire::OpCode::kCloseSession;
         const auto start = out.size();
         out += kept_.reply;
         // The xid is what both a request and a reply begin with.

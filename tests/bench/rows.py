@@ -9,6 +9,8 @@ import time
 from collections.abc import Callable
 
 import contestants
+import secured
+import tls
 
 CPU_RATE = "per_server_cpu_second"
 SERVERS = ("zabd", "zookeeper")
@@ -98,6 +100,24 @@ def throughput(key, title, workload, times_zookeeper=1.0, beside_echo=False, of_
         return outcome
 
     return Row(key, title, run)
+
+
+def reads_over_tls(bench):
+    certificates = secured.Certificates(bench.directory, rsa=True)
+    servers = {kind: bench.start(kind, **tls.settings(certificates)) for kind in SERVERS}
+    runs = {kind: [] for kind in SERVERS}
+    try:
+        for server in servers.values():
+            tls.reads_per_cpu_second(server, certificates, 3 * bench.sizes.jvm_seconds)
+        for _ in range(bench.sizes.rounds):
+            for kind, server in servers.items():
+                runs[kind].append({CPU_RATE: tls.reads_per_cpu_second(server, certificates, bench.sizes.seconds)})
+    finally:
+        for server in servers.values():
+            server.kill()
+    outcome = Outcome("op / CPU-s", *(median_of(runs[kind], CPU_RATE) for kind in SERVERS), runs=runs)
+    outcome.goals.append(Goal(">= 1 x ZooKeeper", outcome.advantage, 1))
+    return outcome
 
 
 # --- ensembles of three ----------------------------------------------------------------------------------------------
@@ -292,6 +312,7 @@ ROWS = [
     Row("lone-write", "lone durable set: 1 session, 1 in flight", lone_write),
     throughput("get", "getData, 60 x 16", "get", times_zookeeper=28, beside_echo=True, of_echo=0.75),
     throughput("get-1k", "getData of 1 KiB, 60 x 16", "get", times_zookeeper=25, data=1024),
+    Row("get-tls", "getData over TLS, 60 x 16", reads_over_tls),
     throughput("exists", "exists, 60 x 16", "exists"),
     throughput("children", "getChildren2 of 10, 60 x 16", "children"),
     throughput("set", "setData, 60 x 16", "set", times_zookeeper=22),
@@ -308,7 +329,8 @@ ROWS = [
     Row("ensemble-few-writes", "three servers: sets, 16 x 1", ensemble_few_writes),
     Row("ensemble-equal-load", "three servers: sets at half of ZooKeeper's rate", ensemble_equal_load),
     throughput("watch", "watch fan-out to 1,000: events", "watch", times_zookeeper=12, sessions=1000),
-    throughput("connect", "connect + close, 16 at once", "connect", times_zookeeper=5, sessions=16),
+    throughput("connect", "connect + close, 16 at once", "connect", times_zookeeper=5, beside_echo=True, of_echo=0.8,
+               sessions=16),
     Row("load", "bulk load of {nodes} znodes of 100 B", bulk_load),
     of_big_tree("znode-memory", "memory with {nodes} znodes after the load", "bytes_per_znode", "B / znode", 220),
     of_big_tree("znode-memory-restart", "memory with {nodes} znodes after a restart", "bytes_per_znode_after_restart",

@@ -54,14 +54,14 @@ class Bench:
         self.programs = programs
         self.sizes = sizes
         self.say = progress.detail
-        self._directory = pathlib.Path(directory)
+        self.directory = pathlib.Path(directory)
         self._shared = {}
         self._started = 0
 
     def start(self, kind, **config):
         """A new server with an empty data directory; the caller ends it, or leaves it until the end."""
         self._started += 1
-        return self.programs.start(kind, self._directory / f"{self._started}-{kind}", **config)
+        return self.programs.start(kind, self.directory / f"{self._started}-{kind}", **config)
 
     def interleaved(self, kinds, measure):
         """{kind: [figures of each round]}: the contestants take turns, so that what disturbs one disturbs all.
@@ -81,7 +81,7 @@ class Bench:
         return self.programs.generate(server, workload, seconds=sizes.seconds, warm_up=sizes.warm_up, **options)
 
     def measure_disk(self):
-        return self.programs.measure_disk(self._directory, self.sizes.seconds / 3)
+        return self.programs.measure_disk(self.directory, self.sizes.seconds / 3)
 
     def await_quiet(self):
         """Until what earlier rows left to do is done: checkpoints, snapshots, garbage."""
@@ -146,6 +146,7 @@ def main():
     chosen = [row.titled(sizes) for row in rows.ROWS
               if (row.key in arguments.rows if arguments.rows else row.by_default)]
     programs = contestants.Programs(arguments.build)
+    programs.zabd = (arguments.zabd or programs.zabd).resolve()
     raise_descriptor_limit()
     output = pathlib.Path(arguments.output).resolve()
     output.mkdir(parents=True, exist_ok=True)
@@ -221,6 +222,7 @@ def parse():
     parser.add_argument("--rows", type=lambda text: text.split(","), help=f"some of: {', '.join(keys)}")
     parser.add_argument("--output", default=str(ROOT / "build" / "bench-results"), help="default: %(default)s")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"), help="default: %(default)s")
+    parser.add_argument("--zabd", type=pathlib.Path, help="another server program than that of --build")
     arguments = parser.parse_args()
     unknown = set(arguments.rows or []) - set(keys)
     if unknown:
