@@ -1,7 +1,6 @@
 #include "admin/audit_log.hpp"
 
 #include "admin/reply.hpp"
-#include "backup/moment.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>
@@ -121,6 +120,11 @@ std::size_t bytes_of(const core::Audited& audited) {
     for (const auto& identity : audited.identities)
         bytes += sizeof identity + identity.scheme.size() + identity.id.size();
     return bytes;
+}
+
+WallTime wall_now() {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    return WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
 }
 
 /// True if the last line is incomplete, after a crash or on a full disk.
@@ -296,7 +300,7 @@ void AuditLog::Worker::write(const std::vector<core::Audited>& records) {
         const auto lost = dropped.load();
         if (lost != dropped_reported_) {
             spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
-            write_line(dropped_line(lost - dropped_reported_, backup::wall_clock()));
+            write_line(dropped_line(lost - dropped_reported_, wall_now()));
         }
         sink_->flush();
         dropped_reported_ = lost;

@@ -5,7 +5,6 @@
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "storage/log/sync_probe.hpp"
-#include "znode/path.hpp"
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
@@ -70,8 +69,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         auto recovered = restorer.finish(found.checkpoint);
         if (!recovered) return std::unexpected(recovered.error());
         recovered->hard_state = found.hard_state;
-        if (const auto* node = recovered->state.tree.find(znode::kConfigPath))
-            recovered->hard_state.members = members_at_start(config_, found.hard_state, node->data.view());
+        recovered->hard_state.members = members_at_start(config_, found.hard_state, recovered->state.tree);
         recovered->log_begin = found.log_begin;
         recovered->epoch_ends = found.epoch_ends;
         callbacks.on_state(std::move(*recovered));

@@ -3,9 +3,9 @@
 #include "backup/restore.hpp"
 #include "backup/verify.hpp"
 #include "base/text.hpp"
-#include "server/survivors.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/serving.hpp"
+#include "zabd/survivors.hpp"
 
 #include <CLI/CLI.hpp>
 

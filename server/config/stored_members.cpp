@@ -15,11 +15,12 @@ bool votes_alone(const Config& config, std::string_view stored) {
     return (newer ? members->membership : config.ensemble->membership).voters() == std::set{config.ensemble->self};
 }
 
-std::string members_at_start(const Config& config, const HardState& found, std::string_view config_node) {
+std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
     if (!found.members.empty() || !found.provisional || !config.ensemble || !config.reconfig_enabled)
         return found.members;
     const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
-    const auto change = zab::Configuration::parse(config_node);
+    const auto* node = tree.find(znode::kConfigPath);
+    const auto change = zab::Configuration::parse(node ? node->data.view() : "");
     return change && given != Zxid{} && change->version() > given ? zab::Members::stored_change(*change) : "";
 }
 

@@ -4,6 +4,7 @@
 #include "base/hard_state.hpp"
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "znode/tree.hpp"
 
 #include <string>
 #include <string_view>
@@ -14,8 +15,8 @@ namespace zabd::server {
 [[nodiscard]] bool votes_alone(const Config& config, std::string_view stored = {});
 
 /// HardState::members for the core. Data imported from ZooKeeper may end with a change of the members that it had
-/// acknowledged but not yet written to its files. Only `config_node`, the data of /zookeeper/config, shows that change.
-[[nodiscard]] std::string members_at_start(const Config& config, const HardState& found, std::string_view config_node);
+/// acknowledged but not yet written to its files. Only /zookeeper/config shows that change.
+[[nodiscard]] std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree);
 
 /// Refuses a start whose files contradict the members in the data directory, unless it is clear which are newer.
 Result<void> check_stored_members(const Config& config, std::string_view stored);

@@ -219,7 +219,7 @@ TEST_CASE("groups and weights make the quorum", "[server][ensemble]") {
         {"group.1=1:2:3\nweight.9=2", "zoo.cfg: weight.9 has no line server.9. Remove the weight or add the server"},
         {"group.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0",
          "zoo.cfg: all participants have weight 0, so none can lead. Give at least one of them a weight above 0"},
-        {"group.1=1:2:3\nweight.1=-1", "zoo.cfg:9: weight.1=-1 is out of range (0 to 2147483647)"},
+        {"group.1=1:2:3\nweight.1=-1", "zoo.cfg:9: weight.1=-1 is not a number from 0 to 2147483647"},
         {"group.1=", "zoo.cfg:8: group.1= contains no servers. List their numbers, such as 1:2:3, or remove the line"},
         {"group.1=1,2", "zoo.cfg:8: group.1=1,2 is not a list of server numbers with colons, such as 1:2:3"},
         {"group.a=1", "zoo.cfg:8: group.a=1 has an invalid group number. Write a line such as group.1=1:2:3"},

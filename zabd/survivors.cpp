@@ -1,4 +1,4 @@
-#include "server/survivors.hpp"
+#include "zabd/survivors.hpp"
 
 #include "backup/new_history.hpp"
 #include "base/text.hpp"
