@@ -14,7 +14,8 @@
 
 namespace zabd::backup {
 
-inline constexpr Epoch kEpochStep = zab::kRestoreEpochGap;
+inline constexpr Epoch kEpochStep = 1000;
+static_assert(kEpochStep >= 2 * zab::kRestoreEpochGap, "the ensemble has had elections since its backup");
 inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections below 2^31
 
 /// A multiple of kEpochStep that is more than one step above `known`.

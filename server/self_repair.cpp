@@ -63,13 +63,14 @@ std::string_view SelfRepair::on_frame(ServerId from, std::string_view frame) {
                 "zxid={}",
                 start_->epoch, hex(start_->zxid), number_of(from), report->receiver.epoch, hex(report->receiver.zxid)));
     }
-    return repairing_ || (start_ && old_copy_) ? std::string_view() : frame;
+    return repairing_ ? std::string_view() : frame;
 }
 
 void SelfRepair::on_old_copy(const std::string& why) {
-    if (std::exchange(old_copy_, true)) return;
     if (config_.backup.repairs) return repair(why, false);
-    spdlog::error("{}. It stays out of elections, as zabd.scrub.repair=false: start it with an empty directory", why);
+    if (std::exchange(repairing_, true)) return;
+    last_.refusal = why + ". It must not vote, and zabd.scrub.repair=false: start it with an empty directory";
+    reopen_({});
 }
 
 std::set<ServerId> SelfRepair::on_tick(const std::string& damage) {

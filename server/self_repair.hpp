@@ -18,6 +18,7 @@ namespace zabd::server {
 struct LastRepair {
     std::uint64_t count = 0;
     std::optional<std::chrono::steady_clock::time_point> at;
+    std::string refusal;                                   // why it must not start again; empty: it may
     std::shared_ptr<const core::ImportedState> odd_state;  // until its differences are logged
 };
 
@@ -53,7 +54,6 @@ private:
     std::optional<backup::Standing> start_;  // if this member had a history, until it has served
     std::set<ServerId> reporting_;
     std::chrono::steady_clock::time_point round_at_;
-    bool old_copy_ = false;
     bool repairing_ = false;
 };
 

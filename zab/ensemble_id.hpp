@@ -14,8 +14,8 @@
 
 namespace zabd::zab {
 
-/// A restored or recovered history begins more than this many epochs after the one that it comes from.
-inline constexpr Epoch kRestoreEpochGap = 1000;
+/// A history that is more epochs ahead than this was restored or recovered.
+inline constexpr Epoch kRestoreEpochGap = 500;
 
 /// `last`: last zxid of the log. 0: there is no history, or its ensemble is unknown.
 [[nodiscard]] std::uint64_t ensemble_id(const HardState& state, Zxid last);

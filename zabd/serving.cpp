@@ -39,7 +39,8 @@ void end_soon() {
     }).detach();
 }
 
-Result<void> adopt_zookeeper_data(const Config& config) {
+Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& service_manager) {
+    const ServiceManager::Patience patience(service_manager);
     const AdoptionOptions options{config.data_dir, config.log_dir, !votes_alone(config)};
     const auto adoption = check_adoption(options);
     if (!adoption) return std::unexpected(adoption.error());
@@ -74,7 +75,7 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
                    std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
     const auto& service_manager = options.service_manager;
     std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
-    if (const auto adopted = adopt_zookeeper_data(config); !adopted) return {fail(adopted.error(), kExitNoData)};
+    if (!last_repair->refusal.empty()) return {fail({ErrorKind::kDamaged, last_repair->refusal}, kExitNoData)};
     auto runtime = Runtime::open(config, last_repair);
     if (!runtime) return {fail(runtime.error(), kExitNoData)};
     auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());
@@ -103,6 +104,8 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
 /// Starts again whenever the runtime has replaced its data.
 Outcome serve_to_end(const Config& config, const ServingOptions& options, Handover taken,
                      std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
+    if (const auto adopted = adopt_zookeeper_data(config, options.service_manager); !adopted)
+        return {fail(adopted.error(), kExitNoData)};
     HeldSignals signals;
     auto outcome = serve_once(config, options, std::move(taken), std::move(predecessor), last_repair);
     while (outcome.reopens && !signals.stop_requested()) outcome = serve_once(config, options, {}, {}, last_repair);

@@ -70,7 +70,9 @@ Result<std::string> Survivors::add(const Directory& directory) {
     if (const auto opened = has_data ? check_hard_state(directory.data_dir, directory.log_dir) : Result<void>();
         !opened) {
         if (opened.error().code != ErrorKind::kDamaged) return std::unexpected(opened.error());
-        return "not reachable: " + opened.error().where;
+        return failure(ErrorKind::kDamaged, opened.error().where +
+                                                ".\nThis directory may be the best one. If the file is zabd/members, "
+                                                "remove it and try again. Otherwise leave the directory out");
     }
     reachable_.push_back(directory);
     if (!has_data) return "empty";

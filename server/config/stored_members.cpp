@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 namespace zabd::server {
@@ -21,7 +22,11 @@ std::string members_at_start(const Config& config, const HardState& found, const
     const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
     const auto* node = tree.find(znode::kConfigPath);
     const auto change = zab::Configuration::parse(node ? node->data.view() : "");
-    return change && given != Zxid{} && change->version() > given ? zab::Members::stored_change(*change) : "";
+    if (!change || given == Zxid{} || change->version() <= given) return {};
+    // Without a server in common, the data were copied from another ensemble.
+    const auto& servers = config.ensemble->servers;
+    const bool ours = std::ranges::find_first_of(servers, change->lines.servers) != servers.end();
+    return ours ? zab::Members::stored_change(*change) : "";
 }
 
 Result<void> check_stored_members(const Config& config, std::string_view stored) {

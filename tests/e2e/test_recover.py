@@ -67,8 +67,8 @@ def test_directories_that_cannot_be_compared_or_replaced_are_left_alone(tmp_path
             directories.append(ensemble[1].data_dir)
     recover = ("recover", "--yes", "--members", *directories)
     assert "different ensembles" in zabd(*recover, code=2).stderr
-    (directories[1] / "zabd/hard-state").write_bytes(b"")
     shutil.copytree(RECORDED, tmp_path / "java")
-    assert "has data of ZooKeeper" in zabd(*recover, tmp_path / "java", code=2).stderr
-    shown = zabd(*recover).stdout
-    assert "hard-state: damaged" in shown and shown.count("quarantine-1") == 1
+    assert "has data of ZooKeeper" in zabd(*recover[:-1], tmp_path / "java", code=2).stderr
+    (directories[1] / "zabd/hard-state").write_bytes(b"")
+    assert "hard-state: damaged" in zabd(*recover, code=3).stderr
+    assert not list(tmp_path.rglob("quarantine-*"))

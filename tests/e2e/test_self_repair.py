@@ -9,7 +9,7 @@ import harness
 import wire
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
-from backups import create, eventually, flip, metric, session
+from backups import create, eventually, flip, metric, session, zabd
 from ensemble import Ensemble
 from wire import Op
 
@@ -38,10 +38,8 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
 
         ensemble.resume(3)
         ensemble[2].write_config(**{"zabd.scrub.repair": "false"})
-        ensemble.launch(2)
-        ensemble[2].await_in_log("is an old copy.*stays out of elections", timeout=60)
-        assert ensemble.leader() is None and not list(ensemble[2].data_dir.glob("zabd/quarantine*"))
-        ensemble.kill(2)
+        assert "is an old copy" in zabd(ensemble[2].config_file, code=3).stderr
+        assert not list(ensemble[2].data_dir.glob("zabd/quarantine*"))
         ensemble[2].write_config(**{"zabd.scrub.repair": "true"})
         ensemble.launch(2)
         ensemble[2].await_in_log("(?s)is an old copy.*quarantine-1.*has lost its history", timeout=60)
