@@ -25,7 +25,7 @@ SECONDS_MAX = 60  # of a program or script
 CHANGING = (
     (r"0x[0-9a-f]+", "HEX"),
     (r"\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ", "TIME"),
-    (r"\b1\d{12}\b", '"MS"'),
+    (r"(?<![\w.-])1\d{12}(?![\w.-])", '"MS"'),  # not the digits of a fraction
     (r"_c_[0-9a-f-]{36}", "GUID"),
     (r"zabctl \d+\.\d+\.\d+", "zabctl VERSION"),
     (r'"version":"\d+\.\d+\.\d+"', '"version":"VERSION"'),
