@@ -68,7 +68,7 @@ def _row(row, outcome):
     if not outcome.clean:
         reached = "**run with errors**"
     elif outcome.reached:
-        reached = "yes"
+        reached = "yes" if outcome.goals else "-"
     else:
         reached = "**no**: " + "; ".join(missed(outcome))
     goals = "; ".join(goal.text for goal in outcome.goals)

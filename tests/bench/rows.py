@@ -3,6 +3,7 @@
 A row's run(bench) answers an Outcome. `bench` is the Bench of run.py: the programs, the servers, the sizes.
 """
 
+import concurrent.futures
 import dataclasses
 import statistics
 import time
@@ -118,6 +119,23 @@ def reads_over_tls(bench):
     outcome = Outcome("op / CPU-s", *(median_of(runs[kind], CPU_RATE) for kind in SERVERS), runs=runs)
     outcome.goals.append(Goal(">= 1 x ZooKeeper", outcome.advantage, 1))
     return outcome
+
+
+def two_threads(bench):
+    """The most that a second thread could add to reads: two servers that share nothing, each with half of the sessions."""
+    servers = [bench.start("zabd"), bench.start("zabd")]
+    runs = {"two": [], "one": []}
+    try:
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            for _ in range(bench.sizes.rounds):
+                halves = list(threads.map(lambda server: bench.generate(server, "get", sessions=30), servers))
+                runs["two"].append({"per_second": sum(half["per_second"] for half in halves)})
+                runs["one"].append({"per_second": bench.generate(servers[0], "get")["per_second"]})
+    finally:
+        for server in servers:
+            server.kill()
+    return Outcome("op / s", median_of(runs["one"], "per_second"), ceiling=median_of(runs["two"], "per_second"),
+                   ceiling_name="two servers", runs=runs)
 
 
 # --- ensembles of three ----------------------------------------------------------------------------------------------
@@ -313,6 +331,7 @@ ROWS = [
     throughput("get", "getData, 60 x 16", "get", times_zookeeper=28, beside_echo=True, of_echo=0.75),
     throughput("get-1k", "getData of 1 KiB, 60 x 16", "get", times_zookeeper=25, data=1024),
     Row("get-tls", "getData over TLS, 60 x 16", reads_over_tls),
+    Row("two-threads", "getData, 60 x 16, per second", two_threads),
     throughput("exists", "exists, 60 x 16", "exists"),
     throughput("children", "getChildren2 of 10, 60 x 16", "children"),
     throughput("set", "setData, 60 x 16", "set", times_zookeeper=22),

@@ -38,6 +38,8 @@ SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbe
 CALM_SECONDS = 3
 CROWD_SECONDS_MAX = 120
 
+Client = Iterator[ssl.SSLSocket | wire.ConnectResponse | None]
+
 
 def settings(certificates: secured.Certificates) -> dict[str, str]:
     return secured.secure_settings(certificates, **{
@@ -63,9 +65,9 @@ def reads_per_cpu_second(server: harness.Server, certificates: secured.Certifica
     return reads / (contestants.cpu_seconds(server.pid) - used)
 
 
-def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Iterator[ssl.SSLSocket | wire.ConnectResponse]:
+def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Client:
     """One client. Yields its socket whenever it waits for input, and at last the server's answer. Like a real client it
-    begins again if the server closes the connection."""
+    begins again if the server closes the connection, and yields None before that."""
     while True:
         plain = socket.create_connection((harness.HOST, port))
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -76,6 +78,7 @@ def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Iterator[ssl
             link.send(wire.frame(request))
             if answer := (yield from patiently(link, link.recv)):
                 yield wire.decode_connect_response(answer[4:])
+        yield None
 
 
 def patiently(link: ssl.SSLSocket, call: Callable[[], Any]) -> Generator[ssl.SSLSocket, None, Any]:
@@ -97,17 +100,24 @@ def stand_back(server: int, pinned: bool) -> None:
 
 
 def crowd(port: int, certificates: secured.Certificates, requests: list[bytes]) -> list[wire.ConnectResponse]:
-    """All begin before any goes on. Returns the answers that have come within CROWD_SECONDS_MAX."""
+    """All begin before any goes on. Returns the answers that have come within CROWD_SECONDS_MAX.
+
+    Those that begin again come last: no real client's handshake times out because thousands of others need its thread."""
     tls, end = secured.context(certificates, certificates.app), time.monotonic() + CROWD_SECONDS_MAX
     clients = [reconnecting(port, tls, request) for request in requests]
     sessions: list[wire.ConnectResponse] = []
     ready = collections.deque(clients)
+    closed: list[Client] = []
     with selectors.DefaultSelector() as waiting:
         while len(sessions) < len(clients) and time.monotonic() < end:
             if not ready:
-                ready.extend(waiting.unregister(key.fd).data for key, _ in waiting.select(1))
+                ready.extend(waiting.unregister(key.fd).data for key, _ in waiting.select(0 if closed else 1))
+                if closed:
+                    ready.append(closed.pop())
             elif isinstance(step := next(client := ready.popleft()), ssl.SSLSocket):
                 waiting.register(step, selectors.EVENT_READ, client)
+            elif step is None:
+                closed.append(client)
             else:
                 sessions.append(step)
     return sessions
@@ -128,6 +138,7 @@ def p99_ms(link: wire.RawConnection, over: Callable[[], bool]) -> list[float]:
 def handshakes(server: harness.Server, certificates: secured.Certificates, arguments: argparse.Namespace) -> str:
     results, lost, port, clients = [], 0, secured.secure_port(server), arguments.clients
     with concurrent.futures.ProcessPoolExecutor(1) as other, wire.open_session(server, timeout_ms=SESSION_MS) as plain:
+        plain.socket.settimeout(CROWD_SECONDS_MAX)
         other.submit(stand_back, server.pid, arguments.pinned).result()
         sessions = other.submit(crowd, port, certificates, [wire.connect_request(SESSION_MS)] * clients).result()
         again = [wire.connect_request(SESSION_MS, session.session_id, session.password) for session in sessions]
