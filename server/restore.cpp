@@ -12,7 +12,8 @@ namespace zabd::server {
 storage::CheckpointVisitor Restorer::visitor() {
     return {.on_session = [this](const SessionImage& image) { return add(image); },
             .on_acl = [this](const AclImage& image) { return add(image); },
-            .on_node = [this](const NodeRecord& record, Bytes data) { return add(record, std::move(data)); }};
+            .on_node = [this](const NodeRecord& record, Bytes data) { return add(record, std::move(data)); },
+            .on_node_count = [this](std::uint64_t nodes) { tree_.expect_restored(nodes); }};
 }
 
 Result<void> Restorer::add(const SessionImage& image) {

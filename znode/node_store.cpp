@@ -89,9 +89,8 @@ bool NodeStore::has_path(const Node& node, std::string_view path) const {
 
 Slot NodeStore::allocate_slot() {
     if (first_free_ != kNoSlot) return std::exchange(first_free_, std::exchange(at(first_free_).next_sibling, kNoSlot));
-    ZABD_ASSERT(slots_used_ != kNoSlot);
-    if (slots_used_ % kChunkNodes == 0) chunks_.push_back(std::make_unique<Node[]>(kChunkNodes));
-    return slots_used_++;
+    ZABD_ASSERT(nodes_.size() != kNoSlot);
+    return static_cast<Slot>(nodes_.grow());
 }
 
 }  // namespace zabd::znode

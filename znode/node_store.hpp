@@ -1,4 +1,4 @@
-// The tree's memory: nodes in chunks that never move, found by path through a hash index (path_index.hpp).
+// The tree's memory: nodes that never move, found by path through a hash index (path_index.hpp).
 //
 // Slots     free slots are reused first, so a tree that shrinks and grows does not need more and more memory.
 // Paths     are not stored. A node with the right hash is verified by comparing names up to the root, so a hash
@@ -8,13 +8,12 @@
 #include "znode/node.hpp"
 #include "znode/path.hpp"
 #include "znode/path_index.hpp"
+#include "znode/stable_array.hpp"
 
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <string_view>
-#include <vector>
 
 namespace zabd::znode {
 
@@ -32,8 +31,8 @@ struct HashedPath {
 
 class NodeStore {
 public:
-    [[nodiscard]] Node& at(Slot slot) { return chunks_[slot / kChunkNodes][slot % kChunkNodes]; }
-    [[nodiscard]] const Node& at(Slot slot) const { return chunks_[slot / kChunkNodes][slot % kChunkNodes]; }
+    [[nodiscard]] Node& at(Slot slot) { return nodes_[slot]; }
+    [[nodiscard]] const Node& at(Slot slot) const { return nodes_[slot]; }
 
     /// kNoSlot if there is no such node.
     [[nodiscard]] Slot find(const HashedPath& path) const;
@@ -42,22 +41,20 @@ public:
     void remove(const HashedPath& path, Slot slot);
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
+    void reserve(std::size_t nodes) { index_.reserve(nodes); }
 
     void for_each(auto visit) const {
-        for (Slot slot = 0; slot < slots_used_; ++slot)
+        for (Slot slot = 0; slot < nodes_.size(); ++slot)
             if (const auto& node = at(slot); node.id != NodeId::kNone) visit(node);
     }
     [[nodiscard]] std::size_t size() const { return index_.size(); }
 
 private:
-    static constexpr std::size_t kChunkNodes = 512;
-
     [[nodiscard]] bool has_path(const Node& node, std::string_view path) const;
     Slot allocate_slot();
 
-    std::vector<std::unique_ptr<Node[]>> chunks_;
+    StableArray<Node> nodes_;
     PathIndex index_;
-    Slot slots_used_ = 0;
     Slot first_free_ = kNoSlot;  // linked by next_sibling
 };
 

@@ -13,9 +13,13 @@ constexpr std::size_t kEntriesPerTenBuckets = 45;
 
 }  // namespace
 
+void PathIndex::reserve(std::size_t entries) {
+    while (entries * 10 > buckets_.size() * kEntriesPerTenBuckets) split_one_bucket();
+}
+
 void PathIndex::add(std::uint32_t hash, Slot slot) {
-    if (++size_ * 10 > bucket_count_ * kEntriesPerTenBuckets) split_one_bucket();
-    put(home(bucket_of(hash)), {hash, slot});
+    reserve(++size_);
+    put(buckets_[bucket_of(hash)], {hash, slot});
 }
 
 void PathIndex::put(Bucket& home_bucket, Entry entry) {
@@ -33,15 +37,14 @@ std::uint32_t PathIndex::allocate_overflow() {
         auto& bucket = overflows_[free_overflow_];
         return std::exchange(free_overflow_, std::exchange(bucket.overflow, kNone));
     }
-    overflows_.emplace_back();
-    return static_cast<std::uint32_t>(overflows_.size() - 1);
+    return static_cast<std::uint32_t>(overflows_.grow());
 }
 
 /// Replaces the removed entry by the last one of the chain, so that only the last bucket has free places.
 void PathIndex::remove(std::uint32_t hash, Slot slot) {
     Entry* gone = nullptr;
     std::uint32_t* link = nullptr;  // to the last bucket; nullptr if that is the home bucket
-    auto* bucket = &home(bucket_of(hash));
+    auto* bucket = &buckets_[bucket_of(hash)];
     for (;;) {
         for (std::uint32_t i = 0; i < bucket->count; ++i)
             if (bucket->entries[i].slot == slot) gone = &bucket->entries[i];
@@ -58,10 +61,10 @@ void PathIndex::remove(std::uint32_t hash, Slot slot) {
 
 /// Splits the next bucket in turn: entries in whose hash the next higher bit is set move to a new bucket at the end.
 void PathIndex::split_one_bucket() {
-    auto& from = home(bucket_count_ & low_mask_);
-    if (++bucket_count_ > segments_.size() * kSegmentBuckets) add_segment();
-    if (bucket_count_ == 2 * (low_mask_ + 1)) low_mask_ = 2 * low_mask_ + 1;
-    __builtin_prefetch(&home(bucket_count_ & low_mask_));
+    auto& from = buckets_[buckets_.size() & low_mask_];
+    buckets_.grow();
+    if (buckets_.size() == 2 * (low_mask_ + 1)) low_mask_ = 2 * low_mask_ + 1;
+    __builtin_prefetch(&buckets_[buckets_.size() & low_mask_]);
 
     moving_.assign(from.entries.begin(), from.entries.begin() + from.count);
     from.count = 0;
@@ -71,7 +74,7 @@ void PathIndex::split_one_bucket() {
         bucket.count = 0;
         i = std::exchange(bucket.overflow, std::exchange(free_overflow_, i));
     }
-    for (const auto& entry : moving_) put(home(bucket_of(entry.hash)), entry);
+    for (const auto& entry : moving_) put(buckets_[bucket_of(entry.hash)], entry);
 }
 
 }  // namespace zabd::znode

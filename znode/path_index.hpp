@@ -7,24 +7,25 @@
 #pragma once
 
 #include "znode/node.hpp"
+#include "znode/stable_array.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <memory>
 #include <vector>
 
 namespace zabd::znode {
 
 class PathIndex {
 public:
-    PathIndex() { add_segment(); }
+    PathIndex() {
+        while (buckets_.size() < kBucketsMin) buckets_.grow();
+    }
 
     /// The slot under `hash` for which `is_it(slot)`; kNoSlot if there is none.
     template <class Predicate>
     [[nodiscard]] Slot find(std::uint32_t hash, Predicate is_it) const {
-        for (const auto* bucket = &home(bucket_of(hash)); bucket; bucket = next(*bucket)) {
+        for (const auto* bucket = &buckets_[bucket_of(hash)]; bucket; bucket = next(*bucket)) {
             for (std::uint32_t i = 0; i < bucket->count; ++i) {
                 const auto& entry = bucket->entries[i];
                 if (entry.hash == hash && is_it(entry.slot)) return entry.slot;
@@ -33,10 +34,12 @@ public:
         return kNoSlot;
     }
     void add(std::uint32_t hash, Slot slot);
+    /// Makes room for so many entries, which is cheapest while there are none.
+    void reserve(std::size_t entries);
     /// The entry must exist.
     void remove(std::uint32_t hash, Slot slot);
     /// find(hash) will be called soon.
-    void prefetch(std::uint32_t hash) const { __builtin_prefetch(&home(bucket_of(hash))); }
+    void prefetch(std::uint32_t hash) const { __builtin_prefetch(&buckets_[bucket_of(hash)]); }
 
     [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -52,30 +55,23 @@ private:
     };
     static_assert(sizeof(Bucket) == 64);
     static constexpr std::uint32_t kNone = 0xffffffff;
-    static constexpr std::size_t kSegmentBuckets = 512;
     static constexpr std::size_t kBucketsMin = 64;
 
     [[nodiscard]] std::size_t bucket_of(std::uint32_t hash) const {
         const auto wide = hash & (2 * low_mask_ + 1);
-        return wide < bucket_count_ ? wide : hash & low_mask_;
-    }
-    [[nodiscard]] Bucket& home(std::size_t i) { return segments_[i / kSegmentBuckets][i % kSegmentBuckets]; }
-    [[nodiscard]] const Bucket& home(std::size_t i) const {
-        return segments_[i / kSegmentBuckets][i % kSegmentBuckets];
+        return wide < buckets_.size() ? wide : hash & low_mask_;
     }
     [[nodiscard]] const Bucket* next(const Bucket& bucket) const {
         return bucket.overflow == kNone ? nullptr : &overflows_[bucket.overflow];
     }
-    void add_segment() { segments_.push_back(std::make_unique<Bucket[]>(kSegmentBuckets)); }
     void put(Bucket& home_bucket, Entry entry);
     std::uint32_t allocate_overflow();
     void split_one_bucket();
 
-    std::vector<std::unique_ptr<Bucket[]>> segments_;
-    std::deque<Bucket> overflows_;
-    std::uint32_t free_overflow_ = kNone;  // linked by Bucket::overflow
-    std::size_t bucket_count_ = kBucketsMin;
-    std::size_t low_mask_ = kBucketsMin - 1;  // buckets below (bucket_count_ & low_mask_) have been split
+    StableArray<Bucket> buckets_;
+    StableArray<Bucket> overflows_;
+    std::uint32_t free_overflow_ = kNone;     // linked by Bucket::overflow
+    std::size_t low_mask_ = kBucketsMin - 1;  // buckets below (buckets_.size() & low_mask_) have been split
     std::size_t size_ = 0;
     std::vector<Entry> moving_;  // scratch of split_one_bucket()
 };

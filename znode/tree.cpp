@@ -103,18 +103,23 @@ const Node* Tree::find(const HashedPath& path) const {
 
 std::string Tree::path_of(const Node& node) const {
     if (node.parent == kNoSlot) return std::string(kRootPath);
+    std::string path;
+    write_path(node, path);
+    return path;
+}
+
+void Tree::write_path(const Node& node, std::string& path) const {
     std::size_t size = 0;
     for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
         size += 1 + level->name().size();
     }
-    std::string path(size, '/');
+    path.resize(size);
     for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
         const auto name = level->name();
         size -= name.size();
         name.copy(path.data() + size, name.size());
-        --size;
+        path[--size] = '/';
     }
-    return path;
 }
 
 void Tree::for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const {
@@ -190,6 +195,8 @@ NodeRecord Tree::record_of(const Node& node) const {
 // --- Changing --------------------------------------------------------------------------------------------------------
 
 const Node& Tree::create(Creation creation) {
+    const HashedPath hashed(creation.path);
+    store_.prefetch(hashed);
     const auto parent_path_ = parent_path(creation.path);
     const Slot parent_slot = slot_of(parent_path_);
     ZABD_ASSERT(parent_slot != kNoSlot);
@@ -205,7 +212,7 @@ const Node& Tree::create(Creation creation) {
         });
     }
 
-    const Slot slot = insert(creation.path, parent_slot, next_id_);
+    const Slot slot = insert(hashed, parent_slot, next_id_);
     ZABD_ASSERT(slot != kNoSlot);
     Node& node = store_.at(slot);
     node.acl = creation.acl;
@@ -218,7 +225,8 @@ const Node& Tree::create(Creation creation) {
 }
 
 void Tree::remove(std::string_view path, Zxid zxid) {
-    const Slot slot = slot_of(path);
+    const HashedPath hashed(path);
+    const Slot slot = slot_of(hashed);
     ZABD_ASSERT(slot != kNoSlot);
     const Node& node = store_.at(slot);
     ZABD_ASSERT(node.parent != kNoSlot);
@@ -226,7 +234,7 @@ void Tree::remove(std::string_view path, Zxid zxid) {
     Node& parent = store_.at(node.parent);
     update(parent, parent_path(path), [&] { parent.pzxid = std::max(parent.pzxid, zxid); });
     uncount(node, path);
-    unlink(path, slot);
+    unlink(hashed, slot);
 }
 
 const Node& Tree::raise_pzxid(std::string_view path, Zxid zxid) {
@@ -269,9 +277,9 @@ Node& Tree::existing(std::string_view path) {
     return store_.at(slot);
 }
 
-Slot Tree::insert(std::string_view path, Slot parent_slot, NodeId id) {
+Slot Tree::insert(const HashedPath& path, Slot parent_slot, NodeId id) {
     ZABD_ASSERT(id >= next_id_);
-    const Slot slot = store_.add(path, parent_slot, base_name(path));
+    const Slot slot = store_.add(path, parent_slot, base_name(path.path));
     if (slot == kNoSlot) return slot;
     next_id_ = after(id);
     Node& node = store_.at(slot);
@@ -291,7 +299,7 @@ Slot Tree::insert(std::string_view path, Slot parent_slot, NodeId id) {
     return slot;
 }
 
-void Tree::unlink(std::string_view path, Slot slot) {
+void Tree::unlink(const HashedPath& path, Slot slot) {
     const Node& node = store_.at(slot);
     Node& parent = store_.at(node.parent);
     ZABD_ASSERT(parent.child_count > 0);
@@ -337,21 +345,29 @@ void Tree::update(Node& node, std::string_view path, Change change) {
 
 // --- Recovery --------------------------------------------------------------------------------------------------------
 
+void Tree::expect_restored(std::size_t nodes) {
+    store_.reserve(nodes);
+    restoring_.ids.reserve(nodes);
+}
+
 bool Tree::restore(const NodeRecord& record, Bytes data) {
     if (record.id < next_id_ || record.id == kLastId) return false;
     const bool root = record.id == NodeId::kRoot;
     auto& path = restoring_.path;
-    path = kRootPath;
     if (root) {
+        path = kRootPath;
         if (record.parent != NodeId::kNone || !record.name.empty()) return false;
     } else {
         if (record.name.empty() || record.name.find('/') != std::string::npos) return false;
         if (!find_restored_parent(record.parent)) return false;
-        path.assign(restoring_.parent_path).append(1, '/').append(record.name);
+        path.resize(restoring_.parent_path_size);
+        path += '/';
+        path += record.name;
     }
-    store_.prefetch(path);  // the index is far larger than the caches: compute the checksum meanwhile
+    const HashedPath hashed(path);
+    store_.prefetch(hashed);  // the index is far larger than the caches: compute the checksum meanwhile
     const auto crc = content_crc(inner_path(path), data.view());
-    const Slot slot = insert(path, root ? kNoSlot : restoring_.parent, record.id);
+    const Slot slot = insert(hashed, root ? kNoSlot : restoring_.parent, record.id);
     if (slot == kNoSlot) return false;
     ZABD_ASSERT(slot == restoring_.ids.size());
     restoring_.ids.push_back(record.id);
@@ -373,7 +389,7 @@ bool Tree::restore(const NodeRecord& record, Bytes data) {
     return true;
 }
 
-/// Sets restoring_.parent and parent_path ("" for the root).
+/// Sets restoring_.parent and its path.
 bool Tree::find_restored_parent(NodeId id) {
     const auto& ids = restoring_.ids;
     if (restoring_.parent != kNoSlot && ids[restoring_.parent] == id) return true;
@@ -383,7 +399,8 @@ bool Tree::find_restored_parent(NodeId id) {
     const auto found = end != ids.begin() && end[-1] == id ? end - 1 : std::lower_bound(ids.begin(), end, id);
     if (found == end || *found != id) return false;
     restoring_.parent = static_cast<Slot>(found - ids.begin());
-    restoring_.parent_path = inner_path(path_of(at(restoring_.parent)));
+    write_path(at(restoring_.parent), restoring_.path);
+    restoring_.parent_path_size = restoring_.path.size();
     return kind_of(at(restoring_.parent).owner) != Kind::kEphemeral;
 }
 

@@ -90,6 +90,8 @@ public:
     /// For the usage text of a quota: changes the data and no field of the stat.
     const Node& refresh_data(std::string_view path, Bytes data);
 
+    /// Recovery, optional: so many nodes will follow.
+    void expect_restored(std::size_t nodes);
     /// Recovery: adds a node. Call it in order of ids; the parent must exist. False if the node does not fit (damage).
     [[nodiscard]] bool restore(const NodeRecord& record, Bytes data);
     /// Recovery: all ids below `next` have been used.
@@ -105,14 +107,16 @@ private:
     Tree() = default;
 
     [[nodiscard]] Slot slot_of(const HashedPath& path) const { return store_.find(path); }
+    /// The root's is "".
+    void write_path(const Node& node, std::string& path) const;
     [[nodiscard]] Node& existing(std::string_view path);
     /// Adds an empty node as its parent's last child, without counting it in the totals. kNoSlot if the node exists.
-    Slot insert(std::string_view path, Slot parent, NodeId id);
+    Slot insert(const HashedPath& path, Slot parent, NodeId id);
     void set_content(Node& node, std::string_view path, Bytes data);
     /// Adds a complete node to the totals: digest, bytes, ephemerals, reapables.
     void count(Slot slot, std::string_view path);
     void uncount(const Node& node, std::string_view path);
-    void unlink(std::string_view path, Slot slot);
+    void unlink(const HashedPath& path, Slot slot);
     /// Changes a node's stat, and updates the digest.
     template <class Change>
     void update(Node& node, std::string_view path, Change change);
@@ -130,8 +134,8 @@ private:
     struct Restoring {
         std::vector<NodeId> ids;
         Slot parent = kNoSlot;
-        std::string parent_path;
-        std::string path;  // scratch
+        std::string path;  // begins with that of the parent
+        std::size_t parent_path_size = 0;
     };
     Restoring restoring_;
 };

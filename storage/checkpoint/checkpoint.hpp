@@ -44,6 +44,7 @@ struct CheckpointVisitor {
     std::function<Result<void>(const NodeRecord&, Bytes data)> on_node;
     std::function<void(const LoadProgress&)> on_progress{};  // optional
     Millis progress_interval{1000};
+    std::function<void(std::uint64_t)> on_node_count{};  // optional; before the first node
 };
 
 struct CheckpointSummary {

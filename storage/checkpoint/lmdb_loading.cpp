@@ -1,10 +1,12 @@
 #include "storage/checkpoint/lmdb_loading.hpp"
 
 #include "storage/checkpoint/lmdb_scan.hpp"
+#include "storage/checkpoint/read_ahead.hpp"
 
 #include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::storage {
 
@@ -13,6 +15,46 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr std::uint64_t kNodesPerClockRead = 16'384;
+
+/// Joins the records of nodes with those of their data.
+struct NodeScan {
+    static constexpr std::size_t kPartNodesMax = 4096;
+    static constexpr std::size_t kPartBytesMax = 4 << 20;
+    using Part = std::vector<std::pair<NodeRecord, Bytes>>;
+
+    /// nullopt at the end. `more` then has the error, if that was the reason.
+    std::optional<Part> next_part() {
+        Part part;
+        part.reserve(kPartNodesMax);
+        for (std::size_t bytes = 0; more.value_or(false) && part.size() < kPartNodesMax && bytes < kPartBytesMax;) {
+            more = append_next(part);
+            if (more.value_or(false)) bytes += part.back().first.name.size() + part.back().second.size();
+        }
+        return part.empty() ? std::nullopt : std::optional(std::move(part));
+    }
+
+    Result<bool> append_next(Part& part) {
+        auto there = nodes.next();
+        if (!there) return there;
+        if (!data_there) return data_there;
+        if (*data_there && (!*there || data.id() < nodes.id()))
+            return std::unexpected(data.damage("node " + std::to_string(data.id()) + " has data, but is missing"));
+        if (!*there) return false;
+        auto node = nodes.read([&](auto content) { return decode_node(NodeId{nodes.id()}, content); });
+        if (!node) return std::unexpected(nodes.damage("invalid record of node " + std::to_string(nodes.id())));
+        part.emplace_back(std::move(*node), Bytes());
+        if (*data_there && data.id() == nodes.id()) {
+            part.back().second = data.read([](std::string_view content) { return Bytes::copy_of(content); });
+            data_there = data.next();
+        }
+        return true;
+    }
+
+    LmdbScan nodes;
+    LmdbScan data;
+    Result<bool> data_there = data.next();
+    Result<bool> more = true;
+};
 
 class Loading {
 public:
@@ -79,28 +121,25 @@ private:
     }
 
     Result<void> load_nodes() {
-        LmdbScan nodes(environment_, transaction_.get(), Database::kNodes);
-        LmdbScan data(environment_, transaction_.get(), Database::kData);
-        auto data_there = data.next();
-        for (;;) {
-            const auto there = nodes.next();
-            if (!there) return std::unexpected(there.error());
-            if (!data_there) return std::unexpected(data_there.error());
-            if (*data_there && (!*there || data.id() < nodes.id()))
-                return std::unexpected(data.damage("node " + std::to_string(data.id()) + " has data, but is missing"));
-            if (!*there) break;
-            const auto node = nodes.read([&](auto content) { return decode_node(NodeId{nodes.id()}, content); });
-            if (!node) return std::unexpected(nodes.damage("invalid record of node " + std::to_string(nodes.id())));
-            Bytes bytes;
-            if (*data_there && data.id() == nodes.id()) {
-                bytes = data.read([](std::string_view content) { return Bytes::copy_of(content); });
-                data_there = data.next();
+        NodeScan scan{.nodes{environment_, transaction_.get(), Database::kNodes},
+                      .data{environment_, transaction_.get(), Database::kData}};
+        if (auto visited = visit_nodes(scan); !visited) return visited;
+        if (!scan.more) return std::unexpected(scan.more.error());
+        if (auto finished = finish(scan.nodes, Database::kNodes, meta_.node_count); !finished) return finished;
+        return finish(scan.data, Database::kData, meta_.data_count);
+    }
+
+    Result<void> visit_nodes(NodeScan& scan) {
+        ReadAhead<NodeScan::Part> parts([&] { return scan.next_part(); });
+        if (visitor_.on_node_count) visitor_.on_node_count(meta_.node_count);
+        std::uint64_t count = 0;
+        while (auto part = parts.next()) {
+            for (auto& [node, data] : *part) {
+                if (auto visited = visitor_.on_node(node, std::move(data)); !visited) return visited;
+                if (++count % kNodesPerClockRead == 0) report_progress(count);
             }
-            if (auto visited = visitor_.on_node(*node, std::move(bytes)); !visited) return visited;
-            if (nodes.count() % kNodesPerClockRead == 0) report_progress(nodes.count());
         }
-        if (auto finished = finish(nodes, Database::kNodes, meta_.node_count); !finished) return finished;
-        return finish(data, Database::kData, meta_.data_count);
+        return {};
     }
 
     void report_progress(std::uint64_t nodes) {

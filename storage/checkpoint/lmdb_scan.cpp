@@ -22,6 +22,14 @@ bool within(std::string_view map, std::string_view bytes) {
     return at >= begin && at - begin <= map.size() && bytes.size() <= map.size() - (at - begin);
 }
 
+/// LMDB fills a page from its end, and the processor does not foresee that.
+void prefetch_page(const char* at, const char* last) {
+    constexpr std::uintptr_t kPage = 4096, kLine = 64;
+    const auto address = reinterpret_cast<std::uintptr_t>(at);
+    if (address / kPage == reinterpret_cast<std::uintptr_t>(last) / kPage) return;
+    for (auto back = kLine; back < address % kPage; back += kLine) __builtin_prefetch(at - back);
+}
+
 }  // namespace
 
 Result<bool> LmdbScan::next() {
@@ -35,6 +43,7 @@ Result<bool> LmdbScan::next() {
     const int code = mdb_cursor_get(cursor_.get(), &key, &value, MDB_NEXT);
     if (code == MDB_NOTFOUND) return false;
     if (auto got = environment_.checked(code, "read"); !got) return std::unexpected(got.error());
+    prefetch_page(static_cast<const char*>(value.mv_data), at_);
     return check(view_of(key), view_of(value));
 }
 

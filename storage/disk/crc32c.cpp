@@ -45,6 +45,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_sse(std::string_view c
     std::size_t left = content.size();
     for (; left >= 8; at += 8, left -= 8) crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
     auto narrow = static_cast<std::uint32_t>(crc);
+    for (; left >= 4; at += 4, left -= 4) narrow = __builtin_ia32_crc32si(narrow, load<std::uint32_t>(at));
     for (; left > 0; ++at, --left) narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
     return ~narrow;
 }

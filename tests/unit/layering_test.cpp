@@ -90,6 +90,7 @@ const std::set<std::pair<std::string, std::string>> kExceptions{
     {"base/assert.cpp", "fprintf"},         // last words before abort
     {"base/assert.cpp", "unistd.h"},        // alarm(), in case nobody reads them
     {"base/host_port.cpp", "arpa/inet.h"},  // parses addresses, and opens nothing
+    {"base/huge_page.cpp", "sys/mman.h"},   // gets memory, as operator new does
 };
 
 using Sources = std::map<std::string, std::string>;  // path from the root -> text
