@@ -1,6 +1,7 @@
 #include "storage/disk/file.hpp"
 
 #include "base/assert.hpp"
+#include "base/huge_page.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -9,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <system_error>
 
 namespace zabd::storage {
@@ -17,7 +19,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr std::size_t kZerosAtOnce = 1 << 20;
+constexpr std::size_t kZerosAtOnce = 256 << 10;
 
 std::unexpected<Error> failed(const fs::path& path, std::string_view call) {
     return std::unexpected(system_error(errno, path, call));
@@ -45,7 +47,7 @@ public:
 
     Result<void> write_at(std::uint64_t offset, std::string_view content) override {
         while (!content.empty()) {
-            const auto size = ::pwrite(descriptor_, content.data(), content.size(), static_cast<off_t>(offset));
+            const auto size = write_some(offset, content);
             if (size < 0 && errno == EINTR) continue;
             if (size < 0) return failed(path_, "write");
             content.remove_prefix(static_cast<std::size_t>(size));
@@ -87,9 +89,26 @@ public:
 
     void drop_cache() override { (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED); }
 
+    void bypass_cache() override {
+        drop_cache();
+        if (::fcntl(descriptor_, F_SETFL, O_DIRECT) == 0) aligned_.emplace(HugePage::Use::kWhole);
+    }
+
 private:
+    ssize_t write_some(std::uint64_t offset, std::string_view content) {
+        if (aligned_) {
+            const auto copied = content.copy(aligned_->data(), HugePage::kBytes);
+            const auto size = ::pwrite(descriptor_, aligned_->data(), copied, static_cast<off_t>(offset));
+            if (size >= 0 || errno != EINVAL) return size;
+            aligned_.reset();  // this disk has larger blocks
+            if (::fcntl(descriptor_, F_SETFL, 0) != 0) return -1;
+        }
+        return ::pwrite(descriptor_, content.data(), content.size(), static_cast<off_t>(offset));
+    }
+
     int descriptor_;
     fs::path path_;
+    std::optional<HugePage> aligned_;  // while the cache is bypassed
 };
 
 class PosixFileSystem final : public FileSystem {
@@ -144,14 +163,14 @@ FileSystem& real_file_system() {
     return files;
 }
 
-Result<std::string> read_whole(File& file) {
+Result<std::string> read_whole(File& file, std::string buffer) {
     const auto size = file.size();
     if (!size) return std::unexpected(size.error());
-    std::string content(*size, '\0');
-    const auto read = file.read_at(0, content);
+    buffer.resize(*size);
+    const auto read = file.read_at(0, buffer);
     if (!read) return std::unexpected(read.error());
-    content.resize(*read);
-    return content;
+    buffer.resize(*read);
+    return buffer;
 }
 
 Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end) {

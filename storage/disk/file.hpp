@@ -39,6 +39,9 @@ public:
     /// Makes later reads come from the disk if possible: after a failed sync the page cache holds pages that the disk
     /// never got.
     virtual void drop_cache() = 0;
+    /// From now on only whole blocks are written, and nothing is read through this object. Where the file system allows
+    /// it, they go straight to the disk. They are durable only after a sync, as ever.
+    virtual void bypass_cache() {}
 };
 
 class FileSystem {
@@ -60,7 +63,8 @@ public:
 
 FileSystem& real_file_system();
 
-Result<std::string> read_whole(File& file);
+/// Uses the memory of `buffer`.
+Result<std::string> read_whole(File& file, std::string buffer = {});
 
 /// Overwrites the bytes from `begin` up to `end` with zeros. They go to the disk in slices, as the syncs of other files
 /// would wait behind one large write.

@@ -24,10 +24,8 @@ std::uint32_t get32(wire::Decoder& in) { return static_cast<std::uint32_t>(in.ge
 
 /// Overwrites four bytes that were reserved for a checksum or a length.
 void patch(std::string& out, std::size_t offset, std::uint32_t value) {
-    std::string bytes;
-    wire::Encoder encoder(bytes);
-    put(encoder, value);
-    out.replace(offset, bytes.size(), bytes);
+    ZABD_ASSERT(offset + sizeof value <= out.size());
+    store_big_endian(out.data() + offset, value);
 }
 
 /// A permutation of 64 bits in which every input bit reaches every output bit (the finalizer of splitmix64).
@@ -109,9 +107,7 @@ void BatchEncoder::add(Zxid zxid, std::string_view txn) {
     ZABD_ASSERT(follows(position_.zxid, zxid));
     const auto start = out_.size();
     wire::Encoder encoder(out_);
-    put(encoder, std::uint32_t{0});
-    put(encoder, static_cast<std::uint32_t>(txn.size()));
-    put(encoder, zxid.value);
+    wire::encode_fields(encoder, std::int32_t{0}, static_cast<std::int32_t>(txn.size()), zxid);
     out_.append(txn);
     const auto crc = crc32c(std::string_view(out_).substr(start + 4));
     patch(out_, start, crc);

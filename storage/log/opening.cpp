@@ -57,6 +57,8 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
         if (auto found = find_truncations(); !found) return std::unexpected(found.error());
         if (auto read = read_segments(); !read) return std::unexpected(read.error());
         if (auto repaired = repair(); !repaired) return std::unexpected(repaired.error());
+        log_->current_.file->bypass_cache();
+        for (const auto& segment : log_->next_) segment.file->bypass_cache();
     }
     report_begin();
     scan_.zxid_last = log_->position_.zxid;
@@ -157,20 +159,21 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     auto file = options_.files->open(path);
     if (!file) return std::unexpected(file.error());
     (*file)->drop_cache();
-    const auto content = read_whole(**file);
-    if (!content) return std::unexpected(content.error());
+    auto read = read_whole(**file, std::move(content_));
+    if (!read) return std::unexpected(read.error());
+    content_ = std::move(*read);
 
     const SegmentId id{options_.identity, number};
-    const auto first = decode_batch_header(*content, id, kBlockBytes);
+    const auto first = decode_batch_header(content_, id, kBlockBytes);
     if (first && end_ && first->before != *end_) {
         if (auto continued = continue_elsewhere(*first); !continued) return continued;
     }
     if (first && !begin_) begin_log(first->before);
     begin_records(number);
     auto scan =
-        scan_segment(*content, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
+        scan_segment(content_, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
     if (!scan) return std::unexpected(scan.error());
-    return add_segment({.number = number, .bytes = content->size(), .file = std::move(*file)}, *scan);
+    return add_segment({.number = number, .bytes = content_.size(), .file = std::move(*file)}, *scan);
 }
 
 Result<void> LogSegments::Opening::continue_elsewhere(const BatchHeader& first) {

@@ -95,7 +95,8 @@ private:
     bool found_after_ = false;  // the log holds position `after_`
     bool visited_ = false;      // visit_ was called
 
-    SegmentScan tail_;  // of the last segment with a valid batch
+    std::string content_;  // of the segment that is read; one buffer for all, as fresh memory costs as much as reading
+    SegmentScan tail_;     // of the last segment with a valid batch
     std::vector<TornNext> torn_next_;
 };
 

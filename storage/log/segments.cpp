@@ -43,6 +43,7 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
     if (!recycled) {
         if (auto allocated = (*file)->allocate(plan.bytes); !allocated) return std::unexpected(allocated.error());
     }
+    (*file)->bypass_cache();  // not earlier: on some file systems allocate() writes single bytes
     const auto header = encode_segment_header({.id = plan.id, .recycled = recycled});
     if (auto written = (*file)->write_at(0, header); !written) return std::unexpected(written.error());
     if (!recycled) {

@@ -33,7 +33,7 @@ public:
     ScratchFile& operator=(const ScratchFile&) = delete;
 
     void write_block(std::size_t offset) const {
-        static constexpr std::array<char, kBlockBytes> kBlock{'x'};
+        alignas(kBlockBytes) static constexpr std::array<char, kBlockBytes> kBlock{'x'};
         if (::pwrite(file_.get(), kBlock.data(), kBlock.size(), static_cast<off_t>(offset)) != kBlockBytes)
             fail_with_errno("pwrite");
     }
@@ -44,6 +44,11 @@ public:
     void allocate() const {
         if (::posix_fallocate(file_.get(), 0, kFileBytes) != 0)
             throw Failure("the disk has no room for a scratch file");
+    }
+    /// As the log does, where the file system allows it.
+    void bypass_cache() const {
+        (void)::posix_fadvise(file_.get(), 0, 0, POSIX_FADV_DONTNEED);
+        (void)::fcntl(file_.get(), F_SETFL, O_DIRECT);
     }
     void write_all() const {
         for (std::size_t offset = 0; offset < kFileBytes; offset += kBlockBytes) write_block(offset);
@@ -62,6 +67,7 @@ Json measure(const std::string& directory, Seconds duration, Blocks blocks) {
     if (blocks == Blocks::kOverwritten) file.write_all();
     if (blocks == Blocks::kAllocated) file.allocate();
     file.sync();
+    file.bypass_cache();
 
     Histogram latency;
     const auto start = Clock::now();

@@ -69,3 +69,19 @@ TEST_CASE("S-14: a full disk and a full quota are told apart from other errors",
     CHECK(system_error(EDQUOT, "f", "write").code == ErrorKind::kNoSpace);
     CHECK(system_error(EIO, "f", "write").code == ErrorKind::kIo);
 }
+
+TEST_CASE("a reader sees what was written past the cache, also if the disk refuses its size", "[storage][file]") {
+    const TemporaryDirectory directory;
+    const auto writer = real_file_system().create(directory.path() / "file");
+    const auto reader = real_file_system().open_to_read(directory.path() / "file");
+    (*writer)->bypass_cache();
+    std::string expected;
+    for (const std::size_t size : {5 << 20, 4096, 100, 8192}) {
+        std::string content;
+        while (content.size() < size) content += std::to_string(size + content.size());
+        content.resize(size);
+        REQUIRE((*writer)->write_at(0, content));
+        expected.replace(0, size, content);
+        CHECK((*read_whole(**reader) == expected));
+    }
+}
