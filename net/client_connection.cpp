@@ -2,6 +2,7 @@
 #include "tls/first_byte.hpp"
 
 #include <boost/asio/post.hpp>
+#include <sys/epoll.h>
 
 #include <algorithm>
 #include <utility>
@@ -32,19 +33,34 @@ Refusal::Reason reason_of(std::size_t frame_bytes, bool first) {
 }  // namespace
 
 void Connection::wait_for_input() {
-    if (reading_ || !wants_input()) return;
-    reading_ = true;
-    socket_.wait_readable([self = shared_from_this()](const error_code& error) { self->on_readable(error); });
+    if (!wants_input()) return;
+    if (socket_.tls() != nullptr && socket_.tls()->more() && !std::exchange(read_posted_, true)) {
+        asio::post(server_.io, [self = shared_from_this()] {
+            self->read_posted_ = false;
+            self->on_readable();
+        });
+    }
+    watch(EPOLLIN, true);
 }
 
-void Connection::on_readable(const error_code& error) {
-    reading_ = false;
-    if (state_ == State::kClosed) return;
-    if (error) return close_now();
-    if (!wants_input()) return;
+void Connection::watch(std::uint32_t event, bool on) {
+    if (!socket_.watch(event, on)) asio::post(server_.io, [self = shared_from_this()] { self->close_now(); });
+}
+
+void Connection::on_ready(std::uint32_t events) {
+    if ((events & (EPOLLERR | EPOLLHUP)) != 0) events |= EPOLLIN | EPOLLOUT;
+    if (socket_.watches(events & EPOLLOUT)) {
+        watch(EPOLLOUT, false);
+        write();
+    }
+    if (socket_.watches(events & EPOLLIN)) on_readable();
+}
+
+void Connection::on_readable() {
+    if (!wants_input()) return watch(EPOLLIN, false);
     if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls();
     error_code failure;
-    const auto size = socket_.read_some(server_.read_buffer.data(), server_.read_buffer.size(), failure);
+    const auto size = socket_.read_some(server_.read_buffer, failure);
     if (failure == asio::error::eof) {
         peer_finished_ = true;
         return state_ == State::kLingering ? close_now() : begin_close();
@@ -56,14 +72,14 @@ void Connection::on_readable(const error_code& error) {
 
 /// No word and no frame that is short enough begins as a handshake does.
 bool Connection::begins_with_tls() {
-    if (input_ != Input::kStart || !start_.empty() || socket_.tls() != nullptr) return false;
-    return tls::first_byte(socket_.tcp().native_handle()) == tls::FirstByte::kHandshake;
+    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.tls() != nullptr) return false;
+    return tls::first_byte(socket_.descriptor()) == tls::FirstByte::kHandshake;
 }
 
 void Connection::begin_tls() {
     shaking_hands_ = true;
     server_.options.tls->accept(
-        socket_.tcp().native_handle(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
+        socket_.descriptor(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
         [self = shared_from_this(), &io = server_.io](tls::Handshake handshake) {
             asio::post(
                 io, [self, handshake = std::move(handshake)]() mutable { self->on_handshake(std::move(handshake)); });
@@ -148,7 +164,7 @@ void Connection::mark_dirty() {
 void Connection::write() {
     dirty_ = false;
     if (shaking_hands_) return close_now();  // nothing can be said to the client yet
-    if (writing_) return watch_progress();
+    if (socket_.watches(EPOLLOUT)) return watch_progress();
     while (!outbox_.empty()) {
         error_code error;
         const auto size = socket_.write_some(outbox_.waiting(), error);
@@ -175,13 +191,7 @@ void Connection::watch_progress() {
 
 void Connection::wait_for_writable() {
     watch_progress();
-    writing_ = true;
-    socket_.wait_writable([self = shared_from_this()](const error_code& error) {
-        self->writing_ = false;
-        if (self->state_ == State::kClosed) return;
-        if (error) return self->close_now();
-        self->write();
-    });
+    watch(EPOLLOUT, true);
 }
 
 void Connection::return_buffer() {
@@ -209,9 +219,7 @@ void Connection::close_soon() {
 }
 
 void Connection::linger() {
-    error_code error;
-    socket_.finish_sending(error);
-    if (error || peer_finished_) return close_now();
+    if (!socket_.finish_sending() || peer_finished_) return close_now();
     state_ = State::kLingering;
     deadline_ = server_.after(server_.done ? std::chrono::milliseconds{0} : server_.options.linger_timeout);
     server_.lingering.insert(shared_from_this());
@@ -246,10 +254,9 @@ std::optional<ConnectionImage> Connection::image() {
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
     if (shaking_hands_ || socket_.tls() != nullptr) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
-    image.socket = Descriptor::duplicate_of(socket_.tcp().native_handle());
+    image.socket = Descriptor::duplicate_of(socket_.descriptor());
     if (!image.socket.valid()) return std::nullopt;
-    error_code ignored;
-    image.ipv6 = socket_.tcp().local_endpoint(ignored).address().is_v6();
+    image.ipv6 = ipv6_;
     image.received = input_ == Input::kStart ? std::string_view(start_) : splitter_.unfinished();
     image.unsent = outbox_.waiting();
     return image;

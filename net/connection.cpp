@@ -4,6 +4,7 @@
 #include "net/connections.hpp"
 
 #include <boost/asio/post.hpp>
+#include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -18,6 +19,7 @@ using boost::system::error_code;
 using std::chrono::milliseconds;
 
 constexpr std::size_t kDescriptorsReserved = 64;  // for the log, the checkpoint, the admin endpoint and peers
+constexpr int kSocketsPerTurnMax = 128;
 constexpr milliseconds kSweepMin{5};
 constexpr milliseconds kSweepMax{250};
 
@@ -54,6 +56,7 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
       options(server_options),
       events(server_events),
       admission(limits_of(server_options)),
+      epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
       sweep_timer(io_context),
       sweep_every(sweep_interval(server_options)) {}
 
@@ -92,6 +95,25 @@ Connection* Connections::find(ConnectionId id) const {
     const auto slot = slot_of(id);
     if (slot >= slots.size() || !slots[slot] || slots[slot]->id() != id) return nullptr;
     return slots[slot].get();
+}
+
+void Connections::wait_for_sockets() {
+    epoll.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](const error_code& error) {
+        if (!error && !self->abandoned) self->serve_sockets();
+    });
+}
+
+void Connections::serve_sockets() {
+    std::array<epoll_event, kSocketsPerTurnMax> found;
+    const int count = ::epoll_wait(epoll.native_handle(), found.data(), kSocketsPerTurnMax, 0);
+    // All are held first: what one client sends may close the connection of another.
+    for (const auto& one : std::span(found).first(std::max(count, 0)))
+        ready.emplace_back(static_cast<Connection*>(one.data.ptr)->shared_from_this(), std::uint32_t{one.events});
+    turn_scheduled = true;
+    for (const auto& [connection, happened] : ready) connection->on_ready(happened);
+    ready.clear();
+    turn();
+    if (!abandoned) wait_for_sockets();
 }
 
 void Connections::schedule_turn() {
@@ -175,11 +197,14 @@ void Connections::abandon() {
     listener.reset();
     secure_listener.reset();
     sweep_timer.cancel();
+    epoll.cancel();
     for (const auto& connection : all()) connection->abandon();
 }
 
 ClientServer::ClientServer(asio::io_context& io, const ServerOptions& options, ConnectionEvents& events)
-    : connections_(std::make_shared<Connections>(io, options, events)) {}
+    : connections_(std::make_shared<Connections>(io, options, events)) {
+    connections_->wait_for_sockets();
+}
 
 ClientServer::~ClientServer() { connections_->abandon(); }
 

@@ -2,7 +2,7 @@
 //
 // Loop      The server waits until a socket is readable, reads into one buffer per thread and delivers every complete
 //           frame, so an idle connection owns no buffer. Sent frames are collected and written once per turn of the
-//           event loop.
+//           event loop. A turn reads from 128 sockets at most.
 // Threads   Everything runs on the thread of the io_context.
 // Ids       ascend in the order of connecting, and lead to their connection without a search.
 // Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for

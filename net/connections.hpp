@@ -2,14 +2,15 @@
 #pragma once
 
 #include "net/admission.hpp"
+#include "net/client_socket.hpp"
 #include "net/connection.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
-#include "net/stream_socket.hpp"
 #include "tls/endpoint.hpp"
 #include "wire/frame.hpp"
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <array>
@@ -41,6 +42,8 @@ public:
     void accept(const Accepted& accepted, bool secure);
     Connection& add(const Accepted& accepted);
     [[nodiscard]] Connection* find(ConnectionId id) const;
+    void wait_for_sockets();
+    void serve_sockets();
     void schedule_turn();
     void turn();
     void flush();
@@ -61,6 +64,8 @@ public:
     const ServerOptions options;
     ConnectionEvents& events;
     Admission admission;
+    boost::asio::posix::stream_descriptor epoll;                               // of all their sockets
+    std::vector<std::pair<std::shared_ptr<Connection>, std::uint32_t>> ready;  // with their events, while served
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
 
@@ -96,16 +101,15 @@ public:
     Connection(Connections& server, ConnectionId id, const Accepted& accepted)
         : server_(server),
           id_(id),
-          socket_(server.io, accepted),
+          socket_(Descriptor(accepted.descriptor), server.options.keep_alive, server.epoll.native_handle(), this),
           address_(accepted.address),
+          ipv6_(accepted.ipv6),
           splitter_(server.options.frame_bytes_max),
-          deadline_(server.after(server.options.first_frame_timeout)) {
-        if (!server.options.keep_alive) return;
-        boost::system::error_code ignored;
-        socket_.tcp().set_option(boost::asio::ip::tcp::socket::keep_alive(true), ignored);
-    }
+          deadline_(server.after(server.options.first_frame_timeout)) {}
 
     void wait_for_input();
+    /// `events` are those of epoll.
+    void on_ready(std::uint32_t events);
     /// Does the server's part of a TLS handshake before anything else.
     void begin_tls();
     void append(std::string_view bytes);
@@ -134,7 +138,8 @@ private:
                (state_ == State::kOpen && input_ != Input::kDone && !shaking_hands_ && !paused_ &&
                 outbox_.size() <= server_.options.write_bytes_pause && server_.accepting);
     }
-    void on_readable(const boost::system::error_code& error);
+    void watch(std::uint32_t event, bool on);
+    void on_readable();
     [[nodiscard]] bool begins_with_tls();
     void on_handshake(tls::Handshake handshake);
     void handle_input(std::string_view bytes);
@@ -150,15 +155,15 @@ private:
 
     Connections& server_;  // must not be used after the connection is closed
     const ConnectionId id_;
-    StreamSocket socket_;
+    ClientSocket socket_;
     const std::string address_;
+    const bool ipv6_;
     State state_ = State::kOpen;
     Input input_ = Input::kStart;
     bool shaking_hands_ = false;  // for TLS, on another thread
     bool paused_ = false;
     bool peer_finished_ = false;
-    bool reading_ = false;  // waiting until the socket is readable
-    bool writing_ = false;  // waiting until the socket is writable
+    bool read_posted_ = false;  // for what TLS has taken from the socket already
     bool dirty_ = false;
     bool had_frame_ = false;  // the first frame was complete
     std::string start_;       // received part of the first four bytes, or of a word and its argument

@@ -29,8 +29,6 @@ public:
         socket_.set_option(tcp::no_delay(true), ignored);
     }
 
-    /// From now on everything is encrypted.
-    void encrypt(std::shared_ptr<tls::Stream> stream) { tls_ = std::move(stream); }
     [[nodiscard]] const tls::Stream* tls() const { return tls_.get(); }
 
     template <class Handler>

@@ -266,6 +266,17 @@ TEST_CASE("no more is read from a paused connection until it is resumed", "[net]
     REQUIRE(loop.until([&] { return loop.latest().frames.size() == 1; }));
 }
 
+TEST_CASE("a paused connection that is reset does not keep the loop busy", "[net]") {
+    Loopback loop;
+    auto client = loop.open();
+    loop.server.set_reading(loop.recorder.last, false);
+    client.set_option(boost::asio::socket_base::linger(true, 0));
+    client.close();
+    CHECK(loop.io.run_for(50ms) < 20);
+    loop.server.set_reading(loop.recorder.last, true);
+    REQUIRE(loop.until([&] { return loop.server.connection_count() == 0; }));
+}
+
 TEST_CASE("connections over the limit of an address are closed at once", "[net]") {
     Loopback loop{{.connections_per_address_max = 2}};
     auto one = loop.open();
