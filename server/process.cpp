@@ -74,4 +74,11 @@ void release_free_memory() {
 #endif
 }
 
+void keep_freed_memory([[maybe_unused]] bool keep) {
+#ifdef ZABD_MIMALLOC
+    static const auto usual_ms = mi_option_get(mi_option_decommit_delay);
+    mi_option_set(mi_option_decommit_delay, keep ? usual_ms : 0);
+#endif
+}
+
 }  // namespace zabd::server

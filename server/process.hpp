@@ -14,5 +14,8 @@ void count_descriptors(ServerFigures& figures);
 [[nodiscard]] Environment environment();
 /// Returns the free memory in the calling thread's heap to the system. Takes milliseconds if there is much.
 void release_free_memory();
+/// Whether memory that is freed from now on is kept for a moment, to be used again. If nothing is allocated afterwards,
+/// some of it is kept for good, and release_free_memory() does not find it.
+void keep_freed_memory(bool keep);
 
 }  // namespace zabd::server

@@ -281,6 +281,7 @@ void StorageShell::log_disk_space() const {
 
 void StorageShell::on_tick() {
     constexpr int kIdleTicks = 10;
+    constexpr std::uint64_t kBurstBytes = 16 << 20;
     const auto now = storage_.log->figures();
     const auto before = std::exchange(log_figures_last_, now);
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
@@ -290,6 +291,11 @@ void StorageShell::on_tick() {
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
     idle_ticks_ = now.records == before.records ? idle_ticks_ + 1 : 0;
+    if (idle_ticks_ != 0 && storage_.checkpoint->figures().pending_bytes > kBurstBytes) {
+        keep_freed_memory(false);
+    } else if (idle_ticks_ == 0 || idle_ticks_ > kIdleTicks) {
+        keep_freed_memory(true);
+    }
     if (idle_ticks_ == kIdleTicks) release_free_memory();
 }
 
