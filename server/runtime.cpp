@@ -2,7 +2,6 @@
 
 #include "base/text.hpp"
 #include "net/connection.hpp"
-#include "server/archive_thread.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
@@ -14,12 +13,11 @@
 #include "server/recurring_log.hpp"
 #include "server/refused_clients.hpp"
 #include "server/reload_signals.hpp"
-#include "server/scrubber.hpp"
 #include "server/security_shell.hpp"
-#include "server/self_repair.hpp"
 #include "server/server_log.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
+#include "server/upkeep_shell.hpp"
 #include "server/word_answers.hpp"
 #include "wire/frame.hpp"
 
@@ -63,8 +61,7 @@ class Runtime::Impl final : public net::ConnectionEvents, public CoreFeed {
 public:
     explicit Impl(const Config& config) : config_(config) {}
 
-    Result<void> recover();
-    void begin_checks(std::shared_ptr<LastRepair> last_repair);
+    Result<void> recover(std::shared_ptr<LastRepair> last_repair);
     Result<void> listen(Handover taken);
     void run();
     [[nodiscard]] std::optional<Succession> succession();
@@ -173,10 +170,7 @@ private:
     std::optional<PeerShell> peers_;  // in an ensemble only
     MembersShell members_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
-    std::optional<ArchiveThread> archive_;
-    std::optional<Scrubber> scrubber_;
-    std::shared_ptr<LastRepair> last_repair_;
-    std::optional<SelfRepair> repair_;  // in an ensemble only
+    std::optional<UpkeepShell> upkeep_;
     DataAccess::Work closed_work_;
     bool reopens_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
@@ -230,7 +224,7 @@ void Runtime::Impl::go_on_with(Handover taken) {
     spdlog::info("took over clients={} of {}", taken.clients.size(), handed);
 }
 
-Result<void> Runtime::Impl::recover() {
+Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     if (auto opened = security_.open(); !opened) return opened;
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
@@ -256,8 +250,12 @@ Result<void> Runtime::Impl::recover() {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (config_.ensemble) join_ensemble();
-    if (config_.backup.archives()) archive_.emplace(config_, data_);
+    upkeep_.emplace(config_, data_, std::move(last_repair));
     storage_.start();
+    if (peers_)
+        upkeep_->compare_with(*peers_, *core_, storage_.hard_state(), [this](DataAccess::Work work) {
+            asio::post(io_, [this, work = std::move(work)] { reopen(work); });
+        });
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
                  status.nodes, status.sessions, records, storage_.torn_bytes());
@@ -282,23 +280,13 @@ void Runtime::Impl::warn_of_own_name() {
     }
 }
 
-void Runtime::Impl::begin_checks(std::shared_ptr<LastRepair> last_repair) {
-    last_repair_ = std::move(last_repair);
-    scrubber_.emplace(config_, data_, std::move(last_repair_->odd_state));
-    if (!peers_) return;
-    repair_.emplace(config_, *core_, storage_.hard_state(), *last_repair_, [this](DataAccess::Work work) {
-        asio::post(io_, [this, work = std::move(work)] { reopen(work); });
-    });
-    peers_->set_repair(*repair_);
-}
-
 void Runtime::Impl::start_ticking() {
     const auto shortest = std::min(config_.tick / 2, config_.container_check_interval);
     tick_timer_.expires_after(std::clamp(shortest, milliseconds{1}, kTickMax));
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         update_time();
-        if (repair_) peers_->send_reports(repair_->on_tick(scrubber_->damage()));
+        upkeep_->on_tick();
         service_manager_.alive();
         storage_.on_tick();
         warn_of_own_name();
@@ -469,9 +457,7 @@ ServerFigures Runtime::Impl::figures() const {
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     storage_.add_figures(figures);
-    if (archive_) figures.archive = archive_->figures();
-    if (scrubber_) figures.checks = {.scrubs = scrubber_->readings(), .damaged = !scrubber_->damage().empty()};
-    if (repair_) repair_->add_figures(figures.checks);
+    upkeep_->add_figures(figures);
     security_.add_figures(figures);
     return figures;
 }
@@ -529,8 +515,7 @@ void Runtime::Impl::finish() {
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
-    archive_.reset();
-    scrubber_.reset();
+    upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     if (!closed_work_) return;
     storage_.close();
@@ -588,8 +573,8 @@ Runtime::~Runtime() = default;
 Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
     for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
     auto impl = std::make_unique<Impl>(config);
-    if (auto recovered = impl->recover(); !recovered) return std::unexpected(recovered.error());
-    impl->begin_checks(last_repair ? std::move(last_repair) : std::make_shared<LastRepair>());
+    if (!last_repair) last_repair = std::make_shared<LastRepair>();
+    if (auto recovered = impl->recover(std::move(last_repair)); !recovered) return std::unexpected(recovered.error());
     return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
 }
 
