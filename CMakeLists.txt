@@ -131,6 +131,11 @@ if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests 
     foreach(target admin asio client http net program sasl scaling server tls)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
+    foreach(target core zab znode)
+        set_target_properties(zabd_${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+        target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
+    endforeach()
 endif()
 
 if(ZABD_TESTS)

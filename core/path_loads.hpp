@@ -13,8 +13,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,19 +34,25 @@ public:
     }
     /// Counts a request of the sample, which read or wrote `bytes` of data.
     void count(std::string_view path, bool write, std::size_t bytes);
-    void reset() { loads_.clear(); }
+    void reset() { loads_.clear(), ranks_.clear(); }
 
     /// Estimates for all requests, not only the sample. The paths used most come first.
     [[nodiscard]] std::vector<PathLoad> top() const;
 
 private:
     struct Load {
+        std::string path;
         std::uint64_t reads = 0, writes = 0, bytes = 0;
-        std::uint64_t inherited = 0;  // the count of the path that this one replaced
-
-        [[nodiscard]] std::uint64_t uses() const { return reads + writes + inherited; }
     };
-    std::map<std::string, Load, std::less<>> loads_;
+    /// What is searched for each request of the sample.
+    struct Rank {
+        std::size_t hash = 0;    // of the path
+        std::uint64_t uses = 0;  // those of the path that this one replaced included
+    };
+    [[nodiscard]] std::size_t place_of(std::string_view path);
+
+    std::vector<Load> loads_;
+    std::vector<Rank> ranks_;  // of each load
     std::uint32_t until_next_ = kSampleInterval;
     std::uint32_t random_ = 1;
 };

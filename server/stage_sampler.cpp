@@ -21,8 +21,8 @@ void StageSampler::after_frame(const core::Outputs& outputs, std::size_t first) 
 }
 
 void StageSampler::before_step(const core::Input& input) {
-    step_began_ = Clock::now();
     const auto* durable = std::get_if<core::LogDurable>(&input);
+    if (!std::holds_alternative<core::ClientFrame>(input)) step_began_ = Clock::now();  // no frame commits
     if (durable_ || !durable || durable->up_to < zxid_) return;
     durable_ = true;
     durable_at_ = step_began_;

@@ -11,10 +11,11 @@ namespace {
 
 constexpr std::uint64_t kBytesPerImage = sizeof(NodeImage) + 24;  // including its entries in the vectors
 
+}  // namespace
+
 std::uint64_t content_bytes(const NodeImage& image) { return image.record.name.size() + image.data.size(); }
 
-/// Replaces `older` by `image`, which is newer. Data that `image` does not contain is kept from `older`.
-void replace(NodeImage& older, NodeImage image) {
+void supersede(NodeImage& older, NodeImage&& image) {
     ZABD_ASSERT(!older.deleted || image.deleted);  // ids are never reused
     if (!image.deleted && !image.data_changed && older.data_changed) {
         image.data_changed = true;
@@ -22,8 +23,6 @@ void replace(NodeImage& older, NodeImage image) {
     }
     older = std::move(image);
 }
-
-}  // namespace
 
 void PendingNodes::add(NodeImage image) {
     const auto id = image.record.id;
@@ -35,7 +34,7 @@ void PendingNodes::add(NodeImage image) {
     auto& latest = latest_[static_cast<std::uint64_t>(id) % kLatest];
     if (latest.id == id) {
         bytes_ -= content_bytes(*latest.image);
-        replace(*latest.image, std::move(image));
+        supersede(*latest.image, std::move(image));
         bytes_ += content_bytes(*latest.image);
         return;
     }
@@ -78,7 +77,7 @@ void PendingNodes::drop_superseded() {
         if (end != 0 && entries_[end - 1].id == entry.id) {
             auto& last = entries_[end - 1];
             bytes_ -= content_bytes(*last.image) + content_bytes(*entry.image);
-            replace(*last.image, std::move(*entry.image));
+            supersede(*last.image, std::move(*entry.image));
             bytes_ += content_bytes(*last.image);
         } else {
             entries_[end++] = entry;

@@ -18,6 +18,11 @@
 
 namespace zabd::storage {
 
+/// Of its name and data.
+[[nodiscard]] std::uint64_t content_bytes(const NodeImage& image);
+/// Replaces `older` by `image`, which is newer. Data that `image` does not contain is kept from `older`.
+void supersede(NodeImage& older, NodeImage&& image);
+
 class PendingNodes {
 public:
     /// Nodes with id `next_new` or higher are not in the checkpoint. If such a node is deleted, nothing is kept of it.
