@@ -102,7 +102,7 @@ def stand_back(server: int, pinned: bool) -> None:
 def crowd(port: int, certificates: secured.Certificates, requests: list[bytes]) -> list[wire.ConnectResponse]:
     """All begin before any goes on. Returns the answers that have come within CROWD_SECONDS_MAX.
 
-    Those that begin again come last: no real client's handshake times out because thousands of others need its thread."""
+    Those that begin again come last: no real client times out because thousands of others need its thread."""
     tls, end = secured.context(certificates, certificates.app), time.monotonic() + CROWD_SECONDS_MAX
     clients = [reconnecting(port, tls, request) for request in requests]
     sessions: list[wire.ConnectResponse] = []
