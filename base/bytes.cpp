@@ -28,6 +28,14 @@ Bytes Bytes::copy_of(std::string_view content) {
     return Bytes(block);
 }
 
+void Bytes::assign(std::optional<std::string_view> content) {
+    if (block_ && content && content->size() == block_->size && block_->users.load(std::memory_order_acquire) == 1) {
+        std::memmove(block_->content(), content->data(), content->size());
+    } else {
+        *this = copy_of(content);
+    }
+}
+
 void Bytes::release() {
     // A sole user needs no locked instruction: nobody else can make a copy.
     const bool sole = block_->users.load(std::memory_order_acquire) == 1;

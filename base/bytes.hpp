@@ -1,8 +1,10 @@
 // An immutable, reference-counted byte string, for example a znode's data.
 //
 // Null      and empty are different values, as on the wire. Both own no memory.
-// Threads   copies may be used and destroyed in different threads. The content never changes.
+// Threads   copies may be used and destroyed in different threads. Shared content never changes.
 #pragma once
+
+#include "base/prefetch.hpp"
 
 #include <atomic>
 #include <concepts>
@@ -36,6 +38,9 @@ public:
         if (block_) release();
     }
 
+    /// Like `*this = copy_of(content)`, but reuses the memory if it has that size and no copy shares it.
+    void assign(std::optional<std::string_view> content);
+
     [[nodiscard]] bool null() const { return block_ == nullptr; }
     [[nodiscard]] std::size_t size() const { return block_ ? block_->size : 0; }
     /// Empty for null too.
@@ -44,6 +49,12 @@ public:
     }
     [[nodiscard]] std::optional<std::string_view> nullable_view() const {
         return null() ? std::nullopt : std::optional(view());
+    }
+    /// The size and the first bytes will be read soon.
+    void prefetch() const {
+        if (!block_) return;
+        for (int offset = 0; offset <= 128; offset += 64)
+            zabd::prefetch(reinterpret_cast<const char*>(block_) + offset);
     }
 
 private:

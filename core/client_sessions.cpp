@@ -71,6 +71,7 @@ void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
     backlog_.forget(client.id);
     waiting_for_leader_.erase(client.id);
     clients_.erase(found);
+    found_last_ = nullptr;
     backlog_.resume(clients_, out);
 }
 
@@ -112,8 +113,9 @@ void ClientSessions::disconnect(SessionId session, Outputs& out) {
 }
 
 Client* ClientSessions::find(ConnectionId connection) {
+    if (found_last_ && found_last_->id == connection) return found_last_;
     const auto found = clients_.find(connection);
-    return found == clients_.end() ? nullptr : &found->second;
+    return found == clients_.end() ? nullptr : found_last_ = &found->second;
 }
 
 ConnectionId ClientSessions::connection_of(SessionId session) const {

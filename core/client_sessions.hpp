@@ -183,6 +183,7 @@ private:
     LoginLimit login_limit_;
 
     Clients clients_;
+    Client* found_last_ = nullptr;                             // requests and replies come in runs of one client
     std::unordered_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
 
     bool given_up_ = false;   // no leader came in time: clients are turned away, or may only read

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
+#include "core/look_ahead.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,6 +16,10 @@ Core::~Core() = default;
 void Core::step(const Input& input, Outputs& out) {
     std::visit([&](const auto& event) { impl_->on(event, out); }, input);
     impl_->settle(out);
+}
+
+void Core::expect(std::string_view frames) const {
+    prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.overlay());
 }
 
 Core::Impl::Impl(const Options& options, Recovered recovered)
@@ -40,7 +45,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     clients_.time_passed(out);
     expire_sessions(out);
     reap(out);
-    pipeline_.put_checkpoint(out);
+    pipeline_.put_checkpoint_if_due(out);
 }
 
 void Core::Impl::start(Outputs& out) {

@@ -42,6 +42,8 @@ public:
     ~Core();
 
     void step(const Input& input, Outputs& out);
+    /// Optional, and only saves time: these frames, with their length prefixes, will be the next inputs.
+    void expect(std::string_view frames) const;
 
     /// All figures, in O(1).
     [[nodiscard]] Status status() const;

@@ -19,8 +19,8 @@ constexpr std::size_t kPathsBytesMax = (std::size_t{1} << 29) - 1;
 
 void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, const znode::AclTable& acls) {
     if (!enabled() || triggers.empty()) return;
-    if (blocks_.empty() || blocks_.back().bytes >= std::min(kBlockBytesMax, bytes_max_ / kBlocksMin))
-        blocks_.emplace_back();
+    if (blocks_.empty()) blocks_.emplace_back();
+    if (blocks_.back().bytes > std::min(kBlockBytesMax, bytes_max_ / kBlocksMin)) begin_block();
     auto& block = blocks_.back();
     const auto bytes_before = block.bytes;
     for (const auto& trigger : triggers) {
@@ -42,6 +42,17 @@ void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, c
         complete_after_ = blocks_.front().last;
         bytes_ -= blocks_.front().bytes;
     }
+}
+
+/// The full block gets a copy without spare capacity. The new one gets its memory, which is in the processor's cache.
+void EventHistory::begin_block() {
+    auto& full = blocks_.back();
+    auto& next = blocks_.emplace_back();
+    if (full.bytes > 2 * kBlockBytesMax) return;  // of a very large transaction
+    next.events = std::exchange(full.events, std::vector(full.events));
+    next.paths = std::exchange(full.paths, std::string(full.paths));
+    next.events.clear();
+    next.paths.clear();
 }
 
 void EventHistory::add_acl(Block& block, AclId id, const znode::AclTable& acls) {

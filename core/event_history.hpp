@@ -81,6 +81,7 @@ private:
         [[nodiscard]] Past at(std::size_t index) const;
     };
 
+    void begin_block();
     void add_acl(Block& block, AclId id, const znode::AclTable& acls);
 
     std::size_t bytes_max_;

@@ -76,7 +76,7 @@ std::size_t ImportedState::begin_anew(Zxid zxid) {
     sessions_ = {};
     zxid_ = zxid;
     if (state_->tree.find(znode::kConfigPath) != nullptr)
-        state_->tree.set_data({.path = znode::kConfigPath, .data = Bytes::copy_of(""), .zxid = {}});
+        state_->tree.set_data({.path = znode::kConfigPath, .data = "", .zxid = {}});
     return settle();
 }
 
@@ -92,7 +92,7 @@ void ImportedState::refresh_quota_statistics() {
         const auto stats = znode::stats_path(quota->quota_path);
         if (tree.find(stats) == nullptr) continue;
         const auto usage = quotas.usage(tree, quota->quota_path);
-        tree.refresh_data(stats, Bytes::copy_of(znode::usage_text(usage.count, usage.bytes)));
+        tree.refresh_data(stats, znode::usage_text(usage.count, usage.bytes));
     }
 }
 

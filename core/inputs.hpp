@@ -68,6 +68,9 @@ struct LogRoom {
     std::uint64_t bytes = kUnlimitedRoom;
 };
 
+/// Asks for the PutCheckpoint of all that is applied.
+struct FlushImages {};
+
 using zab::DiskFull;
 using zab::HardStateSaved;
 using zab::LogBegins;
@@ -118,7 +121,7 @@ using Input = std::variant<TimeIs,                                              
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
                            SaslTokenChecked,                                                              //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //
-                           LogBegins, LogRead, HardStateSaved,                                            //
+                           LogBegins, LogRead, HardStateSaved, FlushImages,                               //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
                            ResetStatistics, RenewKey, StepDown>;

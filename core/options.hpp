@@ -48,6 +48,8 @@ struct Options {
     /// Bytes of LogRoom that writes leave free, so that sessions can still be opened and closed. The last quarter is
     /// for closing them only.
     std::uint64_t log_reserve_bytes = 4 << 20;
+    /// Changes are collected for so long before they go to the checkpoint, unless they are many.
+    Millis image_interval{0};
     znode::PrepareOptions prepare;
     Counter counter_max = zab::kCounterMax;
 

@@ -42,7 +42,8 @@ struct CheckSaslToken {
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
-/// What changed since the last PutCheckpoint. Comes with the next TimeIs at the latest.
+/// What changed since the last PutCheckpoint. Comes with the first TimeIs after Options::image_interval, or with
+/// FlushImages, at the latest.
 struct PutCheckpoint {
     StateImages images;
 };

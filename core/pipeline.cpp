@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "core/look_ahead.hpp"
 #include "wire/zookeeper_txn.hpp"
 #include "znode/path.hpp"
 
@@ -14,12 +15,7 @@ namespace {
 
 constexpr std::size_t kDigestSamplesMax = 1024;
 constexpr Counter kDigestSampleInterval = 128;
-
-template <class T>
-void append(std::vector<T>& to, std::vector<T>& from) {
-    std::ranges::move(from, std::back_inserter(to));
-    from.clear();
-}
+constexpr std::uint64_t kLogBytesPerImages = 16 << 20;
 
 zab::Options zab_options(const Options& options, const session::Table& sessions) {
     return {.self = options.server,
@@ -54,7 +50,8 @@ Pipeline::Pipeline(const Options& options, Recovered recovered, OnApplied on_app
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)),
       zxid_applied_(recovered.zxid),
-      log_overhead_bytes_max_(options.log_overhead_bytes_max) {
+      log_overhead_bytes_max_(options.log_overhead_bytes_max),
+      image_interval_(options.image_interval) {
     if (recovered.fresh) images_ = state_.images();
     if (zab_.hard_state().mixed_since(zxid_applied_)) accept_zookeeper_passwords();
 }
@@ -125,13 +122,17 @@ bool Pipeline::has_room(std::uint64_t txn_bytes, std::uint64_t reserve_bytes) co
 
 void Pipeline::on(const LogRecovered& recovered, Outputs& out) {
     step_zab(zab::Logged{recovered.zxid, recovered.txn}, out);
-    if (images_.nodes.size() >= kImagesPerOutput) put_checkpoint(out);
+    if (many_changes_wait()) put_checkpoint(out);
 }
 
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
     zab_.step(now_, input, zab_outputs_);
     if (std::exchange(carrying_out_, true)) return;
-    for (std::size_t i = 0; i < zab_outputs_.size(); ++i) {
+    for (std::size_t i = 0, prefetched = 0; i < zab_outputs_.size(); ++i) {
+        if (i >= prefetched && std::holds_alternative<zab::Deliver>(zab_outputs_[i])) {
+            prefetch_for_deliveries(std::span(zab_outputs_).subspan(i), state_.tree);
+            prefetched = i + znode::Prefetch::kPathsMax;
+        }
         auto output = std::move(zab_outputs_[i]);
         carry_out(std::move(output), out);
     }
@@ -250,9 +251,17 @@ void Pipeline::compare_digest(std::string_view txn, Outputs& out) {
 
 void Pipeline::collect_images(std::size_t txn_bytes) {
     images_.log_bytes += txn_bytes;
-    append(images_.nodes, changes_.images.nodes);
-    append(images_.acls, changes_.images.acls);
+    for (const auto& change : changes_.nodes) changed_nodes_.add(change);
+    std::ranges::move(changes_.acls, std::back_inserter(images_.acls));
     images_due_ = true;
+}
+
+bool Pipeline::many_changes_wait() const {
+    return changed_nodes_.size() >= kImagesPerOutput || images_.log_bytes >= kLogBytesPerImages;
+}
+
+void Pipeline::put_checkpoint_if_due(Outputs& out) {
+    if (now_ - images_put_at_ >= image_interval_ || many_changes_wait()) put_checkpoint(out);
 }
 
 void Pipeline::put_checkpoint(Outputs& out) {
@@ -260,9 +269,9 @@ void Pipeline::put_checkpoint(Outputs& out) {
     images_.zxid = zxid_applied_;
     images_.digest = state_.tree.digest();
     images_.next_node = state_.tree.next_id();
-    const auto count = images_.nodes.size();
+    changed_nodes_.take(state_.tree, images_.nodes);
     out.items.emplace_back(PutCheckpoint{std::exchange(images_, {})});
-    images_.nodes.reserve(count);  // the next one will have about as many
+    images_put_at_ = now_;
 }
 
 void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
@@ -281,6 +290,7 @@ void Pipeline::finish_replacement() {
     times_.clear();
     durable_times_ = 0;
     images_ = {};  // they describe the replaced state
+    changed_nodes_ = {};
     images_due_ = false;
     digests_.clear();
     if (zab_.hard_state().mixed()) accept_zookeeper_passwords();
@@ -294,11 +304,11 @@ void Pipeline::set_config(WallTime time) {
     const auto* node = state_.tree.find(znode::kConfigPath);
     if (!node || (!node->data.null() && node->data.view() == text)) return;
     const auto& changed = state_.tree.set_data({.path = znode::kConfigPath,
-                                                .data = Bytes::copy_of(text),
+                                                .data = text,
                                                 .version = -1,
                                                 .zxid = wire::version_in(text),
                                                 .time_ms = static_cast<std::int64_t>(time)});
-    images_.nodes.push_back({.record = state_.tree.record_of(changed), .data_changed = true, .data = changed.data});
+    changed_nodes_.add({&changed, changed.id, znode::NodeChange::Of::kData});
     images_due_ = true;
 }
 

@@ -73,6 +73,8 @@ public:
 
     /// Emits the changes since the last PutCheckpoint, if there are any.
     void put_checkpoint(Outputs& out);
+    /// The same, if Options::image_interval has passed or they are many.
+    void put_checkpoint_if_due(Outputs& out);
     /// A leader's snapshot replaces the state: begin_replacement() asks for it on disk, finish_replacement() follows
     /// once it is durable there.
     void begin_replacement(Replacement replacement, Outputs& out);
@@ -82,6 +84,7 @@ public:
     void set_config(WallTime time);
 
     [[nodiscard]] const znode::State& state() const { return state_; }
+    [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }
     /// The session is open or a proposal in flight opens it, and no proposal in flight closes it.
     [[nodiscard]] bool accepts(SessionId session) const;
@@ -123,6 +126,7 @@ private:
     void sample_digest();
     void compare_digest(std::string_view txn, Outputs& out);
     void collect_images(std::size_t txn_bytes);
+    [[nodiscard]] bool many_changes_wait() const;
 
     znode::State state_;
     session::Table sessions_;
@@ -154,8 +158,11 @@ private:
     std::string txn_;                       // the transaction being prepared
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;
-    StateImages images_;      // changes since the last PutCheckpoint
-    bool images_due_ = true;  // true at the start: the first PutCheckpoint also records that a state exists
+    StateImages images_;                 // changes since the last PutCheckpoint
+    bool images_due_ = true;             // true at the start: the first PutCheckpoint also records that a state exists
+    znode::ChangedNodes changed_nodes_;  // their images are not in images_ yet
+    Millis image_interval_;
+    Instant images_put_at_{};
     std::optional<Replacement> replacement_;
     std::uint64_t replacements_ = 0;
     std::deque<DigestSample> digests_;

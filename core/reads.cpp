@@ -33,7 +33,7 @@ bool room_for_watches(const ReadContext& context, std::size_t more = 1) {
 
 std::vector<wire::Text> child_names(const ReadContext& context, const Node& node) {
     std::vector<wire::Text> names;
-    names.reserve(node.child_count);
+    names.reserve(node.child_count());
     context.state.tree.for_each_child(node, [&](const Node& child) { names.push_back(child.name()); });
     return names;
 }

@@ -28,10 +28,10 @@ void Reaper::scan(const znode::Tree& tree, WallTime wall) {
 }
 
 bool Reaper::due(const znode::Node& node, WallTime wall) const {
-    if (node.child_count > 0) return false;
-    const Millis age{static_cast<std::int64_t>(wall) - node.mtime_ms};
-    if (znode::kind_of(node.owner) == znode::Kind::kTtl) return age > Millis(znode::ttl_of(node.owner));
-    return node.creations != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
+    if (node.child_count() > 0) return false;
+    const Millis age{static_cast<std::int64_t>(wall) - node.mtime_ms()};
+    if (znode::kind_of(node.owner()) == znode::Kind::kTtl) return age > Millis(znode::ttl_of(node.owner()));
+    return node.creations() != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
 }
 
 }  // namespace zabd::core

@@ -76,6 +76,8 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
 void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out) {
     ++core_.status.traffic.sent;
     ++client.status.traffic.sent;
+    auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
+    if (last && last->connection == client.id && last->begin + last->size == begin) return void(last->size += size);
     out.items.emplace_back(SendToClient{client.id, begin, size});
 }
 

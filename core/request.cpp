@@ -3,11 +3,13 @@
 namespace zabd::core {
 
 std::optional<Request> parse_request(std::string_view frame, Instant since) {
-    Request request{.header{}, .body{}, .frame = frame, .since = since};
     wire::Decoder in(frame);
-    wire::decode(in, request.header);
-    if (in.failed()) return std::nullopt;
-    request.body = in.rest();
+    std::optional<Request> request(std::in_place);
+    wire::decode(in, request->header);
+    request->body = in.rest();
+    request->frame = frame;
+    request->since = since;
+    if (in.failed()) request.reset();
     return request;
 }
 

@@ -117,6 +117,7 @@ void ClientSessions::applied(const wire::TxnHeader& header, bool expired, Output
     if (header.type == OpCode::kCreateSession) readers_.erase(header.session);
     notify_watchers(out);
     answer_write(header, out);
+    if (!core_.options.audit) return;
     const bool connected = connection_of(header.session) != ConnectionId::kNone;
     audit_.own(header, {.expired = expired, .ours = connected, .leads = member_.leads()}, out);
 }

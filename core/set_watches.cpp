@@ -51,7 +51,8 @@ private:
         return !context_.check_acls || znode::allowed(acl, wire::kRead, context_.client.identities);
     }
 
-    void set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event, Zxid Node::*changed);
+    void set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
+                          Zxid (Node::*changed)() const);
     void watch(std::string_view path, WatchKind kind) const {
         context_.watches.add({.path = path, .connection = context_.client.id, .kind = kind});
     }
@@ -98,10 +99,10 @@ void Rearming::find_changed(const EventHistory& history) {
 /// Whether the node itself, or the list of its children, may have changed. A node that is gone has left the zxid of its
 /// deletion in its parent, or in the next node above that still exists.
 bool Rearming::may_have_changed(std::string_view path) const {
-    if (const auto* node = tree_.find(path)) return unseen(node->mzxid) || unseen(node->pzxid);
+    if (const auto* node = tree_.find(path)) return unseen(node->mzxid()) || unseen(node->pzxid());
     while (path.starts_with('/') && path.size() > 1) {
         path = znode::parent_path(path);
-        if (const auto* above = tree_.find(path)) return unseen(above->pzxid);
+        if (const auto* above = tree_.find(path)) return unseen(above->pzxid());
     }
     return false;
 }
@@ -123,8 +124,8 @@ void Rearming::look_again(std::string_view path, bool recursive) {
     const auto* node = tree_.find(path);
     if (!node) return tell(kZxidUnknown, EventType::kNodeDeleted, path);
     if (!may_read(context_.state.acls.list(node->acl))) return;
-    if (recursive || unseen(node->mzxid)) tell(kZxidUnknown, EventType::kNodeDataChanged, path);
-    if (!recursive && unseen(node->pzxid)) tell(kZxidUnknown, EventType::kNodeChildrenChanged, path);
+    if (recursive || unseen(node->mzxid())) tell(kZxidUnknown, EventType::kNodeDataChanged, path);
+    if (!recursive && unseen(node->pzxid())) tell(kZxidUnknown, EventType::kNodeChildrenChanged, path);
 }
 
 void Rearming::tell(Zxid zxid, EventType type, std::string_view path) {
@@ -152,7 +153,7 @@ void Rearming::set_one_shot() {
 }
 
 void Rearming::set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
-                                Zxid Node::*changed) {
+                                Zxid (Node::*changed)() const) {
     for (const auto path : paths) {
         const auto fired = one_shots_.find(path);
         if (fired != one_shots_.end() && (kind == WatchKind::kData ? fired->second.data : fired->second.child))
@@ -160,7 +161,7 @@ void Rearming::set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind 
         const auto* node = tree_.find(path);
         if (!node) {
             emit_(kZxidUnknown, EventType::kNodeDeleted, path);
-        } else if (unseen(node->*changed)) {
+        } else if (unseen((node->*changed)())) {
             emit_(kZxidUnknown, event, path);
         } else {
             watch(path, kind);

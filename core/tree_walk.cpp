@@ -61,7 +61,7 @@ class Walker {
 public:
     Walker(const WalkContext& context, const WalkQuery& query, const Node& root)
         : context_(context), tree_(context.state.tree), query_(query), root_(root) {
-        answer_.total = root.child_count;
+        answer_.total = root.child_count();
     }
 
     WalkAnswer run(const std::optional<Cursor>& cursor) {
@@ -90,8 +90,8 @@ private:
     }
 
     bool descend_into(const Node& node) {
-        if (node.first_child == kNoSlot || !has_permission(context_, node, wire::kRead)) return false;
-        node_ = &tree_.at(node.first_child);
+        if (node.first_child() == kNoSlot || !has_permission(context_, node, wire::kRead)) return false;
+        node_ = &tree_.at(node.first_child());
         return true;
     }
 
@@ -180,8 +180,8 @@ NodeView view_of(const WalkContext& context, const Node& node, bool with_data, b
     }
     if (!view.readable) return view;
     view.stat = znode::stat_of(node);
-    view.kind = znode::kind_of(node.owner);
-    if (view.kind == znode::Kind::kTtl) view.ttl_ms = znode::ttl_of(node.owner);
+    view.kind = znode::kind_of(node.owner());
+    if (view.kind == znode::Kind::kTtl) view.ttl_ms = znode::ttl_of(node.owner());
     if (with_data) view.data = node.data;
     return view;
 }

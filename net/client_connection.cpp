@@ -15,6 +15,7 @@ using boost::system::error_code;
 
 constexpr std::size_t kSpareBufferBytesMax = 64 << 10;  // larger buffers are freed instead of reused
 constexpr std::size_t kSpareBuffersMax = 256;
+constexpr std::size_t kFramesPerHint = 32;
 constexpr std::size_t kWordBytes = 4;
 
 /// `frame_bytes` is the frame length that the client sent; if `first`, it was the first four bytes of the connection.
@@ -124,7 +125,9 @@ void Connection::handle_start(std::string_view bytes) {
 void Connection::handle_frames(std::string_view bytes) {
     bool began_here = !splitter_.mid_frame();
     splitter_.feed(bytes);
-    while (const auto frame = splitter_.next()) {
+    for (std::size_t count = 0; const auto frame = splitter_.next(); ++count) {
+        if (count % kFramesPerHint == 0 && !splitter_.ahead().empty())
+            server_.events.on_frames_ahead(splitter_.ahead());
         began_here = had_frame_ = true;
         server_.events.on_frame(id_, *frame);
         if (state_ != State::kOpen) return;

@@ -73,6 +73,8 @@ public:
     /// The client has shown a certificate that is trusted; comes before its first frame. `subject` is its name, as in
     /// "CN=app,O=Example".
     virtual void on_certificate(ConnectionId /*connection*/, std::string_view /*subject*/) {}
+    /// A hint, every few frames: the bytes from which the next calls of on_frame will come, not checked yet.
+    virtual void on_frames_ahead(std::string_view /*bytes*/) {}
     /// The view is valid during the call.
     virtual void on_frame(ConnectionId connection, std::string_view frame) = 0;
     /// `word` is one for which word_argument_bytes() returned a size; `argument` has that many bytes, which followed

@@ -73,7 +73,10 @@ Result<void> DataAccess::await_checkpoint() {
     if (!present) return std::unexpected(present.error());
     for (bool first = true;; first = false) {
         const auto figures = ask([first](QueryContext& context, StorageShell& storage) {
-            if (first) storage.hurry_checkpoint();
+            if (first) {
+                context.give(core::FlushImages{});
+                storage.hurry_checkpoint();
+            }
             return context.figures();
         });
         if (!figures) return std::unexpected(figures.error());

@@ -18,7 +18,7 @@ public:
         if (node != nullptr) seen_.insert(node);
         if (right.stat.czxid > zxid_ || right.path.starts_with("/zookeeper/")) return;
         if (node == nullptr) return add(right.path, "missing");
-        if (right.stat.pzxid <= zxid_ && node->child_count != 0) settled_parents_.push_back(node);
+        if (right.stat.pzxid <= zxid_ && node->child_count() != 0) settled_parents_.push_back(node);
         if (right.stat.mzxid > zxid_) return;
         if (node->data.view() != right.data.view()) return add(right.path, "data");
         const auto written = [](const wire::Stat& stat) {

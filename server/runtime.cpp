@@ -99,6 +99,7 @@ private:
     // net::ConnectionEvents
     void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
     void on_certificate(ConnectionId connection, std::string_view subject) override;
+    void on_frames_ahead(std::string_view bytes) override { core_->expect(bytes); }
     void on_frame(ConnectionId connection, std::string_view frame) override;
     void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
     void on_refused(const net::Refusal& refusal) override;
@@ -511,7 +512,8 @@ void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
     data_.stop();
     storage_.stop_log();
-    update_time();
+    give(core::FlushImages{});
+    settle();
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();

@@ -12,6 +12,7 @@ Expiry::Expiry(Millis tick) : tick_(tick) { ZABD_ASSERT(tick >= Millis(1)); }
 void Expiry::touch(SessionId session, Millis timeout, Instant now) {
     ZABD_ASSERT(timeout > Millis(0));
     ZABD_ASSERT(!started_ || now >= advanced_to_);
+    if (const Touch touch{session, timeout, now}; std::exchange(touched_last_, touch) == touch) return;
     const auto deadline = bucket_of(now + timeout);
     const auto [at, added] = entries_.try_emplace(session, Entry{deadline, timeout});
     const auto before = std::exchange(at->second, Entry{deadline, timeout});
@@ -26,6 +27,7 @@ void Expiry::touch(SessionId session, Millis timeout, Instant now) {
 }
 
 void Expiry::remove(SessionId session) {
+    touched_last_ = {};
     const auto at = entries_.find(session);
     if (at == entries_.end()) return;
     leave_bucket(session, at->second.deadline);
@@ -34,6 +36,7 @@ void Expiry::remove(SessionId session) {
 }
 
 void Expiry::advance(Instant now, std::vector<SessionId>& expired) {
+    touched_last_ = {};
     const auto before = std::exchange(advanced_to_, now);
     if (std::exchange(started_, true)) {
         ZABD_ASSERT(now >= before);

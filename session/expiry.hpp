@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <map>
 #include <set>
+#include <tuple>
 #include <unordered_map>
 #include <vector>
 
@@ -41,6 +42,8 @@ private:
         Instant deadline;
         Millis timeout;
     };
+    using Touch = std::tuple<SessionId, Millis, Instant>;
+
     [[nodiscard]] Instant bucket_of(Instant at) const;
     [[nodiscard]] bool is_pause(Millis passed) const;
     /// advanced_to_ must already be the time after the pause.
@@ -53,6 +56,7 @@ private:
     std::unordered_map<SessionId, Entry> entries_;
     /// Number of sessions for each timeout. There are few different ones, and the shortest decides what is a pause.
     std::map<Millis, std::size_t> timeouts_;
+    Touch touched_last_;  // since any other change. Requests that arrive together repeat it
     Instant advanced_to_{};
     bool started_ = false;
 };

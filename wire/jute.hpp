@@ -57,12 +57,18 @@ public:
     std::int64_t get_long() { return static_cast<std::int64_t>(get_big_endian<std::uint64_t>()); }
     /// nullopt for null, and after a failure.
     std::optional<std::string_view> get_counted() {
-        const auto count = get_int();
-        if (failed_ || count == -1) return std::nullopt;
-        if (count < 0 || static_cast<std::size_t>(count) > in_.size()) return fail(), std::nullopt;
-        const auto content = in_.substr(0, static_cast<std::size_t>(count));
-        in_.remove_prefix(content.size());
+        std::optional<std::string_view> content(std::in_place);
+        if (!get_counted_into(*content)) content.reset();
         return content;
+    }
+    /// The same in place. False: `content` is unchanged.
+    bool get_counted_into(std::string_view& content) {
+        const auto count = get_int();
+        if (failed_ || count == -1) return false;
+        if (count < 0 || static_cast<std::size_t>(count) > in_.size()) return fail(), false;
+        content = {in_.data(), static_cast<std::size_t>(count)};
+        in_.remove_prefix(static_cast<std::size_t>(count));
+        return true;
     }
     /// Number of elements that follow, each at least `element_bytes_min` long. nullopt for null, and after a failure.
     /// Negative counts other than -1 mean an empty vector, as in Java.
@@ -218,7 +224,7 @@ void decode_nullable(Decoder& in, std::optional<T>& value) {
         if (count) decode_elements(in, value.emplace(), *count);
     } else {
         static_assert(std::is_same_v<T, std::string_view> || std::is_same_v<T, std::string>);
-        if (const auto content = in.get_counted()) value.emplace(*content);
+        if (std::string_view content; in.get_counted_into(content)) value.emplace(content.data(), content.size());
     }
 }
 
@@ -244,9 +250,7 @@ void decode(Decoder& in, T& value) {
         value.reset();
         decode_nullable(in, value);
     } else if constexpr (std::is_same_v<T, std::string_view>) {
-        const auto content = in.get_counted();
-        if (!content) return in.fail();
-        value = *content;
+        if (!in.get_counted_into(value)) in.fail();
     } else if constexpr (IsVector<T>::value || std::is_convertible_v<const T&, std::string_view>) {
         std::optional<T> nullable;
         decode_nullable(in, nullable);
@@ -265,9 +269,10 @@ void decode(Decoder& in, T& value) {
 template <class T>
 std::optional<T> decoded(std::string_view in) {
     Decoder decoder(in);
-    T value{};
-    decode(decoder, value);
-    return decoder.failed() ? std::nullopt : std::optional<T>(std::move(value));
+    std::optional<T> value(T{});  // filled in place: a copy of fields that were just written stalls the processor
+    decode(decoder, *value);
+    if (decoder.failed()) value.reset();
+    return value;
 }
 
 template <class T>

@@ -42,8 +42,7 @@ void decode_if_present(Decoder& in, T& value) {
 
 void encode(std::string& out, const QuorumPacket& packet) {
     Encoder encoder(out);
-    encode(encoder, packet.type);
-    encode(encoder, packet.zxid);
+    encode_fields(encoder, packet.type, packet.zxid);
     encode(encoder, packet.data.nullable_view());
     encode(encoder, packet.identities);
 }
@@ -119,10 +118,9 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
 
 Bytes encoded_request(const ForwardedRequest& request) {
     std::string out;
+    out.reserve(sizeof request.session + sizeof request.xid + sizeof request.op + request.body.size());
     Encoder encoder(out);
-    encode(encoder, request.session);
-    encode(encoder, request.xid);
-    encode(encoder, request.op);
+    encode_fields(encoder, request.session, request.xid, request.op);
     encoder.put_raw(request.body);
     return Bytes::copy_of(out);
 }

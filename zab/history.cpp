@@ -10,6 +10,7 @@ namespace {
 
 /// Memory that a record takes besides its transaction.
 constexpr std::size_t kRecordBytes = sizeof(LogRecord) + 16;
+constexpr std::size_t kRecordsAhead = 8;
 
 std::size_t bytes_of(const LogRecord& record) { return record.txn.size() + kRecordBytes; }
 
@@ -82,6 +83,7 @@ void History::trim(std::size_t bytes_max, Zxid up_to) {
         window_begin_ = window_.front().zxid;
         window_bytes_ -= bytes_of(window_.front());
         window_.pop_front();
+        if (window_.size() > kRecordsAhead) window_[kRecordsAhead].txn.prefetch();  // the window exceeds the caches
     }
     check_window();
 }

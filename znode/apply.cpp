@@ -4,6 +4,7 @@
 #include "wire/jute.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
+#include "znode/prefetch.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -18,6 +19,7 @@ namespace {
 using wire::ErrorCode;
 using wire::EventType;
 using wire::OpCode;
+using Of = NodeChange::Of;
 
 /// create, create2, createContainer or createTTL: they differ only in the owner.
 struct CreateNode {
@@ -41,8 +43,11 @@ struct TypedOperation {
 
 template <class Txn>
 std::optional<Operation> decode_as(std::string_view body) {
-    auto txn = wire::decoded<Txn>(body);
-    return txn ? std::optional<Operation>(std::move(*txn)) : std::nullopt;
+    std::optional<Operation> operation(std::in_place, std::in_place_type<Txn>);
+    wire::Decoder in(body);
+    wire::decode(in, std::get<Txn>(*operation));
+    if (in.failed()) operation.reset();
+    return operation;
 }
 
 std::optional<Operation> decode_create(OpCode type, std::string_view body, SessionId session) {
@@ -116,12 +121,21 @@ std::optional<std::vector<TypedOperation>> decode_multi(std::string_view body, S
 
 // --- Applying --------------------------------------------------------------------------------------------------------
 
+void prefetch_nodes(const std::vector<TypedOperation>& operations, const Tree& tree) {
+    Prefetch nodes(tree);
+    const auto add = [&](const auto& txn) {
+        if constexpr (requires { txn.path; }) nodes.add(txn.path);
+    };
+    for (const auto& entry : operations) std::visit(add, entry.operation);
+    nodes.run();
+}
+
 /// Applies one transaction.
 class Step {
 public:
     Step(const wire::TxnHeader& header, State& state, Changes& changes, Fit fit)
         : header_(header), state_(state), tree_(state.tree), changes_(changes), fuzzy_(fit == Fit::kFuzzy) {
-        state_.acls.release_unused(changes_.images.acls);
+        state_.acls.release_unused(changes_.acls);
     }
 
     void perform(OpCode type, const Operation& operation) {
@@ -140,12 +154,7 @@ public:
         }
     }
 
-    void finish() {
-        state_.acls.append_new(changes_.images.acls);
-        changes_.images.zxid = header_.zxid;
-        changes_.images.digest = tree_.digest();
-        changes_.images.next_node = tree_.next_id();
-    }
+    void finish() { state_.acls.append_new(changes_.acls); }
 
 private:
     void on(const CreateNode& create, OperationResult& result);
@@ -163,15 +172,7 @@ private:
     [[nodiscard]] bool make_room(std::string_view path);
     void remove_if_exists(std::string_view path);
     void remove_below(std::string_view path);
-    void image(const Node& node) { changes_.images.nodes.push_back({.record = tree_.record_of(node), .data = {}}); }
-    void image_with_data(const Node& node) {
-        changes_.images.nodes.push_back({.record = tree_.record_of(node), .data_changed = true, .data = node.data});
-    }
-    void image_of_deletion(NodeId id) {
-        auto& image = changes_.images.nodes.emplace_back();
-        image.record.id = id;
-        image.deleted = true;
-    }
+    void changed(const Node& node, Of of = Of::kRecord) { changes_.nodes.push_back({&node, node.id, of}); }
     void trigger(EventType type, std::string_view path, AclId acl) { changes_.triggers.push_back({type, path, acl}); }
 
     void count(std::string_view path, QuotaDelta delta);
@@ -204,8 +205,8 @@ void Step::on(const CreateNode& create, OperationResult& result) {
     result.path = txn.path;
     result.stat = stat_of(node);
     const Node& parent = tree_.at(node.parent);
-    image(parent);
-    image_with_data(node);
+    changed(parent);
+    changed(node, Of::kCreation);
     trigger(EventType::kNodeCreated, txn.path, node.acl);
     trigger(EventType::kNodeChildrenChanged, parent_path(txn.path), parent.acl);
     count(txn.path, {.count = 1, .bytes = data_bytes(node)});
@@ -223,10 +224,10 @@ void Step::remove(std::string_view path) {
 void Step::remove_node(const Node& node, std::string_view path) {
     const Node& parent = tree_.at(node.parent);
     const QuotaDelta usage{.count = 1, .bytes = data_bytes(node)};
-    image_of_deletion(node.id);
+    changed(node, Of::kDeletion);
     state_.acls.release(node.acl);
     tree_.remove(path, header_.zxid);
-    image(parent);
+    changed(parent);
     count(path, -usage);
     if (const auto quota = quota_node(path)) quota_node_removed(*quota);
 }
@@ -236,14 +237,14 @@ void Step::on(const wire::SetDataTxn& txn, OperationResult& result) {
     const auto bytes_before = tree_.approximate_bytes();
     const Node& node = tree_.set_data({
         .path = txn.path,
-        .data = Bytes::copy_of(txn.data),
+        .data = txn.data,
         .version = txn.version,
         .zxid = header_.zxid,
         .time_ms = header_.time_ms,
     });
     result.stat = stat_of(node);
     result.data = txn.data.value_or("");
-    image_with_data(node);
+    changed(node, Of::kData);
     trigger(EventType::kNodeDataChanged, txn.path, node.acl);
     count(txn.path, {.bytes = static_cast<std::int64_t>(tree_.approximate_bytes() - bytes_before)});
 }
@@ -256,7 +257,7 @@ void Step::on(const wire::SetAclTxn& txn, OperationResult& result) {
     const Node& node = tree_.set_acl(txn.path, state_.acls.intern(txn.acl), txn.version);
     state_.acls.release(acl_before);
     result.stat = stat_of(node);
-    image(node);
+    changed(node);
 }
 
 void Step::on(const wire::CloseSessionTxn& txn, OperationResult&) {
@@ -269,7 +270,7 @@ void Step::on(const wire::CloseSessionTxn& txn, OperationResult&) {
     for (const auto path : txn.ephemerals) {
         const Node* node = tree_.find(path);
         ZABD_ASSERT(node);
-        ZABD_ASSERT(node->owner == static_cast<std::int64_t>(header_.session));
+        ZABD_ASSERT(node->owner() == static_cast<std::int64_t>(header_.session));
         remove(path);
     }
 }
@@ -290,7 +291,7 @@ bool has_parent(std::string_view path) {
 bool Step::make_room(std::string_view path) {
     if (!has_parent(path)) return false;
     const Node* parent = tree_.find(parent_path(path));
-    if (!parent || kind_of(parent->owner) == Kind::kEphemeral) return false;
+    if (!parent || kind_of(parent->owner()) == Kind::kEphemeral) return false;
     if (!tree_.find(path)) return true;
     remove_below(path);
     remove_node(*tree_.find(path), path);
@@ -304,7 +305,7 @@ void Step::remove_if_exists(std::string_view path) {
         return remove(path);
     }
     const auto above = parent_path(path);
-    if (tree_.find(above)) image(tree_.raise_pzxid(above, header_.zxid));
+    if (tree_.find(above)) changed(tree_.raise_pzxid(above, header_.zxid));
 }
 
 void Step::remove_below(std::string_view path) {
@@ -343,7 +344,7 @@ void Step::refresh_stats(std::optional<std::string_view> quota_path) {
     if (!tree_.find(path)) return;
     const auto usage = state_.quotas.usage(tree_, *quota_path);
     const auto text = usage_text(usage.count, usage.bytes);
-    image_with_data(tree_.refresh_data(path, Bytes::copy_of(std::string_view(text))));
+    changed(tree_.refresh_data(path, text), Of::kData);
 }
 
 }  // namespace
@@ -385,12 +386,8 @@ void State::check_invariants() const {
 }
 
 void Changes::clear() {
-    images.zxid = {};
-    images.digest = 0;
-    images.next_node = NodeId::kRoot;
-    images.nodes.clear();
-    images.sessions.clear();
-    images.acls.clear();
+    nodes.clear();
+    acls.clear();
     triggers.clear();
     results.clear();
     paths.clear();
@@ -412,6 +409,7 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
         if (failed) {
             step.report_errors(*operations);
         } else {
+            prefetch_nodes(*operations, state.tree);
             for (const auto& [type, operation] : *operations) step.perform(type, operation);
         }
         step.finish();

@@ -16,6 +16,7 @@
 #include "wire/stat.hpp"
 #include "wire/txns.hpp"
 #include "znode/acl_table.hpp"
+#include "znode/changed_nodes.hpp"
 #include "znode/quota.hpp"
 #include "znode/tree.hpp"
 
@@ -43,7 +44,8 @@ struct OperationResult {
 };
 
 struct Changes {
-    StateImages images;  // the caller adds the sessions
+    std::vector<NodeChange> nodes;
+    std::vector<AclImage> acls;
     std::vector<Trigger> triggers;
     std::vector<OperationResult> results;  // exactly one, except for a multi
     std::vector<std::string> paths;        // of triggers whose paths are not in the transaction

@@ -1,13 +1,18 @@
-// A znode in the tree. It takes two cache lines; looking up a path reads only the first one.
+// A znode in the tree.
+//
+// Memory    A node takes one cache line, and looking up a path reads no other. That is all for a plain node: a
+//           persistent one that has not changed since its creation and never had a child. Most of its stat follows
+//           from czxid and ctime. All other nodes have a second line, their NodeDetails.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
 #include "wire/stat.hpp"
+#include "znode/node_name.hpp"
 
 #include <cstdint>
-#include <cstring>
 #include <string_view>
 
 namespace zabd::znode {
@@ -16,72 +21,83 @@ namespace zabd::znode {
 using Slot = std::uint32_t;
 inline constexpr Slot kNoSlot = 0xffffffff;
 
-/// The last component of a path. Names of up to 20 bytes, which most are, need no heap memory.
-class NodeName {
-public:
-    NodeName() = default;
-    explicit NodeName(std::string_view text) : size_(static_cast<std::uint32_t>(text.size())) {
-        char* chars = inline_;
-        if (on_heap()) {
-            chars = new char[size_];
-            std::memcpy(inline_, &chars, sizeof chars);
-        }
-        std::memcpy(chars, text.data(), size_);
-    }
-    NodeName(NodeName&& other) noexcept { swap(other); }
-    NodeName& operator=(NodeName other) noexcept {
-        swap(other);
-        return *this;
-    }
-    ~NodeName() {
-        if (on_heap()) delete[] view().data();
-    }
-
-    [[nodiscard]] std::string_view view() const {
-        const char* chars = inline_;
-        if (on_heap()) std::memcpy(&chars, inline_, sizeof chars);
-        return {chars, size_};
-    }
-
-private:
-    static constexpr std::size_t kInlineBytes = 20;
-
-    [[nodiscard]] bool on_heap() const { return size_ > kInlineBytes; }
-    void swap(NodeName& other) noexcept {
-        std::swap(size_, other.size_);
-        std::swap(inline_, other.inline_);
-    }
-
-    std::uint32_t size_ = 0;
-    char inline_[kInlineBytes] = {};  // the characters, or a pointer to them
-};
-
-/// Anybody may read it; only Tree writes it. Siblings are in order of creation.
-struct alignas(64) Node {
-    NodeName node_name;
-    Slot parent = kNoSlot;  // kNoSlot for the root
-    Slot first_child = kNoSlot;
-    Slot next_sibling = kNoSlot;      // kNoSlot for the last one. In a free slot: the next free slot
-    Slot previous_sibling = kNoSlot;  // for the first child: the last one, after which new children go
-    std::uint32_t child_count = 0;
-    AclId acl = AclId::kOpen;
-    Bytes data;
-    std::uint32_t content_crc = 0;  // CRC-32 of path and data. The digest continues it over the stat
-    std::int32_t creations = 0;     // children ever created; gives the sequence numbers
-
-    Zxid czxid;
+struct NodeDetails {
     Zxid mzxid;
     Zxid pzxid;
     std::int64_t ctime_ms = 0;
     std::int64_t mtime_ms = 0;
     std::int64_t owner = 0;  // encoded, see owner.hpp
-    NodeId id = NodeId::kNone;
     std::int32_t version = 0;
     std::int32_t aversion = 0;
+    std::int32_t creations = 0;  // children ever created; gives the sequence numbers
+    std::uint32_t child_count = 0;
+    Slot first_child = kNoSlot;
+    std::uint32_t digest = 0;  // see digest.hpp
+
+    friend bool operator==(const NodeDetails&, const NodeDetails&) = default;
+};
+static_assert(sizeof(NodeDetails) == 64);
+
+/// Anybody may read it; only Tree writes it. Siblings are in order of creation.
+class alignas(64) Node {
+public:
+    Node() = default;
+    Node(const Node&) = delete;
+    Node& operator=(const Node&) = delete;
+    ~Node() {
+        if (!plain_) delete details_;
+    }
 
     [[nodiscard]] std::string_view name() const { return node_name.view(); }
+    [[nodiscard]] Zxid mzxid() const { return details().mzxid; }
+    [[nodiscard]] Zxid pzxid() const { return details().pzxid; }
+    [[nodiscard]] std::int64_t ctime_ms() const { return details().ctime_ms; }
+    [[nodiscard]] std::int64_t mtime_ms() const { return details().mtime_ms; }
+    [[nodiscard]] std::int64_t owner() const { return details().owner; }
+    [[nodiscard]] std::int32_t version() const { return details().version; }
+    [[nodiscard]] std::int32_t aversion() const { return details().aversion; }
+    [[nodiscard]] std::int32_t creations() const { return details().creations; }
+    [[nodiscard]] std::uint32_t child_count() const { return details().child_count; }
+    [[nodiscard]] Slot first_child() const { return details().first_child; }
+    [[nodiscard]] bool plain() const { return plain_; }
+    /// Those of a plain node have no digest.
+    [[nodiscard]] NodeDetails details() const {
+        if (!plain_) return *details_;
+        return {.mzxid = czxid, .pzxid = czxid, .ctime_ms = ctime_ms_, .mtime_ms = ctime_ms_};
+    }
+    void prefetch_parts() const {
+        data.prefetch();
+        if (!plain_) prefetch(details_);
+    }
+
+    Bytes data;
+    NodeId id = NodeId::kNone;  // kNone in a free slot
+    Zxid czxid;
+    Slot parent = kNoSlot;            // kNoSlot for the root
+    Slot next_sibling = kNoSlot;      // kNoSlot for the last one. In a free slot: the next free slot
+    Slot previous_sibling = kNoSlot;  // for the first child: the last one, after which new children go
+    AclId acl = AclId::kOpen;
+    NodeName node_name;
+
+private:
+    friend class ChangedNodes;
+    friend class Tree;
+
+    void add_details(const NodeDetails& details) {
+        ZABD_ASSERT(plain_);
+        details_ = new NodeDetails(details);
+        plain_ = false;
+    }
+
+    bool plain_ : 1 = true;
+    mutable bool changed_ : 1 = false;  // this and the next are marks of ChangedNodes
+    mutable bool data_changed_ : 1 = false;
+    union {
+        std::int64_t ctime_ms_ = 0;  // of a plain node
+        NodeDetails* details_;       // of any other; owned
+    };
 };
-static_assert(sizeof(Node) == 128);
+static_assert(sizeof(Node) == 64);
 
 [[nodiscard]] wire::Stat stat_of(const Node& node);
 

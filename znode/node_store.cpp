@@ -2,6 +2,8 @@
 
 #include "base/assert.hpp"
 
+#include <cstring>
+#include <memory>
 #include <utility>
 
 namespace zabd::znode {
@@ -72,19 +74,20 @@ Slot NodeStore::add(const HashedPath& path, Slot parent, std::string_view name) 
 void NodeStore::remove(const HashedPath& path, Slot slot) {
     index_.remove(path.hash, slot);
     Node& node = at(slot);
-    node = Node{};
+    std::destroy_at(&node);
+    std::construct_at(&node);
     node.next_sibling = std::exchange(first_free_, slot);
 }
 
 bool NodeStore::has_path(const Node& node, std::string_view path) const {
+    auto end = path.size();
     for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
-        const auto name = level->name();
-        if (!path.ends_with(name)) return false;
-        path.remove_suffix(name.size());
-        if (!path.ends_with('/')) return false;
-        path.remove_suffix(1);
+        const auto size = level->name().size();
+        if (size >= end || !level->node_name.is_in(path, end - size)) return false;
+        end -= size + 1;
+        if (path[end] != '/') return false;
     }
-    return path.empty();
+    return end == 0;
 }
 
 Slot NodeStore::allocate_slot() {

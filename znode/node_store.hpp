@@ -41,6 +41,11 @@ public:
     void remove(const HashedPath& path, Slot slot);
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
+    /// Some node whose path has this hash, or nullptr. Reads no node.
+    [[nodiscard]] const Node* guess(std::uint32_t hash) const {
+        const Slot slot = index_.find(hash, [](Slot) { return true; });
+        return slot == kNoSlot ? nullptr : &at(slot);
+    }
     void reserve(std::size_t nodes) { index_.reserve(nodes); }
 
     void for_each(auto visit) const {

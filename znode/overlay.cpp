@@ -10,16 +10,18 @@ namespace zabd::znode {
 
 namespace {
 
+constexpr std::size_t kEntriesAhead = 3;
+
 PendingNode pending(const Node& node) {
     PendingNode result;
     result.exists = true;
-    result.owner = node.owner;
-    result.version = node.version;
-    result.creations = node.creations;
-    result.aversion = node.aversion;
-    result.child_count = node.child_count;
+    result.owner = node.owner();
+    result.version = node.version();
+    result.creations = node.creations();
+    result.aversion = node.aversion();
+    result.child_count = node.child_count();
     result.data_bytes = static_cast<std::int64_t>(node.data.size());
-    result.mtime_ms = node.mtime_ms;
+    result.mtime_ms = node.mtime_ms();
     result.acl = node.acl;
     return result;
 }
@@ -95,10 +97,11 @@ void Overlay::put(const HashedPath& path, PendingNode node) {
 Slot Overlay::add(const HashedPath& path, PendingNode node) {
     auto slot = static_cast<Slot>(entries_.size());
     if (free_.empty()) {
-        entries_.emplace_back();
+        entries_.grow();
     } else {
         slot = free_.back();
         free_.pop_back();
+        if (!free_.empty()) prefetch_entry(free_.back());
     }
     auto& entry = entries_[slot];
     entry.path = path.path;
@@ -115,6 +118,11 @@ void Overlay::erase(Slot slot) {
     index_.remove(entry.hash, slot);
     entry.change = {};
     free_.push_back(slot);
+}
+
+void Overlay::prefetch_entry(Slot slot) const {
+    zabd::prefetch(&entries_[slot]);
+    zabd::prefetch(&entries_[slot].change.node.acl_in_flight);
 }
 
 void Overlay::commit() {
@@ -145,6 +153,7 @@ void Overlay::applied(Zxid zxid) {
         const auto [changed_by, slot] = in_flight_.front();
         if (entries_[slot].change.zxid == changed_by) erase(slot);
         in_flight_.pop_front();
+        if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
 }
 
@@ -153,7 +162,7 @@ void Overlay::clear() {
     in_flight_.clear();
     ephemerals_.clear();
     ephemeral_bytes_.clear();
-    entries_.clear();
+    entries_ = {};
     free_.clear();
     index_ = {};
 }

@@ -50,6 +50,8 @@ public:
 
     /// nullopt if the node will not exist.
     [[nodiscard]] std::optional<PendingNode> find(const HashedPath& path) const;
+    /// find(path) will be called soon.
+    void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
     /// Valid until the next change of the overlay or the state.
     [[nodiscard]] const wire::AclList& acl_of(const PendingNode& node) const;
 
@@ -81,7 +83,7 @@ private:
         PendingNode node;
     };
     /// Does not move until it is erased. Then its slot, and the memory of its path, are reused.
-    struct Entry {
+    struct alignas(64) Entry {
         std::string path;
         std::uint32_t hash = 0;
         Change change;
@@ -99,9 +101,10 @@ private:
     void index(const Entry& entry);
     void unindex(const Entry& entry);
     void erase(Slot slot);
+    void prefetch_entry(Slot slot) const;
 
     const State& state_;
-    std::deque<Entry> entries_;
+    StableArray<Entry> entries_;
     std::vector<Slot> free_;
     PathIndex index_;                              // of entries_
     std::deque<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()

@@ -25,11 +25,11 @@ void PathIndex::add(std::uint32_t hash, Slot slot) {
 void PathIndex::put(Bucket& home_bucket, Entry entry) {
     auto* bucket = &home_bucket;
     while (bucket->overflow != kNone) bucket = &overflows_[bucket->overflow];
-    if (bucket->count == bucket->entries.size()) {
+    if (bucket->count == bucket->slots.size()) {
         bucket->overflow = allocate_overflow();
         bucket = &overflows_[bucket->overflow];
     }
-    bucket->entries[bucket->count++] = entry;
+    bucket->set(bucket->count++, entry);
 }
 
 std::uint32_t PathIndex::allocate_overflow() {
@@ -42,19 +42,20 @@ std::uint32_t PathIndex::allocate_overflow() {
 
 /// Replaces the removed entry by the last one of the chain, so that only the last bucket has free places.
 void PathIndex::remove(std::uint32_t hash, Slot slot) {
-    Entry* gone = nullptr;
+    Bucket* holder = nullptr;
+    std::uint32_t place = 0;
     std::uint32_t* link = nullptr;  // to the last bucket; nullptr if that is the home bucket
     auto* bucket = &buckets_[bucket_of(hash)];
     for (;;) {
-        for (std::uint32_t i = 0; i < bucket->count; ++i)
-            if (bucket->entries[i].slot == slot) gone = &bucket->entries[i];
+        for (auto places = bucket->places_of(hash); places != 0; places &= places - 1)
+            if (const auto i = std::countr_zero(places); bucket->slots[i] == slot) holder = bucket, place = i;
         if (bucket->overflow == kNone) break;
         link = &bucket->overflow;
         bucket = &overflows_[*link];
     }
-    ZABD_ASSERT(gone);
+    ZABD_ASSERT(holder);
     ZABD_ASSERT(bucket->count > 0);
-    *gone = bucket->entries[--bucket->count];
+    holder->set(place, bucket->pop());
     if (bucket->count == 0 && link) bucket->overflow = std::exchange(free_overflow_, std::exchange(*link, kNone));
     --size_;
 }
@@ -64,14 +65,13 @@ void PathIndex::split_one_bucket() {
     auto& from = buckets_[buckets_.size() & low_mask_];
     buckets_.grow();
     if (buckets_.size() == 2 * (low_mask_ + 1)) low_mask_ = 2 * low_mask_ + 1;
-    __builtin_prefetch(&buckets_[buckets_.size() & low_mask_]);
+    zabd::prefetch(&buckets_[buckets_.size() & low_mask_]);
 
-    moving_.assign(from.entries.begin(), from.entries.begin() + from.count);
-    from.count = 0;
+    moving_.clear();
+    while (from.count != 0) moving_.push_back(from.pop());
     for (auto i = std::exchange(from.overflow, kNone); i != kNone;) {
         auto& bucket = overflows_[i];
-        moving_.insert(moving_.end(), bucket.entries.begin(), bucket.entries.begin() + bucket.count);
-        bucket.count = 0;
+        while (bucket.count != 0) moving_.push_back(bucket.pop());
         i = std::exchange(bucket.overflow, std::exchange(free_overflow_, i));
     }
     for (const auto& entry : moving_) put(buckets_[bucket_of(entry.hash)], entry);

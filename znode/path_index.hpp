@@ -6,10 +6,12 @@
 // Contract  stores hashes, not paths: the caller of find() chooses among the slots with the same hash.
 #pragma once
 
+#include "base/prefetch.hpp"
 #include "znode/node.hpp"
 #include "znode/stable_array.hpp"
 
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -26,10 +28,8 @@ public:
     template <class Predicate>
     [[nodiscard]] Slot find(std::uint32_t hash, Predicate is_it) const {
         for (const auto* bucket = &buckets_[bucket_of(hash)]; bucket; bucket = next(*bucket)) {
-            for (std::uint32_t i = 0; i < bucket->count; ++i) {
-                const auto& entry = bucket->entries[i];
-                if (entry.hash == hash && is_it(entry.slot)) return entry.slot;
-            }
+            for (auto places = bucket->places_of(hash); places != 0; places &= places - 1)
+                if (const Slot slot = bucket->slots[std::countr_zero(places)]; is_it(slot)) return slot;
         }
         return kNoSlot;
     }
@@ -39,7 +39,7 @@ public:
     /// The entry must exist.
     void remove(std::uint32_t hash, Slot slot);
     /// find(hash) will be called soon.
-    void prefetch(std::uint32_t hash) const { __builtin_prefetch(&buckets_[bucket_of(hash)]); }
+    void prefetch(std::uint32_t hash) const { zabd::prefetch(&buckets_[bucket_of(hash)]); }
 
     [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -49,9 +49,20 @@ private:
         Slot slot;
     };
     struct alignas(64) Bucket {
-        std::array<Entry, 7> entries;
+        std::array<std::uint32_t, 7> hashes;
         std::uint32_t count = 0;
+        std::array<Slot, 7> slots;
         std::uint32_t overflow = kNone;  // index of the next bucket; only a full one has it, and it is not empty
+
+        /// A bit for each entry with this hash. It has no branch, because the processor could not foresee any.
+        [[nodiscard]] unsigned places_of(std::uint32_t hash) const {
+            unsigned places = 0;
+#pragma GCC unroll 7
+            for (std::size_t i = hashes.size(); i > 0; --i) places = 2 * places + (hashes[i - 1] == hash ? 1 : 0);
+            return places & ((1u << count) - 1);
+        }
+        void set(std::uint32_t place, Entry entry) { hashes[place] = entry.hash, slots[place] = entry.slot; }
+        Entry pop() { return --count, Entry{hashes[count], slots[count]}; }
     };
     static_assert(sizeof(Bucket) == 64);
     static constexpr std::uint32_t kNone = 0xffffffff;

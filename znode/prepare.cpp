@@ -5,6 +5,7 @@
 #include "wire/txns.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
+#include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
 
 #include <map>
@@ -55,6 +56,13 @@ T next(wire::Decoder& in) {
     return record;
 }
 
+template <class T>
+Request next_request(wire::Decoder& in) {
+    Request request(std::in_place_type<T>);
+    wire::decode(in, std::get<T>(request));
+    return request;
+}
+
 Creation next_ttl_creation(wire::Decoder& in) {
     auto record = next<wire::CreateTtlRequest>(in);
     return {{record.path, record.data, std::move(record.acl), record.mode}, record.ttl_ms};
@@ -68,10 +76,10 @@ RequestedOperation next_operation(OpCode op, wire::Decoder& in) {
         case OpCode::kCreateContainer: return {op, Creation{next<wire::CreateRequest>(in)}};
         case OpCode::kCreateTtl: return {op, next_ttl_creation(in)};
         case OpCode::kDelete:
-        case OpCode::kCheck: return {op, next<wire::VersionedRequest>(in)};
-        case OpCode::kSetData: return {op, next<wire::SetDataRequest>(in)};
-        case OpCode::kSetAcl: return {op, next<wire::SetAclRequest>(in)};
-        case OpCode::kDeleteContainer: return {op, next<wire::PathRequest>(in)};
+        case OpCode::kCheck: return {op, next_request<wire::VersionedRequest>(in)};
+        case OpCode::kSetData: return {op, next_request<wire::SetDataRequest>(in)};
+        case OpCode::kSetAcl: return {op, next_request<wire::SetAclRequest>(in)};
+        case OpCode::kDeleteContainer: return {op, next_request<wire::PathRequest>(in)};
         default: in.fail(); return {};
     }
 }
@@ -145,6 +153,7 @@ public:
     ErrorCode run(RequestedOperation& operation, std::string& body) {
         return std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
     }
+    void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
     [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
 
 private:
@@ -175,6 +184,15 @@ private:
     };
     std::map<std::pair<const AclList*, std::int32_t>, Verdict> verdicts_;
 };
+
+void Checker::prefetch_nodes(const std::vector<RequestedOperation>& operations) const {
+    Prefetch nodes(state_.tree);
+    const auto add = [&](const auto& request) {
+        if constexpr (requires { request.path; }) nodes.add(request.path, &overlay_);
+    };
+    for (const auto& operation : operations) std::visit(add, operation.request);
+    nodes.run();
+}
 
 ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     const auto& request = creation.node;
@@ -309,7 +327,7 @@ std::int64_t Checker::owner_of(OpCode op, const Creation& creation) const {
 
 bool Checker::may(std::int32_t permission, const PendingNode& node) {
     constexpr std::size_t kLong = 32;
-    if (!options_.check_acls) return true;
+    if (!options_.check_acls || (!node.acl_in_flight && node.acl == AclId::kOpen)) return true;
     const auto& list = overlay_.acl_of(node);
     if (list.size() < kLong) return allowed(list, permission, context_.identities);
     const auto [verdict, first] = verdicts_.try_emplace({&list, permission});
@@ -354,6 +372,7 @@ ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, s
                     std::string& txn) {
     auto operations = decode_multi(request);
     if (!operations) return ErrorCode::kMarshallingError;
+    checker.prefetch_nodes(*operations);
     const auto begin = txn.size();
     put(static_cast<std::int32_t>(operations->size()), txn);  // a wire::MultiTxn, written piece by piece
     std::size_t body_bytes = 0;

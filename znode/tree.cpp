@@ -1,14 +1,11 @@
 #include "znode/tree.hpp"
 
 #include "base/assert.hpp"
-#include "wire/jute.hpp"
+#include "znode/digest.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
-#include <libdeflate.h>
-
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 
@@ -16,38 +13,19 @@ namespace zabd::znode {
 
 namespace {
 
-/// The path as it is hashed and digested: there the root's path is "".
-std::string_view inner_path(std::string_view path) { return path == kRootPath ? std::string_view() : path; }
-
-bool in_digest(std::string_view path) { return !path.starts_with("/zookeeper/"); }
-
-std::uint32_t crc_of(std::uint32_t crc, const void* bytes, std::size_t count) {
-    if (count == 0) return crc;  // for a null pointer, libdeflate would begin a new CRC
-    return libdeflate_crc32(crc, bytes, count);
-}
-
-std::uint32_t content_crc(std::string_view path, std::string_view data) {
-    return crc_of(crc_of(0, path.data(), path.size()), data.data(), data.size());
-}
-
-std::uint64_t digest_of(const Node& node, std::string_view path) {
-    if (!in_digest(path)) return 0;
-    std::array<char, 6 * sizeof(std::int64_t) + 3 * sizeof(std::int32_t)> stat;
-    wire::InPlaceEncoder out(stat.data());
-    wire::encode_fields(out, node.czxid, node.mzxid, node.pzxid, node.ctime_ms, node.mtime_ms, node.version,
-                        node.creations, node.aversion, node.owner);
-    return crc_of(node.content_crc, stat.data(), stat.size());
+std::uint32_t digest_of(const Node& node, std::string_view path) {
+    return node.plain() ? compute_digest(node, path) : node.details().digest;
 }
 
 bool reapable(const Node& node) {
-    const auto kind = kind_of(node.owner);
+    const auto kind = kind_of(node.owner());
     return kind == Kind::kContainer || kind == Kind::kTtl;
 }
 
 /// Key in Tree::ephemerals_; nullopt for other kinds of nodes.
 std::optional<std::pair<SessionId, NodeId>> ephemeral_key(const Node& node) {
-    if (kind_of(node.owner) != Kind::kEphemeral) return std::nullopt;
-    return std::pair(static_cast<SessionId>(node.owner), node.id);
+    if (kind_of(node.owner()) != Kind::kEphemeral) return std::nullopt;
+    return std::pair(static_cast<SessionId>(node.owner()), node.id);
 }
 
 constexpr NodeId kLastId{~std::uint64_t{0}};
@@ -61,19 +39,19 @@ NodeId after(NodeId id) { return static_cast<NodeId>(static_cast<std::uint64_t>(
 }  // namespace
 
 wire::Stat stat_of(const Node& node) {
-    const auto cversion = 2 * static_cast<std::uint32_t>(node.creations) - node.child_count;  // wraps, as in Java
+    const auto cversion = 2 * static_cast<std::uint32_t>(node.creations()) - node.child_count();  // wraps, as in Java
     return {
         .czxid = node.czxid,
-        .mzxid = node.mzxid,
-        .ctime = node.ctime_ms,
-        .mtime = node.mtime_ms,
-        .version = node.version,
+        .mzxid = node.mzxid(),
+        .ctime = node.ctime_ms(),
+        .mtime = node.mtime_ms(),
+        .version = node.version(),
         .cversion = static_cast<std::int32_t>(cversion),
-        .aversion = node.aversion,
-        .ephemeral_owner = visible_owner(node.owner),
+        .aversion = node.aversion(),
+        .ephemeral_owner = visible_owner(node.owner()),
         .data_length = static_cast<std::int32_t>(node.data.size()),
-        .num_children = static_cast<std::int32_t>(node.child_count),
-        .pzxid = node.pzxid,
+        .num_children = static_cast<std::int32_t>(node.child_count()),
+        .pzxid = node.pzxid(),
     };
 }
 
@@ -81,14 +59,13 @@ wire::Stat stat_of(const Node& node) {
 
 Tree::Tree(AclId config_acl) {
     for (const auto path : {kRootPath, kSystemPath, kQuotaPath, kConfigPath}) {
-        const Slot slot = insert(path, path == kRootPath ? kNoSlot : slot_of(parent_path(path)), next_id_);
-        Node& node = store_.at(slot);
-        if (path == kConfigPath) {
-            node.acl = config_acl;
-            node.aversion = -1;  // as in ZooKeeper
-        }
-        set_content(node, path, Bytes::copy_of(std::string_view()));
-        count(slot, path);
+        const bool config = path == kConfigPath;
+        add(path, path == kRootPath ? kNoSlot : slot_of(parent_path(path)),
+            {.id = next_id_,
+             .czxid{},
+             .acl = config ? config_acl : AclId::kOpen,
+             .details{.mzxid{}, .pzxid{}, .aversion = config ? -1 : 0},  // as in ZooKeeper
+             .data = Bytes::copy_of(std::string_view())});
     }
 }
 
@@ -123,15 +100,15 @@ void Tree::write_path(const Node& node, std::string& path) const {
 }
 
 void Tree::for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const {
-    for (Slot slot = node.first_child; slot != kNoSlot; slot = at(slot).next_sibling) visit(at(slot));
+    for (Slot slot = node.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) visit(at(slot));
 }
 
 void Tree::for_each_in_subtree(const Node& top, const std::function<void(const Node&)>& visit) const {
     const Node* node = &top;
     for (;;) {
         visit(*node);
-        if (node->first_child != kNoSlot) {
-            node = &at(node->first_child);
+        if (node->first_child() != kNoSlot) {
+            node = &at(node->first_child());
             continue;
         }
         while (node != &top && node->next_sibling == kNoSlot) node = &at(node->parent);
@@ -180,14 +157,14 @@ NodeRecord Tree::record_of(const Node& node) const {
         .parent = node.parent == kNoSlot ? NodeId::kNone : at(node.parent).id,
         .name = std::string(node.name()),
         .czxid = node.czxid,
-        .mzxid = node.mzxid,
-        .pzxid = node.pzxid,
-        .ctime_ms = node.ctime_ms,
-        .mtime_ms = node.mtime_ms,
-        .version = node.version,
-        .creations = node.creations,
-        .aversion = node.aversion,
-        .owner = node.owner,
+        .mzxid = node.mzxid(),
+        .pzxid = node.pzxid(),
+        .ctime_ms = node.ctime_ms(),
+        .mtime_ms = node.mtime_ms(),
+        .version = node.version(),
+        .creations = node.creations(),
+        .aversion = node.aversion(),
+        .owner = node.owner(),
         .acl = node.acl,
     };
 }
@@ -201,27 +178,29 @@ const Node& Tree::create(Creation creation) {
     const Slot parent_slot = slot_of(parent_path_);
     ZABD_ASSERT(parent_slot != kNoSlot);
     Node& parent = store_.at(parent_slot);
-    ZABD_ASSERT(kind_of(parent.owner) != Kind::kEphemeral);
+    ZABD_ASSERT(kind_of(parent.owner()) != Kind::kEphemeral);
     auto creations = creation.parent_creations;
-    if (creation.parent_may_be_newer && creations == -1) creations = one_more(parent.creations);
-    ZABD_ASSERT(creation.parent_may_be_newer || creations == one_more(parent.creations));
-    if (creations == one_more(parent.creations) || creations > parent.creations) {  // the count may wrap around
-        update(parent, parent_path_, [&] {
-            parent.creations = creations;
-            parent.pzxid = creation.zxid;
+    if (creation.parent_may_be_newer && creations == -1) creations = one_more(parent.creations());
+    ZABD_ASSERT(creation.parent_may_be_newer || creations == one_more(parent.creations()));
+    if (creations == one_more(parent.creations()) || creations > parent.creations()) {  // the count may wrap around
+        update(parent, parent_path_, [&](NodeDetails& details) {
+            details.creations = creations;
+            details.pzxid = creation.zxid;
         });
     }
 
-    const Slot slot = insert(hashed, parent_slot, next_id_);
+    const Slot slot = add(hashed, parent_slot,
+                          {.id = next_id_,
+                           .czxid = creation.zxid,
+                           .acl = creation.acl,
+                           .details{.mzxid = creation.zxid,
+                                    .pzxid = creation.zxid,
+                                    .ctime_ms = creation.time_ms,
+                                    .mtime_ms = creation.time_ms,
+                                    .owner = creation.owner},
+                           .data = std::move(creation.data)});
     ZABD_ASSERT(slot != kNoSlot);
-    Node& node = store_.at(slot);
-    node.acl = creation.acl;
-    node.owner = creation.owner;
-    node.czxid = node.mzxid = node.pzxid = creation.zxid;
-    node.ctime_ms = node.mtime_ms = creation.time_ms;
-    set_content(node, creation.path, std::move(creation.data));
-    count(slot, creation.path);
-    return node;
+    return at(slot);
 }
 
 void Tree::remove(std::string_view path, Zxid zxid) {
@@ -230,45 +209,45 @@ void Tree::remove(std::string_view path, Zxid zxid) {
     ZABD_ASSERT(slot != kNoSlot);
     const Node& node = store_.at(slot);
     ZABD_ASSERT(node.parent != kNoSlot);
-    ZABD_ASSERT(node.first_child == kNoSlot);
+    ZABD_ASSERT(node.first_child() == kNoSlot);
     Node& parent = store_.at(node.parent);
-    update(parent, parent_path(path), [&] { parent.pzxid = std::max(parent.pzxid, zxid); });
+    const auto above = parent_path(path);
+    update(parent, above, [&](NodeDetails& details) { details.pzxid = std::max(details.pzxid, zxid); });
     uncount(node, path);
-    unlink(hashed, slot);
+    unlink(slot, details_of(parent, above));
+    store_.remove(hashed, slot);
 }
 
 const Node& Tree::raise_pzxid(std::string_view path, Zxid zxid) {
     Node& node = existing(path);
-    update(node, path, [&] { node.pzxid = std::max(node.pzxid, zxid); });
+    update(node, path, [&](NodeDetails& details) { details.pzxid = std::max(details.pzxid, zxid); });
     return node;
 }
 
-const Node& Tree::set_data(DataChange change) {
+const Node& Tree::set_data(const DataChange& change) {
     Node& node = existing(change.path);
+    auto& details = details_of(node, change.path);
+    details.version = change.version;
+    details.mzxid = change.zxid;
+    details.mtime_ms = change.time_ms;
     bytes_ -= node.data.size();
-    update(node, change.path, [&] {
-        set_content(node, change.path, std::move(change.data));
-        node.version = change.version;
-        node.mzxid = change.zxid;
-        node.mtime_ms = change.time_ms;
-    });
+    node.data.assign(change.data);
     bytes_ += node.data.size();
+    set_digest(details, compute_digest(node, change.path));
     return node;
 }
 
 const Node& Tree::set_acl(std::string_view path, AclId acl, std::int32_t aversion) {
     Node& node = existing(path);
-    update(node, path, [&] {
-        node.acl = acl;
-        node.aversion = aversion;
-    });
+    node.acl = acl;
+    update(node, path, [&](NodeDetails& details) { details.aversion = aversion; });
     return node;
 }
 
-const Node& Tree::refresh_data(std::string_view path, Bytes data) {
+const Node& Tree::refresh_data(std::string_view path, std::string_view data) {
     const Node& node = existing(path);
     return set_data(
-        {.path = path, .data = std::move(data), .version = node.version, .zxid = node.mzxid, .time_ms = node.mtime_ms});
+        {.path = path, .data = data, .version = node.version(), .zxid = node.mzxid(), .time_ms = node.mtime_ms()});
 }
 
 Node& Tree::existing(std::string_view path) {
@@ -277,55 +256,64 @@ Node& Tree::existing(std::string_view path) {
     return store_.at(slot);
 }
 
-Slot Tree::insert(const HashedPath& path, Slot parent_slot, NodeId id) {
-    ZABD_ASSERT(id >= next_id_);
-    const Slot slot = store_.add(path, parent_slot, base_name(path.path));
-    if (slot == kNoSlot) return slot;
-    next_id_ = after(id);
-    Node& node = store_.at(slot);
-    node.id = id;
-    node.previous_sibling = slot;
-    if (parent_slot == kNoSlot) return slot;
-
-    Node& parent = store_.at(parent_slot);
-    ++parent.child_count;
-    if (parent.first_child == kNoSlot) {
-        parent.first_child = slot;
-    } else {
-        Node& first = store_.at(parent.first_child);
-        node.previous_sibling = std::exchange(first.previous_sibling, slot);
-        store_.at(node.previous_sibling).next_sibling = slot;
+NodeDetails& Tree::details_of(Node& node, std::string_view path) {
+    if (node.plain()) {
+        node.add_details(node.details());
+        node.details_->digest = compute_digest(node, path);
     }
+    return *node.details_;
+}
+
+void Tree::set_digest(NodeDetails& details, std::uint32_t digest) {
+    digest_ -= std::exchange(details.digest, digest);
+    digest_ += digest;
+}
+
+Slot Tree::add(const HashedPath& path, Slot parent, NewNode&& values) {
+    ZABD_ASSERT(values.id >= next_id_);
+    // First the digest, while the processor fetches what store_.prefetch() has asked for.
+    values.details.digest = compute_digest(path.path, values.data.view(), values.czxid, values.details);
+    const Slot slot = store_.add(path, parent, base_name(path.path));
+    if (slot == kNoSlot) return slot;
+    next_id_ = after(values.id);
+    Node& node = store_.at(slot);
+    node.id = values.id;
+    node.czxid = values.czxid;
+    node.acl = values.acl;
+    node.data = std::move(values.data);
+    node.ctime_ms_ = values.details.ctime_ms;
+    auto if_plain = node.details();
+    if_plain.digest = values.details.digest;
+    if (values.details != if_plain) node.add_details(values.details);
+    node.previous_sibling = slot;
+    if (parent != kNoSlot) link(slot, details_of(store_.at(parent), parent_path(path.path)));
+
+    digest_ += values.details.digest;
+    bytes_ += path.path.size() + node.data.size();
+    if (reapable(node)) reapables_.emplace(node.id, slot);
+    if (const auto key = ephemeral_key(node)) ephemerals_.emplace(*key, slot);
     return slot;
 }
 
-void Tree::unlink(const HashedPath& path, Slot slot) {
+void Tree::link(Slot slot, NodeDetails& of_parent) {
+    if (of_parent.child_count++ == 0) return void(of_parent.first_child = slot);
+    const Slot last = std::exchange(store_.at(of_parent.first_child).previous_sibling, slot);
+    store_.at(slot).previous_sibling = last;
+    store_.at(last).next_sibling = slot;
+}
+
+void Tree::unlink(Slot slot, NodeDetails& of_parent) {
     const Node& node = store_.at(slot);
-    Node& parent = store_.at(node.parent);
-    ZABD_ASSERT(parent.child_count > 0);
-    --parent.child_count;
-    if (parent.first_child == slot) {
-        parent.first_child = node.next_sibling;
+    ZABD_ASSERT(of_parent.child_count > 0);
+    --of_parent.child_count;
+    if (of_parent.first_child == slot) {
+        of_parent.first_child = node.next_sibling;
     } else {
         store_.at(node.previous_sibling).next_sibling = node.next_sibling;
     }
     // The first child's previous_sibling is the last child.
-    const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : parent.first_child;
+    const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : of_parent.first_child;
     if (next != kNoSlot) store_.at(next).previous_sibling = node.previous_sibling;
-    store_.remove(path, slot);
-}
-
-void Tree::set_content(Node& node, std::string_view path, Bytes data) {
-    node.content_crc = content_crc(inner_path(path), data.view());
-    node.data = std::move(data);
-}
-
-void Tree::count(Slot slot, std::string_view path) {
-    const Node& node = store_.at(slot);
-    digest_ += digest_of(node, path);
-    bytes_ += path.size() + node.data.size();
-    if (reapable(node)) reapables_.emplace(node.id, slot);
-    if (const auto key = ephemeral_key(node)) ephemerals_.emplace(*key, slot);
 }
 
 void Tree::uncount(const Node& node, std::string_view path) {
@@ -338,9 +326,10 @@ void Tree::uncount(const Node& node, std::string_view path) {
 
 template <class Change>
 void Tree::update(Node& node, std::string_view path, Change change) {
-    digest_ -= digest_of(node, path);
-    change();
-    digest_ += digest_of(node, path);
+    auto& details = details_of(node, path);
+    const auto before = details;
+    change(details);
+    set_digest(details, changed_digest(before, details, path));
 }
 
 // --- Recovery --------------------------------------------------------------------------------------------------------
@@ -365,27 +354,23 @@ bool Tree::restore(const NodeRecord& record, Bytes data) {
         path += record.name;
     }
     const HashedPath hashed(path);
-    store_.prefetch(hashed);  // the index is far larger than the caches: compute the checksum meanwhile
-    const auto crc = content_crc(inner_path(path), data.view());
-    const Slot slot = insert(hashed, root ? kNoSlot : restoring_.parent, record.id);
+    store_.prefetch(hashed);
+    const Slot slot = add(hashed, root ? kNoSlot : restoring_.parent,
+                          {.id = record.id,
+                           .czxid = record.czxid,
+                           .acl = record.acl,
+                           .details{.mzxid = record.mzxid,
+                                    .pzxid = record.pzxid,
+                                    .ctime_ms = record.ctime_ms,
+                                    .mtime_ms = record.mtime_ms,
+                                    .owner = record.owner,
+                                    .version = record.version,
+                                    .aversion = record.aversion,
+                                    .creations = record.creations},
+                           .data = std::move(data)});
     if (slot == kNoSlot) return false;
     ZABD_ASSERT(slot == restoring_.ids.size());
     restoring_.ids.push_back(record.id);
-
-    Node& node = store_.at(slot);
-    node.acl = record.acl;
-    node.owner = record.owner;
-    node.czxid = record.czxid;
-    node.mzxid = record.mzxid;
-    node.pzxid = record.pzxid;
-    node.ctime_ms = record.ctime_ms;
-    node.mtime_ms = record.mtime_ms;
-    node.version = record.version;
-    node.creations = record.creations;
-    node.aversion = record.aversion;
-    node.content_crc = crc;
-    node.data = std::move(data);
-    count(slot, path);
     return true;
 }
 
@@ -401,7 +386,7 @@ bool Tree::find_restored_parent(NodeId id) {
     restoring_.parent = static_cast<Slot>(found - ids.begin());
     write_path(at(restoring_.parent), restoring_.path);
     restoring_.parent_path_size = restoring_.path.size();
-    return kind_of(at(restoring_.parent).owner) != Kind::kEphemeral;
+    return kind_of(at(restoring_.parent).owner()) != Kind::kEphemeral;
 }
 
 void Tree::restore_next_id(NodeId next) {
@@ -423,11 +408,11 @@ void Tree::check_invariants() const {
         const auto path = path_of(node);
         ZABD_ASSERT(find(path) == &node);
         ZABD_ASSERT(node.id < next_id_);
-        ZABD_ASSERT(node.content_crc == content_crc(inner_path(path), node.data.view()));
+        ZABD_ASSERT(digest_of(node, path) == compute_digest(node, path));
         check_children(node);
         if (const auto key = ephemeral_key(node)) {
             ++ephemerals;
-            ZABD_ASSERT(node.first_child == kNoSlot);
+            ZABD_ASSERT(node.first_child() == kNoSlot);
             ZABD_ASSERT(&at(ephemerals_.at(*key)) == &node);
         }
         if (reapable(node)) {
@@ -455,8 +440,8 @@ void Tree::check_children(const Node& parent) const {
         ZABD_ASSERT(!previous || &at(child.previous_sibling) == previous);
         previous = &child;
     });
-    ZABD_ASSERT(count == parent.child_count);
-    ZABD_ASSERT(!previous || &at(at(parent.first_child).previous_sibling) == previous);
+    ZABD_ASSERT(count == parent.child_count());
+    ZABD_ASSERT(!previous || &at(at(parent.first_child()).previous_sibling) == previous);
 }
 
 }  // namespace zabd::znode

@@ -4,9 +4,7 @@
 //           the hash of its path and verified by comparing names up to the root. Children are in order of creation.
 // Changes   are made only by znode/apply and by recovery. Each one updates the digest.
 // Errors    none: callers check first. A missing parent, for example, is a broken invariant.
-// Digest    the sum, mod 2^64, of CRC-32(path, data, czxid, mzxid, pzxid, ctime, mtime, version, creations, aversion,
-//           owner) over all nodes except those below /zookeeper/. The root's path is empty in it. This is ZooKeeper's
-//           version 2.
+// Digest    the sum, mod 2^64, of the digests of all nodes (digest.hpp).
 #pragma once
 
 #include "base/bytes.hpp"
@@ -19,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +37,7 @@ public:
     [[nodiscard]] const Node* find(const HashedPath& path) const;
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { store_.prefetch(path); }
+    [[nodiscard]] const NodeStore& store() const { return store_; }
     [[nodiscard]] const Node& at(Slot slot) const { return store_.at(slot); }
     [[nodiscard]] std::string path_of(const Node& node) const;
     /// In order of creation.
@@ -80,15 +80,15 @@ public:
     const Node& raise_pzxid(std::string_view path, Zxid zxid);
     struct DataChange {
         std::string_view path;
-        Bytes data;
+        std::optional<std::string_view> data;
         std::int32_t version = 0;
         Zxid zxid;
         std::int64_t time_ms = 0;
     };
-    const Node& set_data(DataChange change);
+    const Node& set_data(const DataChange& change);
     const Node& set_acl(std::string_view path, AclId acl, std::int32_t aversion);
     /// For the usage text of a quota: changes the data and no field of the stat.
-    const Node& refresh_data(std::string_view path, Bytes data);
+    const Node& refresh_data(std::string_view path, std::string_view data);
 
     /// Recovery, optional: so many nodes will follow.
     void expect_restored(std::size_t nodes);
@@ -110,13 +110,23 @@ private:
     /// The root's is "".
     void write_path(const Node& node, std::string& path) const;
     [[nodiscard]] Node& existing(std::string_view path);
-    /// Adds an empty node as its parent's last child, without counting it in the totals. kNoSlot if the node exists.
-    Slot insert(const HashedPath& path, Slot parent, NodeId id);
-    void set_content(Node& node, std::string_view path, Bytes data);
-    /// Adds a complete node to the totals: digest, bytes, ephemerals, reapables.
-    void count(Slot slot, std::string_view path);
+    /// The node is not plain afterwards.
+    static NodeDetails& details_of(Node& node, std::string_view path);
+    void set_digest(NodeDetails& details, std::uint32_t digest);
+
+    struct NewNode {
+        NodeId id;
+        Zxid czxid;
+        AclId acl;
+        NodeDetails details;
+        Bytes data;
+    };
+    /// Adds a node as its parent's last child, and to the totals: digest, bytes, ephemerals, reapables. kNoSlot if the
+    /// node exists.
+    Slot add(const HashedPath& path, Slot parent, NewNode&& values);
     void uncount(const Node& node, std::string_view path);
-    void unlink(const HashedPath& path, Slot slot);
+    void link(Slot slot, NodeDetails& of_parent);
+    void unlink(Slot slot, NodeDetails& of_parent);
     /// Changes a node's stat, and updates the digest.
     template <class Change>
     void update(Node& node, std::string_view path, Change change);

@@ -170,7 +170,7 @@ private:
     [[nodiscard]] PastNode copy_of(const znode::Node& node) const {
         const auto& state = replay_.state().state();
         return {state.tree.path_of(node), std::string(node.data.view()), state.acls.list(node.acl),
-                znode::stat_of(node), node.owner};
+                znode::stat_of(node), node.owner()};
     }
 
     const PastQuery& query_;

@@ -29,6 +29,7 @@ core::Options core_options(const Config& config, WallTime start) {
     options.session_timeout_min = config.session_timeout_min;
     options.session_timeout_max = config.session_timeout_max;
     options.start = start;
+    options.image_interval = Millis(50);
     options.outstanding_max = config.outstanding_max;
     options.event_history_bytes_max = config.event_history_bytes_max;
     options.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;

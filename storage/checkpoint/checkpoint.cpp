@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/time.hpp"
-#include "storage/checkpoint/image_queue.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/disk/file.hpp"
 
@@ -58,10 +57,11 @@ public:
         }
         const std::lock_guard lock(mutex_);
         ZABD_ASSERT(!stopping_);
-        queue_.add(std::move(images));
-        if (std::exchange(asleep_, false) || queue_.bytes() >= kFoldBytes) wake_.notify_one();
+        queued_bytes_ += memory_bytes(images);
+        queue_.push_back(std::move(images));
+        if (std::exchange(asleep_, false) || queued_bytes_ >= kFoldBytes) wake_.notify_one();
         // During a long call the thread merges nothing, so queued images count too.
-        too_much_waits_ = too_much_waits_ || queue_.bytes() + figures_.pending_bytes > triggers_.bytes_max;
+        too_much_waits_ = too_much_waits_ || queued_bytes_ + figures_.pending_bytes > triggers_.bytes_max;
         return !too_much_waits_;
     }
 
@@ -97,7 +97,7 @@ public:
     [[nodiscard]] CheckpointFigures figures() const override {
         const std::lock_guard lock(mutex_);
         auto figures = figures_;
-        figures.pending_bytes += queue_.bytes();
+        figures.pending_bytes += queued_bytes_;
         return figures;
     }
 
@@ -139,7 +139,7 @@ private:
             wake_.wait(lock, [this] { return !asleep_ || stopping_; });
         }
         const auto enough = [this] {
-            return queue_.bytes() >= kFoldBytes || stopping_ || !snapshots_requested_.empty();
+            return queued_bytes_ >= kFoldBytes || stopping_ || !snapshots_requested_.empty();
         };
         wake_.wait_for(lock, due ? std::min(kFoldInterval, *due - instant_of(steady_clock::now())) : kFoldInterval,
                        enough);
@@ -148,7 +148,8 @@ private:
 
     /// Releases the lock. False: the checkpoint stops.
     bool move_queue_to_writer(std::unique_lock<std::mutex>& lock) {
-        auto queued = queue_.take();
+        auto queued = std::exchange(queue_, {});
+        queued_bytes_ = 0;
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         hurried_ |= std::exchange(hurry_requested_, false);
         const bool continuing = !stopping_;
@@ -224,7 +225,8 @@ private:
 
     mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
-    ImageQueue queue_;
+    std::vector<StateImages> queue_;
+    std::uint64_t queued_bytes_ = 0;
     std::vector<Ready> snapshots_requested_;  // not yet seen by the thread
     bool too_much_waits_ = false;             // put() returned false; on_progress must follow
     bool hurry_requested_ = false;

@@ -1,5 +1,6 @@
 #include "storage/checkpoint/lmdb_scan.hpp"
 
+#include "base/prefetch.hpp"
 #include "storage/checkpoint/lmdb_value.hpp"
 
 #include <lmdb.h>
@@ -27,7 +28,7 @@ void prefetch_page(const char* at, const char* last) {
     constexpr std::uintptr_t kPage = 4096, kLine = 64;
     const auto address = reinterpret_cast<std::uintptr_t>(at);
     if (address / kPage == reinterpret_cast<std::uintptr_t>(last) / kPage) return;
-    for (auto back = kLine; back < address % kPage; back += kLine) __builtin_prefetch(at - back);
+    for (auto back = kLine; back < address % kPage; back += kLine) prefetch(at - back);
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ PendingImages PendingImages::split() {
 
 std::uint64_t memory_bytes(const StateImages& images) {
     std::uint64_t bytes = sizeof images + images.sessions.size() * sizeof(SessionImage);
-    for (const auto& node : images.nodes) bytes += sizeof node + node.record.name.size() + node.data.size();
+    for (const auto& node : images.nodes) bytes += sizeof node + content_bytes(node);
     for (const auto& acl : images.acls) bytes += sizeof acl + (acl.encoded_list ? acl.encoded_list->size() : 0);
     return bytes;
 }

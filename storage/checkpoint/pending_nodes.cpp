@@ -11,10 +11,7 @@ namespace {
 
 constexpr std::uint64_t kBytesPerImage = sizeof(NodeImage) + 24;  // including its entries in the vectors
 
-}  // namespace
-
-std::uint64_t content_bytes(const NodeImage& image) { return image.record.name.size() + image.data.size(); }
-
+/// Replaces `older` by `image`, which is newer. Data that `image` does not contain is kept from `older`.
 void supersede(NodeImage& older, NodeImage&& image) {
     ZABD_ASSERT(!older.deleted || image.deleted);  // ids are never reused
     if (!image.deleted && !image.data_changed && older.data_changed) {
@@ -23,6 +20,10 @@ void supersede(NodeImage& older, NodeImage&& image) {
     }
     older = std::move(image);
 }
+
+}  // namespace
+
+std::uint64_t content_bytes(const NodeImage& image) { return image.record.name.size() + image.data.size(); }
 
 void PendingNodes::add(NodeImage image) {
     const auto id = image.record.id;

@@ -20,8 +20,6 @@ namespace zabd::storage {
 
 /// Of its name and data.
 [[nodiscard]] std::uint64_t content_bytes(const NodeImage& image);
-/// Replaces `older` by `image`, which is newer. Data that `image` does not contain is kept from `older`.
-void supersede(NodeImage& older, NodeImage&& image);
 
 class PendingNodes {
 public:

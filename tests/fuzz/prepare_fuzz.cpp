@@ -60,7 +60,6 @@ private:
         ZABD_ASSERT(!in.failed());
         ZABD_ASSERT(znode::apply(header, in.rest(), state_, changes_));
         ZABD_ASSERT(header.type == OpCode::kMulti || changes_.results.size() == 1);
-        ZABD_ASSERT(changes_.images.digest == 0 || changes_.images.digest == state_.tree.digest());
         preparer_.applied(header.zxid);
         in_flight_.pop_front();
     }

@@ -313,7 +313,7 @@ Result<void> Server::write_last_words() {
     }
     progress_.clear_checkpoint_behind();
     hear_of_log();
-    begin_batch();
+    step(core::FlushImages{});
     finish_batch();
     return store_.checkpoint().write(now().monotonic);
 }

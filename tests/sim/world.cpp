@@ -50,6 +50,7 @@ ServerOptions drawn_server(Random& random) {
     checkpoint.bytes_max = checkpoint.bytes * 2;
     checkpoint.age = Millis(drawn(random, {3000, 60'000}));
     checkpoint.quiet = Millis(drawn(random, {500, 2000}));
+    core.image_interval = checkpoint.quiet / 10;
     options.sync_max = milliseconds(drawn(random, {1, 5, 50}));
     core.init_limit = static_cast<int>(drawn(random, {5, 10}));
     core.sync_limit = static_cast<int>(drawn(random, {3, 5}));

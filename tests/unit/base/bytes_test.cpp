@@ -56,5 +56,20 @@ TEST_CASE("a blob may be assigned to itself", "[wire][bytes]") {
     CHECK(bytes.view() == "content");
 }
 
+TEST_CASE("assign reuses memory that nobody shares", "[base][bytes]") {
+    auto bytes = Bytes::copy_of("one");
+    const void* memory = bytes.view().data();
+    bytes.assign("two");
+    CHECK(bytes.view().data() == memory);
+    const auto copy = bytes;
+    bytes.assign("six");
+    CHECK(copy.view() == "two");
+    CHECK(bytes.view() == "six");
+    bytes.assign(bytes.view().substr(1));
+    CHECK(bytes.view() == "ix");
+    bytes.assign(std::nullopt);
+    CHECK(bytes.null());
+}
+
 }  // namespace
 }  // namespace zabd

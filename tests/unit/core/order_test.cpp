@@ -254,3 +254,18 @@ TEST_CASE("the same inputs give the same bytes", "[core][determinism]") {
     };
     CHECK(run() == run());
 }
+
+TEST_CASE("looking ahead at any bytes changes nothing", "[core][order]") {
+    Server server;
+    const auto session = server.connect();
+    server.create(session, "/a", {}, "data");
+    std::string frames;
+    for (Xid xid = 0; xid < 40; ++xid)
+        frames += wire::encoded(wire::encoded(wire::RequestHeader{xid, wire::OpCode::kDelete}) +
+                                wire::encoded(wire::VersionedRequest{"/a", -1}));
+    for (std::size_t cut = 0; cut < frames.size(); ++cut) {
+        server.core().expect(frames.substr(0, cut));
+        server.core().expect(frames.substr(cut));
+    }
+    CHECK(server.data_of(session, "/a") == "data");
+}

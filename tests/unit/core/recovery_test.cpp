@@ -110,3 +110,22 @@ TEST_CASE("zxids go on counting across restarts, in epoch 0", "[core][recovery]"
     after.connect();
     CHECK(after.core().status().zxid_applied == Zxid::of(0, 3));
 }
+
+TEST_CASE("changes wait for the image interval, unless they are many or asked for", "[core][recovery][checkpoint]") {
+    auto options = default_options();
+    options.image_interval = 5s;
+    Server server(options);
+    work(server, 1);
+    REQUIRE(server.checkpoints().size() == 1);
+    SECTION("the interval") { server.advance(5s); }
+    SECTION("asked for") { server.step(core::FlushImages{}); }
+    SECTION("many") {
+        const auto session = server.connect();
+        for (int i = 0; i < 17; ++i)
+            server.create(session, "/big" + std::to_string(i), {}, std::string(1'000'000, 'x'));
+        server.advance(1ms);
+    }
+    CHECK(server.checkpoints().size() == 2);
+    CHECK(server.checkpoint().zxid() == server.core().zxid_applied());
+    CHECK(server.checkpoint().recovered().state.tree.digest() == server.core().status().digest);
+}

@@ -1,7 +1,5 @@
 #include "storage/checkpoint/pending_images.hpp"
 
-#include "storage/checkpoint/image_queue.hpp"
-
 #include <catch2/catch.hpp>
 
 #include <algorithm>
@@ -223,26 +221,4 @@ TEST_CASE("a split leaves what waits in one, and takes what comes in the other",
     CHECK(before.zxid() == Zxid::of(1, 3));
     CHECK(printed(pending.batch()) == std::vector<std::string>{"2 c"});
     CHECK(pending.transactions() == 1);
-}
-
-TEST_CASE("the queue merges images and changes no batch", "[storage][pending_images]") {
-    std::mt19937 random(7);
-    ImageQueue queue;
-    PendingImages direct(Zxid{}), queued(Zxid{});
-    const auto add = [&](const StateImages& images) { direct.add(images), queue.add(images); };
-    std::uint64_t zxid = 0;
-    for (std::uint64_t first = 1; first < 50; ++first) {
-        for (int count = 0; count < 100; ++count) {
-            const auto id = first + random() % 3 + (random() % 8 == 0 ? 1 << 20 : 0);  // the same low bits
-            const auto text = std::to_string(++zxid);
-            add(images_at(Zxid{zxid}, {random() % 2 == 0 ? node(id, text, text) : node(id, text, {}, false)}));
-        }
-        add(images_at(Zxid{++zxid}, {deleted(first)}));
-        const auto taken = queue.take();
-        CHECK(taken.back().nodes.size() < 60);
-        CHECK(queue.bytes() == 0);
-        for (const auto& images : taken) queued.add(images);
-        REQUIRE(printed(queued.batch()) == printed(direct.batch()));
-        REQUIRE(queued.log_bytes() == direct.log_bytes());
-    }
 }

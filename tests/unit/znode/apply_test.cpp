@@ -126,10 +126,10 @@ TEST_CASE("each kind of create makes its kind of node", "[znode][apply]") {
         owner = ttl_owner(5000);
     }
     const Node& node = replica.node("/a");
-    CHECK(node.owner == owner);
+    CHECK(node.owner() == owner);
     CHECK(node.data.view() == "data");
     CHECK(node.czxid == Zxid{1});
-    CHECK(node.ctime_ms == 1010);
+    CHECK(node.ctime_ms() == 1010);
 
     REQUIRE(replica.changes.results.size() == 1);
     const auto& result = replica.changes.results[0];
@@ -155,8 +155,9 @@ TEST_CASE("null data stay null", "[znode][apply]") {
 TEST_CASE("a creation leaves images of the node and its parent", "[znode][apply]") {
     Replica replica;
     replica.create("/a");
+    replica.take_images();
     replica.create("/a/b", "data", kBobsAcl);
-    const auto& images = replica.changes.images;
+    const auto images = replica.take_images();
     REQUIRE(images.nodes.size() == 2);
 
     CHECK(images.nodes[0].record.id == replica.node("/a").id);
@@ -173,9 +174,6 @@ TEST_CASE("a creation leaves images of the node and its parent", "[znode][apply]
     REQUIRE(images.acls.size() == 1);
     CHECK(images.acls[0].id == images.nodes[1].record.acl);
     CHECK(images.acls[0].encoded_list == wire::encoded(kBobsAcl));
-    CHECK(images.zxid == Zxid{2});
-    CHECK(images.digest == replica.state.tree.digest());
-    CHECK(images.next_node == replica.state.tree.next_id());
 }
 
 TEST_CASE("a deletion tells of the node, then of its parent", "[znode][apply]") {
@@ -184,12 +182,13 @@ TEST_CASE("a deletion tells of the node, then of its parent", "[znode][apply]") 
     replica.create("/a");
     replica.create("/a/b");
     const auto id = replica.node("/a/b").id;
+    replica.take_images();
     replica.apply_txn(type, wire::DeleteTxn{"/a/b"});
 
     CHECK(replica.changes.results[0].type == type);
     CHECK(events(replica.changes) ==
           std::vector<Event>{{EventType::kNodeDeleted, "/a/b"}, {EventType::kNodeChildrenChanged, "/a"}});
-    const auto& images = replica.changes.images.nodes;
+    const auto images = replica.take_images().nodes;
     REQUIRE(images.size() == 2);
     CHECK(images[0].deleted);
     CHECK(images[0].record.id == id);
@@ -202,32 +201,36 @@ TEST_CASE("setData takes the version that the transaction says", "[znode][apply]
     Replica replica;
     const auto path = GENERATE(as<std::string_view>(), "/", "/a");
     replica.create("/a");
+    replica.take_images();
     replica.apply_txn(OpCode::kSetData, wire::SetDataTxn{path, "new", 41});
     const Node& node = replica.node(path);
-    CHECK(node.version == 41);
-    CHECK(node.mzxid == Zxid{2});
-    CHECK(node.mtime_ms == 1020);
+    CHECK(node.version() == 41);
+    CHECK(node.mzxid() == Zxid{2});
+    CHECK(node.mtime_ms() == 1020);
     CHECK(replica.changes.results[0].stat == stat_of(node));
     CHECK(events(replica.changes) == std::vector<Event>{{EventType::kNodeDataChanged, std::string(path)}});
-    REQUIRE(replica.changes.images.nodes.size() == 1);
-    CHECK(replica.changes.images.nodes[0].data.view() == "new");
+    const auto images = replica.take_images().nodes;
+    REQUIRE(images.size() == 1);
+    CHECK(images[0].data.view() == "new");
 }
 
 TEST_CASE("setACL raises no event", "[znode][apply]") {
     Replica replica;
     replica.create("/a", "data");
+    replica.take_images();
     replica.apply_txn(OpCode::kSetAcl, wire::SetAclTxn{"/a", kBobsAcl, 1});
     const Node& node = replica.node("/a");
     CHECK(replica.state.acls.list(node.acl) == kBobsAcl);
-    CHECK(node.aversion == 1);
+    CHECK(node.aversion() == 1);
     CHECK(replica.changes.triggers.empty());
     CHECK(replica.changes.results[0].stat == stat_of(node));
-    REQUIRE(replica.changes.images.nodes.size() == 1);
-    CHECK_FALSE(replica.changes.images.nodes[0].data_changed);
-    CHECK(replica.changes.images.acls.size() == 1);
+    const auto images = replica.take_images().nodes;
+    REQUIRE(images.size() == 1);
+    CHECK_FALSE(images[0].data_changed);
+    CHECK(replica.changes.acls.size() == 1);
 }
 
-TEST_CASE("what changes no node has a result and a zxid, nothing else", "[znode][apply]") {
+TEST_CASE("what changes no node has a result, nothing else", "[znode][apply]") {
     Replica replica;
     const auto digest = replica.state.tree.digest();
     auto code = ErrorCode::kOk;
@@ -242,9 +245,8 @@ TEST_CASE("what changes no node has a result and a zxid, nothing else", "[znode]
     CHECK(codes(replica.changes) == std::vector{code});
     CHECK(replica.changes.results[0].type == replica.header.type);
     CHECK(replica.changes.triggers.empty());
-    CHECK(replica.changes.images.nodes.empty());
-    CHECK(replica.changes.images.zxid == Zxid{1});
-    CHECK(replica.changes.images.digest == digest);
+    CHECK(replica.changes.nodes.empty());
+    CHECK(replica.state.tree.digest() == digest);
 }
 
 TEST_CASE("a session that closes takes its ephemerals along, in the order listed", "[znode][apply]") {
@@ -262,7 +264,7 @@ TEST_CASE("a session that closes takes its ephemerals along, in the order listed
     CHECK(replica.changes.results.size() == 1);
     CHECK(replica.state.tree.ephemeral_count() == 1);
     CHECK(replica.state.tree.find("/other"));
-    CHECK(replica.node("/p").pzxid == Zxid{5});
+    CHECK(replica.node("/p").pzxid() == Zxid{5});
     replica.state.check_invariants();
 }
 
@@ -313,9 +315,9 @@ TEST_CASE("the operations of a multi see each other and share zxid and time", "[
                                                         {EventType::kNodeChildrenChanged, "/m"}});
     const Node& node = replica.node("/m");
     CHECK(node.czxid == Zxid{1});
-    CHECK(node.mzxid == Zxid{1});
-    CHECK(node.pzxid == Zxid{1});
-    CHECK(node.creations == 1);
+    CHECK(node.mzxid() == Zxid{1});
+    CHECK(node.pzxid() == Zxid{1});
+    CHECK(node.creations() == 1);
     replica.state.check_invariants();
 }
 
@@ -333,8 +335,7 @@ TEST_CASE("a multi with an error inside changes nothing", "[znode][apply]") {
           std::vector{ErrorCode::kOk, ErrorCode::kOk, ErrorCode::kNoNode, ErrorCode::kRuntimeInconsistency});
     for (const auto& result : replica.changes.results) CHECK(result.type == OpCode::kError);
     CHECK(replica.changes.triggers.empty());
-    CHECK(replica.changes.images.nodes.empty());
-    CHECK(replica.changes.images.zxid == Zxid{1});
+    CHECK(replica.changes.nodes.empty());
     CHECK(replica.state.tree.digest() == digest);
     CHECK(replica.state.tree.next_id() == next_id);
     CHECK_FALSE(replica.state.tree.find("/m"));
@@ -353,7 +354,6 @@ TEST_CASE("an empty multi has no results", "[znode][apply]") {
     Replica replica;
     replica.apply_txn(OpCode::kMulti, wire::MultiTxn{});
     CHECK(replica.changes.results.empty());
-    CHECK(replica.changes.images.zxid == Zxid{1});
 }
 
 // --- Bytes that do not decode ----------------------------------------------------------------------------------------
@@ -402,7 +402,7 @@ bool refused_without_a_trace(Replica& replica, OpCode type, std::string_view bod
     if (apply(replica.header, body, replica.state, replica.changes)) return false;
     replica.state.check_invariants();
     return replica.state.tree.digest() == digest && replica.state.tree.next_id() == next_id &&
-           replica.changes.results.empty() && replica.changes.images.nodes.empty();
+           replica.changes.results.empty() && replica.changes.nodes.empty();
 }
 
 }  // namespace
@@ -459,13 +459,13 @@ TEST_CASE("the list of a node that goes can be asked for until the next transact
     replica.remove("/a");
     const auto id = replica.changes.triggers[0].acl;
     CHECK(replica.state.acls.list(id) == kBobsAcl);
-    CHECK(replica.changes.images.acls.empty());
+    CHECK(replica.changes.acls.empty());
 
     replica.create("/b");
     CHECK_FALSE(replica.state.acls.contains(id));
-    REQUIRE(replica.changes.images.acls.size() == 1);
-    CHECK(replica.changes.images.acls[0].id == id);
-    CHECK_FALSE(replica.changes.images.acls[0].encoded_list);
+    REQUIRE(replica.changes.acls.size() == 1);
+    CHECK(replica.changes.acls[0].id == id);
+    CHECK_FALSE(replica.changes.acls[0].encoded_list);
 }
 
 TEST_CASE("triggers carry the ACL of the node they speak of", "[znode][apply]") {
@@ -489,7 +489,7 @@ TEST_CASE("a list is kept as long as one node has it", "[znode][apply]") {
     Replica replica;
     replica.create("/a", "", kBobsAcl);
     replica.create("/b", "", kBobsAcl);
-    CHECK(replica.changes.images.acls.empty());
+    CHECK(replica.changes.acls.empty());
     const auto id = replica.node("/a").acl;
     CHECK(replica.node("/b").acl == id);
     replica.remove("/a");
@@ -519,7 +519,7 @@ public:
                 return;
             case 2:
             case 3:
-                if (node && node->child_count == 0) replica.remove(path_);
+                if (node && node->child_count() == 0) replica.remove(path_);
                 return;
             case 4: return close(replica, SessionId{static_cast<std::int64_t>(1 + pick(3))});
             case 5: return replica.apply_txn(OpCode::kError, wire::ErrorTxn{ErrorCode::kNoNode});
@@ -542,8 +542,8 @@ private:
 
     void create(Replica& replica) {
         const Node* parent = replica.state.tree.find(path_.substr(0, path_.rfind('/')));
-        if (!parent || kind_of(parent->owner) == Kind::kEphemeral) return;
-        const auto counter = parent->creations + 1;
+        if (!parent || kind_of(parent->owner()) == Kind::kEphemeral) return;
+        const auto counter = parent->creations() + 1;
         const std::string data(pick(30), 'd');
         replica.header.session = SessionId{static_cast<std::int64_t>(1 + pick(3))};
         switch (pick(6)) {
@@ -592,8 +592,9 @@ TEST_CASE("the images of all transactions together are the state", "[znode][appl
     for (int round = 0; round < 8; ++round) {
         for (int i = 0; i < 100; ++i) {
             workload.step(replica);
-            checkpoint.take(replica.changes.images);
+            if (i % seed == 0) checkpoint.take(replica.take_images());
         }
+        checkpoint.take(replica.take_images());
         replica.state.check_invariants();
         const auto restored = checkpoint.restored(replica.state.tree.next_id());
         restored.check_invariants();
@@ -610,7 +611,7 @@ TEST_CASE("a restored state goes on as the other does", "[znode][apply]") {
     checkpoint.take(replica.state.images());
     for (int i = 0; i < 300; ++i) {
         workload.step(replica);
-        checkpoint.take(replica.changes.images);
+        checkpoint.take(replica.take_images());
     }
     auto restored = checkpoint.restored(replica.state.tree.next_id());
     Changes changes;
@@ -619,7 +620,7 @@ TEST_CASE("a restored state goes on as the other does", "[znode][apply]") {
         workload.step(replica);
         if (replica.header.zxid == zxid_before) continue;
         REQUIRE(apply(replica.header, replica.body, restored, changes));
-        CHECK(changes.images.digest == replica.changes.images.digest);
+        CHECK(restored.tree.digest() == replica.state.tree.digest());
         CHECK(events(changes) == events(replica.changes));
     }
     check_equal(replica.state, restored);

@@ -138,7 +138,7 @@ TEST_CASE("a failed multi tells 0, the error, -2, and burns no sequence number",
     CHECK(errors_of(leader.changes.results) ==
           std::vector{ErrorCode::kOk, ErrorCode::kNodeExists, ErrorCode::kRuntimeInconsistency});
     CHECK(leader.changes.triggers.empty());
-    CHECK(leader.changes.images.nodes.empty());
+    CHECK(leader.changes.nodes.empty());
     CHECK(leader.create("/s", CreateMode::kPersistentSequential).path == "/s0000000000");
 }
 
@@ -226,10 +226,10 @@ TEST_CASE("only ephemerals show an owner", "[znode][conformance]") {
     CHECK(leader.create("/p").stat.ephemeral_owner == 0);
     leader.write(OpCode::kCreateContainer, creation("/c", CreateMode::kContainer));
     CHECK(leader.stat("/c").ephemeral_owner == 0);
-    CHECK(kind_of(leader.state.tree.find("/c")->owner) == Kind::kContainer);
+    CHECK(kind_of(leader.state.tree.find("/c")->owner()) == Kind::kContainer);
     leader.write(OpCode::kCreateTtl, CreateTtlRequest{"/t", "", kOpen, CreateMode::kPersistentTtl, 77});
     CHECK(leader.stat("/t").ephemeral_owner == 0);
-    CHECK(ttl_of(leader.state.tree.find("/t")->owner) == 77);
+    CHECK(ttl_of(leader.state.tree.find("/t")->owner()) == 77);
 }
 
 TEST_CASE("the built-in nodes cannot be deleted, even by super", "[znode][conformance]") {

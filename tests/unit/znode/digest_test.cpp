@@ -92,8 +92,8 @@ nlohmann::json node_as_json(const State& state, const Node& node) {
     }
     nlohmann::json json{{"path", state.tree.path_of(node)},
                         {"stat", stat_as_json(stat_of(node))},
-                        {"creations", node.creations},
-                        {"owner", node.owner},
+                        {"creations", node.creations()},
+                        {"owner", node.owner()},
                         {"acl", acl},
                         {"data", nullptr}};
     if (!node.data.null()) json["data"] = hex(node.data.view());
@@ -114,8 +114,6 @@ TEST_CASE("each transaction of a ZooKeeper log gives the digest that is logged w
         const auto before = state.tree.digest();
         REQUIRE(apply(header, body, state, changes));
         CHECK(state.tree.digest() == digest.value_or(before));
-        CHECK(changes.images.digest == state.tree.digest());
-        CHECK(changes.images.zxid == header.zxid);
         state.check_invariants();
     }
 }
@@ -152,7 +150,9 @@ TEST_CASE("the digest takes in every field but the ACL, and nothing below /zooke
     SECTION("null data and empty data are alike") {
         replica.create("/b", "");
         const auto empty = digest();
-        replica.state.tree.refresh_data("/b", Bytes());
+        const Node& node = replica.node("/b");
+        replica.state.tree.set_data(
+            {.path = "/b", .data = std::nullopt, .zxid = node.mzxid(), .time_ms = node.mtime_ms()});
         CHECK(digest() == empty);
     }
     SECTION("what happens below /zookeeper") {

@@ -145,7 +145,7 @@ private:
 
     [[nodiscard]] bool can_create(const std::string& path) const {
         const Node* parent = state().tree.find(parent_path(path));
-        return parent && kind_of(parent->owner) != Kind::kEphemeral && !state().tree.find(path);
+        return parent && kind_of(parent->owner()) != Kind::kEphemeral && !state().tree.find(path);
     }
     void create(const std::string& path, bool ephemeral) {
         if (!can_create(path)) return;
@@ -156,16 +156,16 @@ private:
     }
     void remove(const std::string& path) {
         const Node* node = state().tree.find(path);
-        if (path != kRootPath && node->child_count == 0) log(OpCode::kDelete, wire::DeleteTxn{path});
+        if (path != kRootPath && node->child_count() == 0) log(OpCode::kDelete, wire::DeleteTxn{path});
     }
     void set_data(const std::string& path) {
         const auto text = std::string(static_cast<std::size_t>(draw(9)), 'd');
         const auto data = draw(5) == 0 ? wire::NullableBuffer() : wire::NullableBuffer(text);
-        log(OpCode::kSetData, wire::SetDataTxn{path, data, replica_.node(path).version + 1});
+        log(OpCode::kSetData, wire::SetDataTxn{path, data, replica_.node(path).version() + 1});
     }
     void set_acl(const std::string& path) {
         const auto& acl = draw(2) == 0 ? kAlice : kOpenAcl;
-        log(OpCode::kSetAcl, wire::SetAclTxn{path, acl, replica_.node(path).aversion + 1});
+        log(OpCode::kSetAcl, wire::SetAclTxn{path, acl, replica_.node(path).aversion() + 1});
     }
     void close_session() {
         const auto paths = state().tree.ephemerals_of(replica_.header.session);
@@ -273,11 +273,15 @@ TEST_CASE("replayed images make the checkpoint of the state that they left", "[z
         }
     };
     keep(replayed.state.images());
+    ChangedNodes changed;
     for (auto i = replay_from; i < history.txns().size(); ++i) {
         const auto& [header, body] = history.txns()[i];
         REQUIRE(apply(header, body, replayed.state, replayed.changes, Fit::kFuzzy));
-        keep(replayed.changes.images);
+        for (const auto& change : replayed.changes.nodes) changed.add(change);
     }
+    StateImages images;
+    changed.take(replayed.state.tree, images.nodes);
+    keep(images);
     std::map<NodeId, NodeRecord> expected;
     for (const auto& image : replayed.state.images().nodes) expected[image.record.id] = image.record;
     CHECK(kept == expected);
@@ -290,14 +294,14 @@ TEST_CASE("a node that is created again takes the place of the later one, and of
     tree.replay(OpCode::kCreate, 10, wire::CreateTxn{"/a", "now", kOpenAcl, true, 3});
     REQUIRE(tree.find("/a"));
     CHECK(tree.find("/a")->data.view() == "now");
-    CHECK(tree.find("/a")->owner == 0x100);
+    CHECK(tree.find("/a")->owner() == 0x100);
     CHECK(tree.find("/a")->acl == AclId::kOpen);
     CHECK(tree.find("/a")->czxid == Zxid{10});
-    CHECK(tree.find("/a")->creations == 0);
+    CHECK(tree.find("/a")->creations() == 0);
     CHECK_FALSE(tree.find("/a/b"));
     SECTION("its parent keeps what it knows of later") {
-        CHECK(tree.find("/")->creations == 5);
-        CHECK(tree.find("/")->pzxid == Zxid{20});
+        CHECK(tree.find("/")->creations() == 5);
+        CHECK(tree.find("/")->pzxid() == Zxid{20});
     }
     SECTION("only the creation is told") { CHECK(tree.changes.triggers.size() == 2); }
 }
@@ -306,8 +310,8 @@ TEST_CASE("a creation that does not say its parent's count adds one to it", "[zn
     Loaded tree;
     tree.replay(OpCode::kCreate, 1, wire::CreateTxn{"/a", "", kOpenAcl, false, -1});
     tree.replay(OpCode::kCreate, 2, wire::CreateTxn{"/b", "", kOpenAcl, false, -1});
-    CHECK(tree.find("/")->creations == 2);
-    CHECK(tree.find("/")->pzxid == Zxid{2});
+    CHECK(tree.find("/")->creations() == 2);
+    CHECK(tree.find("/")->pzxid() == Zxid{2});
 }
 
 TEST_CASE("a creation below what is gone, or has become an ephemeral, is passed over", "[znode][fuzzy]") {
@@ -317,8 +321,8 @@ TEST_CASE("a creation below what is gone, or has become an ephemeral, is passed 
     tree.replay(OpCode::kCreate, 11, wire::CreateTxn{"/gone/a", "", kOpenAcl, false, 1});
     CHECK_FALSE(tree.find("/eph/a"));
     CHECK_FALSE(tree.find("/gone/a"));
-    CHECK(tree.find("/eph")->creations == 0);
-    CHECK(tree.find("/")->child_count == 2);
+    CHECK(tree.find("/eph")->creations() == 0);
+    CHECK(tree.find("/")->child_count() == 2);
 }
 
 TEST_CASE("what is not there is neither deleted nor changed nor missed", "[znode][fuzzy]") {
@@ -333,7 +337,7 @@ TEST_CASE("what is not there is neither deleted nor changed nor missed", "[znode
     CHECK(tree.state.acls.size() == 1);
     SECTION("but its parent learns that it has been deleted") {
         tree.replay(OpCode::kDelete, 5, wire::DeleteTxn{"/gone"});
-        CHECK(tree.find("/")->pzxid == Zxid{5});
+        CHECK(tree.find("/")->pzxid() == Zxid{5});
     }
 }
 
@@ -345,7 +349,7 @@ TEST_CASE("a deletion takes what is below the node, which is later", "[znode][fu
     tree.replay(OpCode::kDelete, 10, wire::DeleteTxn{"/a"});
     CHECK_FALSE(tree.find("/a"));
     CHECK(tree.state.tree.ephemeral_count() == 0);
-    CHECK(tree.find("/")->pzxid == Zxid{20});
+    CHECK(tree.find("/")->pzxid() == Zxid{20});
 }
 
 TEST_CASE("the end of a session takes what it is said to own, and what else it owns", "[znode][fuzzy]") {

@@ -29,7 +29,7 @@ struct Fixture {
                            .data = Bytes::copy_of(std::string_view("12")),
                            .owner = owner,
                            .zxid = applied,
-                           .parent_creations = state.tree.find(parent)->creations + 1});
+                           .parent_creations = state.tree.find(parent)->creations() + 1});
     }
 
     void add(std::string_view path, PendingNode node) {

@@ -163,7 +163,7 @@ TEST_CASE("opcode and flags together say what is made, as in ZooKeeper", "[znode
     }
     const auto* node = leader.state.tree.find(path);
     REQUIRE(node);
-    CHECK(kind_of(node->owner) == (multi ? c.in_multi : c.alone));
+    CHECK(kind_of(node->owner()) == (multi ? c.in_multi : c.alone));
 }
 
 TEST_CASE("a createTTL without a TTL mode makes a plain node in a multi, and nothing alone", "[znode][prepare]") {
@@ -173,7 +173,7 @@ TEST_CASE("a createTTL without a TTL mode makes a plain node in a multi, and not
     const auto body = MultiBody().add(OpCode::kCreateTtl, request).text();
     leader.write(OpCode::kMulti, std::string_view(body));
     REQUIRE(leader.state.tree.find("/t"));
-    CHECK(kind_of(leader.state.tree.find("/t")->owner) == Kind::kPersistent);
+    CHECK(kind_of(leader.state.tree.find("/t")->owner()) == Kind::kPersistent);
 }
 
 TEST_CASE("a mode that nobody knows fails its operation in a multi, not the whole", "[znode][prepare][multi]") {

@@ -155,11 +155,12 @@ TEST_CASE("statistics change without an event and without a mark in the stat", "
     replica.create("/a");
     set_quota(replica, "/a", "count=100");
     auto before = stat_of(replica.node(stats_path("/a")));
+    replica.take_images();
     replica.create("/a/b", "0123456789");
 
     CHECK(replica.changes.triggers.size() == 2);
     CHECK(replica.changes.results.size() == 1);
-    const auto& image = replica.changes.images.nodes.back();
+    const auto image = replica.take_images().nodes.back();
     CHECK(image.record.id == replica.node(stats_path("/a")).id);
     CHECK(image.data_changed);
     CHECK(image.data.view() == "count=2,bytes=10");
@@ -285,7 +286,7 @@ TEST_CASE("usage never drifts from what is there", "[znode][quota]") {
                 if (node) replica.set_data(path, data);
                 break;
             case 2:
-                if (node && node->child_count == 0) replica.remove(path);
+                if (node && node->child_count() == 0) replica.remove(path);
                 break;
             default:
                 if (!node && replica.state.tree.find(parent)) replica.create(path, data);

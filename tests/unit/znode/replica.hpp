@@ -21,6 +21,8 @@ struct Replica {
     wire::TxnHeader header{.session = SessionId{0x100}, .zxid = Zxid{0}, .time_ms = 1000};
     Changes changes;
     std::string body;
+    ChangedNodes changed;
+    std::vector<AclImage> changed_acls;
 
     template <class Txn>
     bool try_apply(wire::OpCode type, const Txn& txn) {
@@ -28,7 +30,17 @@ struct Replica {
         header.time_ms += 10;
         header.type = type;
         body = wire::encoded(txn);
-        return apply(header, body, state, changes);
+        if (!apply(header, body, state, changes)) return false;
+        for (const auto& change : changes.nodes) changed.add(change);
+        changed_acls.insert(changed_acls.end(), changes.acls.begin(), changes.acls.end());
+        return true;
+    }
+    /// Of the nodes and lists that have changed since the last call.
+    StateImages take_images() {
+        StateImages images;
+        changed.take(state.tree, images.nodes);
+        images.acls = std::exchange(changed_acls, {});
+        return images;
     }
     template <class Txn>
     void apply_txn(wire::OpCode type, const Txn& txn) {
@@ -44,7 +56,7 @@ struct Replica {
     /// The parent's counter once one more child is created.
     [[nodiscard]] std::int32_t next_creations(std::string_view path) const {
         const auto slash = path.rfind('/');
-        return node(slash == 0 ? "/" : path.substr(0, slash)).creations + 1;
+        return node(slash == 0 ? "/" : path.substr(0, slash)).creations() + 1;
     }
     [[nodiscard]] wire::CreateTxn create_txn(std::string_view path, wire::NullableBuffer data = "") const {
         return {path, data, kOpenAcl, false, next_creations(path)};
@@ -59,10 +71,10 @@ struct Replica {
     }
     void remove(std::string_view path) { apply_txn(wire::OpCode::kDelete, wire::DeleteTxn{path}); }
     void set_data(std::string_view path, wire::NullableBuffer data) {
-        apply_txn(wire::OpCode::kSetData, wire::SetDataTxn{path, data, node(path).version + 1});
+        apply_txn(wire::OpCode::kSetData, wire::SetDataTxn{path, data, node(path).version() + 1});
     }
     void set_acl(std::string_view path, const wire::AclList& acl) {
-        apply_txn(wire::OpCode::kSetAcl, wire::SetAclTxn{path, acl, node(path).aversion + 1});
+        apply_txn(wire::OpCode::kSetAcl, wire::SetAclTxn{path, acl, node(path).aversion() + 1});
     }
     void close_session(SessionId session, std::vector<std::string_view> ephemerals) {
         header.session = session;

@@ -35,7 +35,7 @@ struct Grove {
                             .owner = owner,
                             .zxid = Zxid{zxid},
                             .time_ms = static_cast<std::int64_t>(1000 + zxid),
-                            .parent_creations = one_more(tree.find(parent_path(path))->creations)});
+                            .parent_creations = one_more(tree.find(parent_path(path))->creations())});
     }
     void remove(std::string_view path) { tree.remove(path, Zxid{++zxid}); }
 
@@ -216,9 +216,9 @@ TEST_CASE("a deletion leaves the parent's count of creations, and its zxid behin
     grove.create("/a/b");
     grove.tree.remove("/a/b", Zxid{50});
     const Node& parent = *grove.tree.find("/a");
-    CHECK(parent.creations == 1);
+    CHECK(parent.creations() == 1);
     CHECK(stat_of(parent).cversion == 2);
-    CHECK(parent.pzxid == Zxid{50});
+    CHECK(parent.pzxid() == Zxid{50});
     CHECK_FALSE(grove.tree.find("/a/b"));
     grove.tree.check_invariants();
 }
@@ -238,10 +238,18 @@ TEST_CASE("what is shown as cversion is twice the creations less the children, i
         {INT_MAX, 1, -3},
         {INT_MIN, 1, -1},
     }));
-    Node node;
-    node.creations = c.creations;
-    node.child_count = c.children;
-    CHECK(stat_of(node).cversion == c.cversion);
+    auto tree = Tree::empty();
+    NodeRecord record;
+    record.id = NodeId::kRoot;
+    record.creations = c.creations;
+    REQUIRE(tree.restore(record, {}));
+    record.parent = NodeId::kRoot;
+    for (std::uint32_t child = 0; child < c.children; ++child) {
+        record.id = tree.next_id();
+        record.name = std::to_string(child);
+        REQUIRE(tree.restore(record, {}));
+    }
+    CHECK(stat_of(*tree.find("/")).cversion == c.cversion);
 }
 
 TEST_CASE("the owner is shown for ephemerals only", "[znode][tree]") {
@@ -258,9 +266,8 @@ TEST_CASE("the owner is shown for ephemerals only", "[znode][tree]") {
         {"the longest TTL", ttl_owner(kTtlMsMax), 0},
     }));
     CAPTURE(c.name);
-    Node node;
-    node.owner = c.owner;
-    CHECK(stat_of(node).ephemeral_owner == c.shown);
+    Grove grove;
+    CHECK(stat_of(grove.create("/a", c.owner)).ephemeral_owner == c.shown);
 }
 
 TEST_CASE("changing data or ACL touches the fields that are its own", "[znode][tree]") {
@@ -269,7 +276,7 @@ TEST_CASE("changing data or ACL touches the fields that are its own", "[znode][t
     auto expected = stat_of(node);
 
     SECTION("data") {
-        grove.tree.set_data({.path = "/a", .data = bytes("newer"), .version = 1, .zxid = Zxid{60}, .time_ms = 99});
+        grove.tree.set_data({.path = "/a", .data = "newer", .version = 1, .zxid = Zxid{60}, .time_ms = 99});
         expected.version = 1;
         expected.mzxid = Zxid{60};
         expected.mtime = 99;
@@ -290,7 +297,7 @@ TEST_CASE("changing data or ACL touches the fields that are its own", "[znode][t
         CHECK(node.acl == AclId{3});
     }
     SECTION("data of statistics") {
-        grove.tree.refresh_data("/a", bytes("count=1"));
+        grove.tree.refresh_data("/a", "count=1");
         expected.data_length = 7;
     }
     CHECK(stat_of(node) == expected);
@@ -300,7 +307,7 @@ TEST_CASE("changing data or ACL touches the fields that are its own", "[znode][t
 TEST_CASE("the root's data can be set", "[znode][tree]") {
     Grove grove;
     const auto path = GENERATE(as<std::string>(), "/", "");
-    grove.tree.set_data({.path = path, .data = bytes("root"), .version = 1, .zxid = Zxid{2}, .time_ms = 3});
+    grove.tree.set_data({.path = path, .data = "root", .version = 1, .zxid = Zxid{2}, .time_ms = 3});
     CHECK(grove.tree.find("/")->data.view() == "root");
     CHECK(grove.tree.approximate_bytes() == 48);
     grove.tree.check_invariants();
@@ -567,7 +574,7 @@ public:
             const Node* node = tree_.find(path);
             REQUIRE(node);
             CHECK(node->data.view() == entry.data);
-            CHECK(node->owner == entry.owner);
+            CHECK(node->owner() == entry.owner);
             CHECK(node->id == entry.id);
             if (kind_of(entry.owner) == Kind::kEphemeral) ephemerals[SessionId{entry.owner}][entry.id] = path;
         }
@@ -632,7 +639,7 @@ private:
         entry.stat.mzxid = Zxid{zxid_};
         entry.stat.mtime = static_cast<std::int64_t>(zxid_ * 3);
         tree_.set_data({.path = path,
-                        .data = bytes(entry.data),
+                        .data = entry.data,
                         .version = entry.stat.version,
                         .zxid = Zxid{zxid_},
                         .time_ms = entry.stat.mtime});
@@ -667,7 +674,7 @@ TEST_CASE("a tree of tens of thousands grows and shrinks", "[znode][tree]") {
     constexpr int kNodes = 30000;  // several rounds of splitting in the index
     for (int i = 0; i < kNodes; ++i) grove.create("/p/n" + std::to_string(i), i % 3 ? kPersistentOwner : 9);
     grove.tree.check_invariants();
-    CHECK(grove.tree.find("/p")->child_count == kNodes);
+    CHECK(grove.tree.find("/p")->child_count() == kNodes);
     for (int i = 0; i < kNodes; i += 2) grove.remove("/p/n" + std::to_string(i));
     grove.tree.check_invariants();
     for (int i = 0; i < kNodes; i += 2) grove.create("/p/n" + std::to_string(i));

@@ -1,0 +1,50 @@
+// Brings the nodes of several paths into the processor's cache, shortly before they are used.
+//
+// Purpose   A lookup waits for memory three times in a row: for the index, the node, and its data. Here each of these
+//           steps is done for all paths before the next one, so that their waits overlap.
+// Effects   none but on time. A path may be any text.
+#pragma once
+
+#include "znode/overlay.hpp"
+#include "znode/tree.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace zabd::znode {
+
+class Prefetch {
+public:
+    static constexpr std::size_t kPathsMax = 32;
+
+    explicit Prefetch(const Tree& tree) : store_(tree.store()) {}
+
+    /// With `overlay` the path will be looked up there too. Does nothing if full().
+    void add(const HashedPath& path, const Overlay* overlay = nullptr) {
+        if (full()) return;
+        store_.prefetch(path);
+        if (overlay) overlay->prefetch(path);
+        hashes_[count_++] = path.hash;
+    }
+    [[nodiscard]] bool full() const { return count_ == kPathsMax; }
+
+    void run() const {
+        std::array<const Node*, kPathsMax> nodes;
+        std::size_t found = 0;
+        for (std::size_t i = 0; i < count_; ++i)
+            if (const Node* node = store_.guess(hashes_[i])) prefetch(nodes[found++] = node);
+        for (std::size_t i = 0; i < found; ++i) {
+            nodes[i]->prefetch_parts();
+            if (nodes[i]->parent != kNoSlot) prefetch(&store_.at(nodes[i]->parent));
+        }
+    }
+
+private:
+    const NodeStore& store_;
+    std::array<std::uint32_t, kPathsMax> hashes_;
+    std::size_t count_ = 0;
+};
+
+}  // namespace zabd::znode
