@@ -80,6 +80,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
                                          .log_root = config_.log_dir,
                                          .segment_bytes = config_.log_segment_bytes,
                                          .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
+                                         .pacing = config_.log_pacing,
                                          .checkpoint = config_.checkpoint,
                                          .quarantine = config_.ensemble.has_value(),
                                          .votes_alone = alone},

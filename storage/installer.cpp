@@ -169,7 +169,8 @@ private:
         return {.directory = directory_.log_directory(next()),
                 .segment_bytes = options_.segment_bytes,
                 .identity = directory_.identity(next()),
-                .retain_bytes = options_.retain_bytes};
+                .retain_bytes = options_.retain_bytes,
+                .pacing = options_.pacing};
     }
 
     [[nodiscard]] CheckpointOptions checkpoint_options() const {

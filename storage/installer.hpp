@@ -32,6 +32,7 @@ namespace zabd::storage {
 struct InstallerOptions {
     std::size_t segment_bytes = LogOptions{}.segment_bytes;
     std::uint64_t retain_bytes = LogOptions{}.retain_bytes;
+    bool pacing = LogOptions{}.pacing;
     CheckpointTriggers checkpoint{};
     std::uint64_t generation = 0;  // of the log and checkpoint in use
 };

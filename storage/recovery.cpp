@@ -32,6 +32,7 @@ public:
             std::make_unique<Installer>(*storage_.directory, *storage_.hard_state,
                                         InstallerOptions{.segment_bytes = options_.segment_bytes,
                                                          .retain_bytes = options_.retain_bytes,
+                                                         .pacing = options_.pacing,
                                                          .checkpoint = options_.checkpoint,
                                                          .generation = storage_.hard_state_found.generation});
         return std::move(storage_);
@@ -118,7 +119,8 @@ private:
         const LogOptions options{.directory = storage_.directory->log_directory(generation()),
                                  .segment_bytes = options_.segment_bytes,
                                  .identity = storage_.directory->identity(generation()),
-                                 .retain_bytes = options_.retain_bytes};
+                                 .retain_bytes = options_.retain_bytes,
+                                 .pacing = options_.pacing};
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {

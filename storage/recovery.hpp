@@ -29,6 +29,7 @@ struct StorageOptions {
     std::filesystem::path log_root;  // empty: data_root
     std::size_t segment_bytes = LogOptions{}.segment_bytes;
     std::uint64_t retain_bytes = LogOptions{}.retain_bytes;
+    bool pacing = LogOptions{}.pacing;
     CheckpointTriggers checkpoint{};
     /// For members of an ensemble: damage of the log or checkpoint does not prevent the start. Both are moved to
     /// quarantine, and the member starts with empty ones and without a history, so that its leader sends it the state.

@@ -140,6 +140,7 @@ struct Config {
     std::size_t log_segment_bytes = 16 << 20;
     storage::CheckpointTriggers checkpoint;
     BackupConfig backup;
+    bool log_pacing = true;
     milliseconds slow_sync{1000};  // a log sync that takes longer gives a warning
 
     // Sessions and requests.

@@ -78,6 +78,7 @@ constexpr Row kRows[] = {
     {"zabd.checkpoint.ageMs", [](const Config& config) { return text(config.checkpoint.age); }},
     {"zabd.checkpoint.quietMs", [](const Config& config) { return text(config.checkpoint.quiet); }},
     {"preAllocSize", [](const Config& config) { return text(config.log_segment_bytes >> 10); }},
+    {"zabd.log.pacing", show<&Config::log_pacing>},
     {"fsync.warningthresholdms", show<&Config::slow_sync>},
     {"tickTime", show<&Config::tick>},
     {"minSessionTimeout", show<&Config::session_timeout_min>, true},

@@ -65,6 +65,7 @@ public:
     }
 
     Result<void> write_back(std::uint64_t offset, std::uint64_t bytes) override {
+        if (aligned_) return {};  // nothing is cached
         constexpr unsigned kWritten = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
         if (::sync_file_range(descriptor_, static_cast<off64_t>(offset), static_cast<off64_t>(bytes), kWritten) != 0)
             return failed(path_, "write");

@@ -6,6 +6,7 @@
 #include "storage/disk/file.hpp"
 #include "storage/log/reader.hpp"
 #include "storage/log/segments.hpp"
+#include "storage/log/sync_pacer.hpp"
 #include "storage/log/writer.hpp"
 
 #include <algorithm>
@@ -50,9 +51,10 @@ using Task = std::variant<LogRecord, Truncation>;
 
 class ThreadedLog final : public Log {
 public:
-    ThreadedLog(std::unique_ptr<LogSegments> segments, FileSystem& files)
+    ThreadedLog(std::unique_ptr<LogSegments> segments, const LogOptions& options)
         : writer_(std::move(segments)),
-          files_(files),
+          files_(options.files ? *options.files : real_file_system()),
+          pacing_(options.pacing),
           reader_(writer_.segments()),
           zxid_appended_(writer_.segments().zxid_last()) {
         figures_.size_bytes = writer_.segments().size_bytes();
@@ -137,8 +139,10 @@ private:
     /// Calls `change` under the lock, and wakes the writer thread if it returns true.
     template <class Change>
     void hand_over(const Change& change) {
-        const std::lock_guard lock(mutex_);
-        if (change() && std::exchange(thread_waits_, false)) wake_.notify_one();
+        std::unique_lock lock(mutex_);
+        if (!change() || !std::exchange(thread_waits_, false)) return;
+        lock.unlock();  // else the thread would wake only to wait for it
+        wake_.notify_one();
     }
 
     /// Writes on the core's thread. It may use writer_, because the writer thread waits and the caller holds the lock.
@@ -195,9 +199,11 @@ private:
     }
 
     void write() {
+        const auto began = steady_clock::now();
+        const auto batch = writer_.next_batch();
         {
             const std::lock_guard lock(mutex_);
-            count_start(writer_.next_batch(), steady_clock::now());
+            count_start(batch, began);
         }
         or_fatal(writer_.write_batch());
         {
@@ -205,6 +211,12 @@ private:
             count_end();
         }
         report_progress();
+        if (!pacing_) return;
+        const auto now = steady_clock::now();
+        std::this_thread::sleep_for(pacer_.pause_after({.ended = now.time_since_epoch(),
+                                                        .took = now - began,
+                                                        .records = batch.size(),
+                                                        .large = writer_.segments().batches_are_large()}));
     }
 
     // Call count_start() and count_end() under the lock.
@@ -263,6 +275,8 @@ private:
     // Used by the writer thread; by the core's thread before start() and in write_directly().
     LogWriter writer_;
     FileSystem& files_;
+    const bool pacing_;
+    SyncPacer pacer_;
     LogReadThread reader_;
     std::function<void(const LogProgress&)> on_progress_;
     LogProgress progress_reported_;
@@ -294,13 +308,13 @@ Result<std::unique_ptr<Log>> Log::open(const LogOptions& options, Zxid after,
                                        const std::function<void(LogRecord)>& visit, LogScan& scan) {
     auto segments = LogSegments::open(options, after, visit, scan);
     if (!segments) return std::unexpected(segments.error());
-    return std::make_unique<ThreadedLog>(std::move(*segments), options.files ? *options.files : real_file_system());
+    return std::make_unique<ThreadedLog>(std::move(*segments), options);
 }
 
 Result<std::unique_ptr<Log>> Log::create(const LogOptions& options, Zxid zxid) {
     auto segments = LogSegments::create(options, zxid);
     if (!segments) return std::unexpected(segments.error());
-    return std::make_unique<ThreadedLog>(std::move(*segments), options.files ? *options.files : real_file_system());
+    return std::make_unique<ThreadedLog>(std::move(*segments), options);
 }
 
 }  // namespace zabd::storage

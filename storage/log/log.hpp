@@ -40,6 +40,7 @@ struct LogOptions {
     std::uint64_t identity = 0;            // DataDir::identity(): distinguishes this log from that of another directory
     /// Segments that the checkpoint covers are kept for learners that lag: the newest ones, up to this many bytes.
     std::uint64_t retain_bytes = 64 << 20;
+    bool pacing = true;           // see sync_pacer.hpp
     FileSystem* files = nullptr;  // nullptr: real_file_system()
 };
 

@@ -15,6 +15,10 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr std::size_t kSparesMax = 4;
+/// Zeros save each sync a write of the file system's journal, but the disk gets all bytes twice, and syncs wait for
+/// the zeros of the next segment. That only pays for batches below this size.
+constexpr std::uint64_t kLargeBatchBytes = 16 << 10;
+constexpr std::size_t kRecordsAhead = 8;
 
 fs::path unfinished(const SegmentPlan& plan) { return plan.path.string() + std::string(kUnfinishedSuffix); }
 
@@ -46,9 +50,7 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
     (*file)->bypass_cache();  // not earlier: on some file systems allocate() writes single bytes
     const auto header = encode_segment_header({.id = plan.id, .recycled = recycled});
     if (auto written = (*file)->write_at(0, header); !written) return std::unexpected(written.error());
-    if (!recycled) {
-        // Zeros are written, not only allocated: a later fdatasync then has no extent to convert and no file size to
-        // flush.
+    if (!recycled && plan.zeros) {
         if (auto written = write_zeros(**file, header.size(), plan.bytes); !written)
             return std::unexpected(written.error());
     }
@@ -88,7 +90,10 @@ Result<void> LogSegments::write_batch(std::span<const LogRecord> records) {
                                   .offset = offset_,
                                   .before = position_,
                                   .zxid_durable = position_.zxid});
-    for (const auto& record : records) encoder.add(record.zxid, record.txn.view());
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (i + kRecordsAhead < records.size()) records[i + kRecordsAhead].txn.prefetch();  // another thread wrote it
+        encoder.add(records[i].zxid, records[i].txn.view());
+    }
     const auto position = encoder.finish();
     ZABD_ASSERT(position.zxid == (records.empty() ? position_.zxid : records.back().zxid));
     ZABD_ASSERT(batch_.size() % kBlockBytes == 0);
@@ -97,6 +102,7 @@ Result<void> LogSegments::write_batch(std::span<const LogRecord> records) {
     if (auto synced = current_.file->sync_data(); !synced) return write_failed(synced.error());
     position_ = position;
     offset_ += batch_.size();
+    batch_bytes_usual_ = (15 * batch_bytes_usual_ + std::min<std::uint64_t>(batch_.size(), 4 * kLargeBatchBytes)) / 16;
     current_.bytes = std::max(current_.bytes, offset_);
     return {};
 }
@@ -192,6 +198,8 @@ void LogSegments::close_current() {
     closed_.push_back({.number = current_.number, .bytes = current_.bytes, .zxid_last = position_.zxid});
 }
 
+bool LogSegments::batches_are_large() const { return batch_bytes_usual_ >= kLargeBatchBytes; }
+
 bool LogSegments::wants_next() const { return !has_next() && (interrupted_ || offset_ >= current_.bytes / 2); }
 
 SegmentPlan LogSegments::next_plan() {
@@ -199,6 +207,7 @@ SegmentPlan LogSegments::next_plan() {
     const auto number = must_replace_current() && !has_next() ? current_.number : last + 1;
     SegmentPlan plan{
         .path = path_of(number), .id = {options_.identity, number}, .bytes = options_.segment_bytes, .recycled = {}};
+    plan.zeros = interrupted_ || !batches_are_large();
     if (!spare_.empty()) {
         plan.recycled = path_of(spare_.front().number);
         spare_.pop_front();

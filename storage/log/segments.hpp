@@ -48,6 +48,7 @@ struct SegmentPlan {
     SegmentId id;
     std::uint64_t bytes = 0;
     std::filesystem::path recycled;  // file to reuse; empty: create a new one
+    bool zeros = true;               // a new file is written, not only allocated. It reads as zeros either way
 };
 
 struct Segment {
@@ -105,6 +106,8 @@ public:
     /// The next segment is missing, and the current one is half full or cannot be used: call
     /// adopt(build_segment(next_plan())).
     [[nodiscard]] bool wants_next() const;
+    /// Of late, batches have had several blocks each.
+    [[nodiscard]] bool batches_are_large() const;
     [[nodiscard]] SegmentPlan next_plan();
     void adopt(Segment next);
 
@@ -152,9 +155,10 @@ private:
     Segment current_;
     std::uint64_t offset_ = kBlockBytes;  // of the next batch in current_
     bool interrupted_ = false;
-    std::deque<Segment> next_;  // built, empty, oldest first
-    std::deque<Closed> spare_;  // released, waiting to be recycled, oldest first
-    std::string batch_;         // the last batch; a member so that its memory is reused
+    std::deque<Segment> next_;             // built, empty, oldest first
+    std::deque<Closed> spare_;             // released, waiting to be recycled, oldest first
+    std::uint64_t batch_bytes_usual_ = 0;  // a moving average, in which a single batch counts little
+    std::string batch_;                    // the last batch; a member so that its memory is reused
 };
 
 }  // namespace zabd::storage

@@ -401,3 +401,21 @@ TEST_CASE("S-01: what a start finds after a kill is durable before it counts", "
         }
     }
 }
+
+TEST_CASE("segments are not filled with zeros while batches are large", "[storage][log_segments]") {
+    MemoryFileSystem files;
+    const auto options = options_for(files, 256 << 10);
+    auto log = open_log(options).log;
+    Counter last = 0;
+    const auto write = [&](int batches, Counter each) {
+        for (; batches > 0; --batches, last += each) REQUIRE(append(*log, files, records(last + 1, last + each)));
+    };
+    write(1, 500);
+    CHECK(log->next_plan().zeros);
+    write(15, 200);
+    CHECK_FALSE(log->next_plan().zeros);
+    write(30, 1);
+    CHECK(log->next_plan().zeros);
+    log.reset();
+    check_records(open_log(options).seen, 1, last);
+}

@@ -158,7 +158,9 @@ private:
         Result<void> allocate(std::uint64_t bytes) override {
             const std::lock_guard lock(files_.mutex_);
             if (bytes > files_.free_bytes) return failure(ErrorKind::kNoSpace, "the disk is full");
-            return files_.change();
+            auto changed = files_.change();
+            if (changed && inode_->now.size() < bytes) inode_->now.resize(bytes);
+            return changed;
         }
         Result<void> sync_data() override { return sync_all(); }
         Result<void> sync_all() override {
