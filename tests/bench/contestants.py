@@ -45,7 +45,10 @@ class Programs:
         words = [workload, "--port", server.port, "--pid", server.pid]
         for name, value in options.items():
             words += [f"--{name.replace('_', '-')}"] + ([] if value is True else [value])
-        return _json_of([self.bench, *words])
+        stolen, began = _stolen_seconds(), time.monotonic()
+        run = _json_of([self.bench, *words])
+        run["stolen_percent"] = 100 * (_stolen_seconds() - stolen) / (time.monotonic() - began) / os.cpu_count()
+        return run
 
     def measure_disk(self, directory, seconds):
         """The bare fdatasync loop on the file system of `directory`."""
@@ -165,6 +168,11 @@ def cpu_seconds(pid):
 def _cpu_seconds_of(pid):
     fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def _stolen_seconds() -> float:
+    """For how long the host of this virtual machine has kept its processors waiting, all together."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
 
 
 def rss_bytes(pid):

@@ -1,5 +1,6 @@
 // zabd-bench-echo: the ceiling of what one thread can answer. It takes handshakes and answers each frame behind them
-// with a frame of the size of a getData reply. No tree, no log, no session.
+// with a frame of the size of a getData reply. No tree, no log, no session. A setData sends an event to all clients
+// that have read with a watch since the last one.
 #include "tests/bench/failure.hpp"
 #include "tests/bench/session.hpp"
 #include "wire/connect.hpp"
@@ -29,7 +30,12 @@ struct Frames {
         wire::Encoder(greeting).put_counted(record);
         record = wire::encoded(wire::ReplyHeader{}) + wire::encoded(wire::DataReply{.data = data, .stat = {}});
         wire::Encoder(reply).put_counted(record);
+        record =
+            wire::encoded(wire::ReplyHeader{.xid = wire::kXidWatchEvent, .zxid{}}) +
+            wire::encoded(wire::WatcherEvent{wire::EventType::kNodeDataChanged, wire::kStateSyncConnected, "/bench"});
+        wire::Encoder(event).put_counted(record);
     }
+    std::string event;
     std::string greeting;
     std::string reply;  // its xid is to be replaced
 };
@@ -69,11 +75,11 @@ private:
         auto& client = clients_.at(number);
         const auto bytes = client.stream.read_some(buffer_);
         if (bytes) client.splitter.feed(*bytes);
-        while (const auto frame = bytes ? client.splitter.next() : std::nullopt) answer(client, *frame);
+        while (const auto frame = bytes ? client.splitter.next() : std::nullopt) answer(client, number, *frame);
         if (!bytes || client.splitter.failed() || !flush(client, number) || client.leaves) clients_.erase(number);
     }
 
-    void answer(Client& client, std::string_view frame) {
+    void answer(Client& client, std::size_t number, std::string_view frame) {
         auto& out = client.stream.out();
         if (!std::exchange(client.greeted, true)) {
             out += kept_.greeting;
@@ -81,11 +87,24 @@ private:
         }
         wire::Decoder header(frame);
         header.get_int();
-        client.leaves = wire::OpCode{header.get_int()} == wire::OpCode::kCloseSession;
+        const wire::OpCode op{header.get_int()};
+        client.leaves = op == wire::OpCode::kCloseSession;
+        if (op == wire::OpCode::kGetData && frame.back() != 0) watchers_.push_back(number);
+        if (op == wire::OpCode::kSetData) send_events();
         const auto start = out.size();
         out += kept_.reply;
         // The xid is what both a request and a reply begin with.
         frame.copy(out.data() + start + wire::kFramePrefixBytes, sizeof(Xid));
+    }
+
+    void send_events() {
+        for (const auto number : watchers_) {
+            const auto client = clients_.find(number);
+            if (client == clients_.end()) continue;
+            client->second.stream.out() += kept_.event;
+            flush(client->second, number);
+        }
+        watchers_.clear();
     }
 
     /// False if the client is gone. What it does not read is kept without bound: it is the generator.
@@ -103,6 +122,7 @@ private:
     std::vector<char> buffer_;
     Frames kept_;
     std::map<std::size_t, Client> clients_;
+    std::vector<std::size_t> watchers_;
     std::size_t number_next_ = kListener + 1;
 };
 

@@ -5,7 +5,7 @@ import json
 
 import rows
 
-_DETAILS = ("per_second", "p50_us", "p99_us", "p999_us", "syncs_per_second")
+_DETAILS = ("per_second", "p50_us", "p99_us", "p999_us", "syncs_per_second", "stolen_percent")
 
 
 def in_short(outcome):
@@ -29,8 +29,8 @@ def table(measured, failures, environment):
         *(_row(row, outcome) for row, outcome in measured),
         *(f"| {row.title} | | | | | | | | failed: {problem.splitlines()[0]} |" for row, problem in failures),
         "",
-        "| row | of | op/s | p50 us | p99 us | p99.9 us | syncs/s |",
-        "| --- | --- | ---: | ---: | ---: | ---: | ---: |",
+        "| row | of | op/s | p50 us | p99 us | p99.9 us | syncs/s | stolen % |",
+        "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |",
         *(line for row, outcome in measured for line in _details(row, outcome)),
     ]
     return "\n".join([*lines, *_disk(measured)]) + "\n"

@@ -51,10 +51,11 @@ def test_idle_sessions_cost_memory(programs, zabd):
     assert run["sessions"] == 300 and run["rss_after_bytes"] > 0 and "rss_bytes_per_session" in run
 
 
-def test_the_echo_server_is_driven_like_a_server(programs):
+@pytest.mark.parametrize("workload", ["get", "watch", "multi"])
+def test_the_echo_server_is_driven_like_a_server(programs, workload):
     server = contestants.Echo(programs.echo)
     try:
-        run = programs.generate(server, "get", **SHORT)
+        run = programs.generate(server, workload, **SHORT)
     finally:
         server.kill()
     assert run["ok"] and run["operations"] > 0 and run["syncs_per_second"] is None
