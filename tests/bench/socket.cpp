@@ -73,6 +73,7 @@ Descriptor connect_to(const sockaddr_in& server, const std::optional<sockaddr_in
 Descriptor listen_on(const sockaddr_in& address) {
     auto socket = new_socket();
     set_option(socket, SOL_SOCKET, SO_REUSEADDR, "SO_REUSEADDR");
+    set_option(socket, IPPROTO_TCP, TCP_NODELAY, "TCP_NODELAY");  // accepted sockets inherit it
     if (::bind(socket.get(), generic(address), sizeof address) != 0) fail_with_errno("bind");
     if (::listen(socket.get(), kBacklog) != 0) fail_with_errno("listen");
     return socket;

@@ -250,6 +250,8 @@ def connection_count(pid, port):
 def tcp_sockets(pid, port):
     """For each TCP socket of the process that is bound to `port`, whether it listens."""
     own = _socket_inodes(pid)
+    if not own:  # it is still starting, and reading the tables again and again would take a processor from it
+        return []
     return [row[3] == "0A" for row in _tcp_rows(pid) if int(row[1].rsplit(":", 1)[1], 16) == port and row[9] in own]
 
 
