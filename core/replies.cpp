@@ -6,6 +6,9 @@
 namespace zabd::core {
 namespace {
 
+/// The shell checks its limit of queued bytes once for each SendToClient.
+constexpr std::size_t kJoinedSendBytesMax = 64 << 10;
+
 void count_latency(Traffic& traffic, std::uint64_t ms) {
     traffic.latency_ms_min = traffic.requests == 0 ? ms : std::min(traffic.latency_ms_min, ms);
     traffic.latency_ms_max = std::max(traffic.latency_ms_max, ms);
@@ -77,7 +80,8 @@ void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs&
     ++core_.status.traffic.sent;
     ++client.status.traffic.sent;
     auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
-    if (last && last->connection == client.id && last->begin + last->size == begin) return void(last->size += size);
+    const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
+    if (continues && last->size + size <= kJoinedSendBytesMax) return void(last->size += size);
     out.items.emplace_back(SendToClient{client.id, begin, size});
 }
 

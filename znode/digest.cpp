@@ -53,8 +53,8 @@ std::uint32_t changed_digest(const NodeDetails& before, const NodeDetails& after
     // Zeros in front do not change a bare CRC, and libdeflate is fastest with a multiple of 16 bytes.
     std::array<char, 64> difference{};
     std::array<char, 64> other{};
-    write_stat({}, before, difference.end() - kStatBytes);
-    write_stat({}, after, other.end() - kStatBytes);
+    write_stat({}, before, &difference[difference.size() - kStatBytes]);
+    write_stat({}, after, &other[other.size() - kStatBytes]);
     std::ranges::transform(difference, other, difference.begin(), std::bit_xor<char>());
     return before.digest ^ ~crc_of(~0u, {difference.data(), difference.size()});
 }

@@ -189,6 +189,7 @@ void Checker::prefetch_nodes(const std::vector<RequestedOperation>& operations) 
     Prefetch nodes(state_.tree);
     const auto add = [&](const auto& request) {
         if constexpr (requires { request.path; }) nodes.add(request.path, &overlay_);
+        if constexpr (requires { request.node; }) nodes.add(request.node.path, &overlay_);
     };
     for (const auto& operation : operations) std::visit(add, operation.request);
     nodes.run();

@@ -29,7 +29,7 @@ public:
     [[nodiscard]] Duration pause_after(const Sync& sync);
 
 private:
-    void on_stall(Duration now);
+    void on_stall(const Sync& stalled);
 
     Duration interval_{};  // from the start of one sync to that of the next, as it was set at paced_at_
     Duration paced_at_{};

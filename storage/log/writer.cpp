@@ -108,6 +108,7 @@ std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
     // On a full disk a segment is built also to find out whether there is space again.
     const bool wanted = retry_at_ || segments_->wants_next() || (!empty() && !has_batch());
     if (wanted && (!retry_at_ || now >= *retry_at_)) job.build = segments_->next_plan();
+    if (job.build && retry_at_) job.build->zeros = true;  // on some disks, allocating alone shows nothing
     if (job.drop.empty() && !job.build) return std::nullopt;
     return job;
 }

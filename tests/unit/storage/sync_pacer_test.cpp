@@ -70,3 +70,12 @@ TEST_CASE("there is no pause where it would not help", "[storage][sync_pacer]") 
     SECTION("large batches") { disk.large = true; }
     CHECK(disk.run(5s).pause_max == 0s);
 }
+
+TEST_CASE("stalls that take little of the time cause no pause", "[storage][sync_pacer]") {
+    SyncPacer pacer;
+    SyncPacer::Duration now{};
+    for (int i = 1; i < 10'000; ++i) {
+        const auto took = i % 1000 == 0 ? 5000us : 300us;
+        REQUIRE(pacer.pause_after({.ended = now += took, .took = took, .records = 3}) == 0s);
+    }
+}
