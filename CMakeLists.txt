@@ -57,6 +57,11 @@ find_path(LMDB_INCLUDE_DIR lmdb.h REQUIRED)
 add_library(LMDB::lmdb UNKNOWN IMPORTED)
 set_target_properties(LMDB::lmdb PROPERTIES
     IMPORTED_LOCATION ${LMDB_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${LMDB_INCLUDE_DIR})
+find_library(URING_LIBRARY uring REQUIRED)
+find_path(URING_INCLUDE_DIR liburing.h REQUIRED)
+add_library(uring::uring UNKNOWN IMPORTED)
+set_target_properties(uring::uring PROPERTIES
+    IMPORTED_LOCATION ${URING_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${URING_INCLUDE_DIR})
 
 # --- What every target of ours is compiled with -----------------------------------------------------------------------
 

@@ -38,7 +38,7 @@ void Connection::wait_for_input() {
     if (socket_.tls() != nullptr && socket_.tls()->more() && !std::exchange(read_posted_, true)) {
         asio::post(server_.io, [self = shared_from_this()] {
             self->read_posted_ = false;
-            self->on_readable();
+            (void)self->on_readable();  // with TLS it reads by itself
         });
     }
     watch(EPOLLIN, true);
@@ -48,26 +48,33 @@ void Connection::watch(std::uint32_t event, bool on) {
     if (!socket_.watch(event, on)) asio::post(server_.io, [self = shared_from_this()] { self->close_now(); });
 }
 
-void Connection::on_ready(std::uint32_t events) {
+bool Connection::on_ready(std::uint32_t events) {
     if ((events & (EPOLLERR | EPOLLHUP)) != 0) events |= EPOLLIN | EPOLLOUT;
     if (socket_.watches(events & EPOLLOUT)) {
         watch(EPOLLOUT, false);
         write();
     }
-    if (socket_.watches(events & EPOLLIN)) on_readable();
+    return socket_.watches(events & EPOLLIN) && on_readable();
 }
 
-void Connection::on_readable() {
-    if (!wants_input()) return watch(EPOLLIN, false);
-    if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls();
+bool Connection::on_readable() {
+    if (!wants_input()) return watch(EPOLLIN, false), false;
+    if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
+    if (socket_.tls() == nullptr) return true;
     error_code failure;
-    const auto size = socket_.read_some(server_.read_buffer, failure);
+    const auto size = socket_.tls()->read_some(std::span(server_.read_buffer).first(kBytesPerReadMax), failure);
+    on_read({server_.read_buffer.data(), size}, failure);
+    return false;
+}
+
+void Connection::on_read(std::string_view bytes, const error_code& failure) {
+    if (state_ == State::kClosed) return;  // because of what an earlier client of the batch sent
     if (failure == asio::error::eof) {
         peer_finished_ = true;
         return state_ == State::kLingering ? close_now() : begin_close();
     }
     if (failure && failure != asio::error::would_block) return close_now();
-    if (state_ == State::kOpen && size != 0) handle_input({server_.read_buffer.data(), size});
+    if (state_ == State::kOpen && !bytes.empty()) handle_input(bytes);
     wait_for_input();
 }
 
@@ -164,8 +171,12 @@ void Connection::mark_dirty() {
     server_.schedule_turn();
 }
 
+std::string_view Connection::plain_output() const {
+    const bool plain = !shaking_hands_ && socket_.tls() == nullptr;
+    return plain && !socket_.watches(EPOLLOUT) ? outbox_.waiting() : std::string_view();
+}
+
 void Connection::write() {
-    dirty_ = false;
     if (shaking_hands_) return close_now();  // nothing can be said to the client yet
     if (socket_.watches(EPOLLOUT)) return watch_progress();
     while (!outbox_.empty()) {

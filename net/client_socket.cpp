@@ -1,6 +1,5 @@
 #include "net/client_socket.hpp"
 
-#include <boost/asio/error.hpp>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -9,15 +8,6 @@
 #include <cerrno>
 
 namespace zabd::net {
-namespace {
-
-std::size_t transferred(ssize_t result, boost::system::error_code& error) {
-    if (result >= 0) return static_cast<std::size_t>(result);
-    error.assign(errno, boost::system::system_category());
-    return 0;
-}
-
-}  // namespace
 
 ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner)
     : socket_(std::move(socket)), owner_(owner), epoll_(epoll) {
@@ -36,16 +26,12 @@ bool ClientSocket::watch(std::uint32_t event, bool on) {
     return true;
 }
 
-std::size_t ClientSocket::read_some(std::span<char> buffer, ErrorCode& error) {
-    if (tls_) return tls_->read_some(buffer, error);
-    const auto size = ::recv(descriptor(), buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (size == 0) error = boost::asio::error::eof;
-    return transferred(size, error);
-}
-
 std::size_t ClientSocket::write_some(std::string_view bytes, ErrorCode& error) {
     if (tls_) return tls_->write_some(bytes, error);
-    return transferred(::send(descriptor(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL), error);
+    const auto size = ::send(descriptor(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (size >= 0) return static_cast<std::size_t>(size);
+    error.assign(errno, boost::system::system_category());
+    return 0;
 }
 
 bool ClientSocket::finish_sending() {

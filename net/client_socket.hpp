@@ -10,7 +10,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string_view>
 #include <utility>
 
@@ -29,10 +28,9 @@ public:
 
     /// From now on everything is encrypted.
     void encrypt(std::shared_ptr<tls::Stream> stream) { tls_ = std::move(stream); }
-    [[nodiscard]] const tls::Stream* tls() const { return tls_.get(); }
+    [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
 
-    /// Errors: would_block, eof, or that the connection is broken.
-    std::size_t read_some(std::span<char> buffer, ErrorCode& error);
+    /// Errors: would_block, or that the connection is broken.
     std::size_t write_some(std::string_view bytes, ErrorCode& error);
     /// The peer has read everything when it notices. False: the connection is broken.
     [[nodiscard]] bool finish_sending();

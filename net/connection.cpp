@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 namespace zabd::net {
@@ -57,6 +58,7 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
       events(server_events),
       admission(limits_of(server_options)),
       epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
+      batch(server_options.io_uring ? SocketBatch::Way::kIoUring : SocketBatch::Way::kSystemCalls),
       sweep_timer(io_context),
       sweep_every(sweep_interval(server_options)) {}
 
@@ -110,10 +112,31 @@ void Connections::serve_sockets() {
     for (const auto& one : std::span(found).first(std::max(count, 0)))
         ready.emplace_back(static_cast<Connection*>(one.data.ptr)->shared_from_this(), std::uint32_t{one.events});
     turn_scheduled = true;
-    for (const auto& [connection, happened] : ready) connection->on_ready(happened);
+    Batched readable;
+    for (const auto& [connection, happened] : ready) {
+        if (connection->on_ready(happened)) readable.push_back(connection.get());
+        if (readable.size() == SocketBatch::kTransfersMax) read_together(std::exchange(readable, {}));
+    }
+    read_together(readable);
     ready.clear();
     turn();
     if (!abandoned) wait_for_sockets();
+}
+
+void Connections::read_together(const Batched& connections) {
+    if (connections.empty()) return;
+    const auto share = std::min(kBytesPerReadMax, read_buffer.size() / std::bit_ceil(connections.size()));
+    std::array<SocketBatch::Read, SocketBatch::kTransfersMax> reads;
+    for (std::size_t i = 0; i < connections.size(); ++i)
+        reads[i] = {connections[i]->descriptor(), std::span(read_buffer).subspan(i * share, share)};
+    batch.run(std::span(reads).first(connections.size()));
+    for (std::size_t i = 0; i < connections.size(); ++i) {
+        const auto result = reads[i].result;
+        error_code failure;
+        if (result < 0) failure.assign(static_cast<int>(-result), boost::system::system_category());
+        if (result == 0) failure = asio::error::eof;
+        connections[i]->on_read({reads[i].bytes.data(), failure ? 0 : static_cast<std::size_t>(result)}, failure);
+    }
 }
 
 void Connections::schedule_turn() {
@@ -132,11 +155,30 @@ void Connections::turn() {
 
 void Connections::flush() {
     std::swap(flushing, dirty);
+    Batched writable;
     for (const auto id : flushing) {
-        if (const auto connection = find(id)) connection->write();
+        const auto connection = find(id);
+        if (connection == nullptr) continue;
+        connection->mark_clean();
+        connection->plain_output().empty() ? connection->write() : writable.push_back(connection);
+        if (writable.size() == SocketBatch::kTransfersMax) write_together(std::exchange(writable, {}));
     }
+    write_together(writable);
     flushing.clear();
     close_largest_above_total();
+}
+
+/// If a socket does not take all its bytes, write() tries again and handles the reason.
+void Connections::write_together(const Batched& connections) {
+    if (connections.empty()) return;
+    std::array<SocketBatch::Write, SocketBatch::kTransfersMax> writes;
+    for (std::size_t i = 0; i < connections.size(); ++i)
+        writes[i] = {connections[i]->descriptor(), connections[i]->plain_output()};
+    batch.run(std::span(writes).first(connections.size()));
+    for (std::size_t i = 0; i < connections.size(); ++i) {
+        if (writes[i].result > 0) connections[i]->on_written(static_cast<std::size_t>(writes[i].result));
+        connections[i]->write();
+    }
 }
 
 void Connections::close_largest_above_total() {
@@ -312,6 +354,8 @@ std::size_t ClientServer::queued_bytes(ConnectionId id) const {
     const auto connection = connections_->find(id);
     return connection == nullptr ? 0 : connection->queued_bytes();
 }
+
+bool ClientServer::uses_io_uring() const { return connections_->batch.way() == SocketBatch::Way::kIoUring; }
 
 std::size_t ClientServer::connection_count() const { return connections_->open_count; }
 

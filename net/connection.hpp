@@ -2,7 +2,8 @@
 //
 // Loop      The server waits until a socket is readable, reads into one buffer per thread and delivers every complete
 //           frame, so an idle connection owns no buffer. Sent frames are collected and written once per turn of the
-//           event loop. A turn reads from 128 sockets at most.
+//           event loop. A turn reads from 128 sockets at most. Those without TLS are read and written in batches
+//           (socket_batch.hpp).
 // Threads   Everything runs on the thread of the io_context.
 // Ids       ascend in the order of connecting, and lead to their connection without a search.
 // Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for
@@ -117,6 +118,7 @@ struct ServerOptions {
     std::chrono::milliseconds linger_timeout{1'000};  // after our FIN: how long to wait for the peer's
     int backlog = -1;                                 // of the listening socket; below 0: the system's maximum
     bool keep_alive = false;                          // TCP keep-alive probes on idle connections
+    bool io_uring = true;                             // where the kernel allows it
     bool waits_for_name = false;                      // see Listener::open_patiently
     tls::Endpoint* tls = nullptr;                     // must outlive the server; needed for what follows
     bool tls_on_plain_port = false;                   // the client's first byte decides
@@ -170,6 +172,7 @@ public:
 
     /// Bytes queued for this connection.
     [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const;
+    [[nodiscard]] bool uses_io_uring() const;
     [[nodiscard]] std::size_t connection_count() const;
     [[nodiscard]] std::uint64_t rejected_count() const;  // refused because of a limit
     [[nodiscard]] std::uint64_t expired_count() const;   // closed because the first frame did not come in time

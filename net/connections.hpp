@@ -6,12 +6,14 @@
 #include "net/connection.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
+#include "net/socket_batch.hpp"
 #include "tls/endpoint.hpp"
 #include "wire/frame.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/container/static_vector.hpp>
 
 #include <array>
 #include <chrono>
@@ -29,12 +31,15 @@ namespace zabd::net {
 
 using ConnectionClock = std::chrono::steady_clock;
 inline constexpr ConnectionClock::time_point kNever = ConnectionClock::time_point::max();
+inline constexpr std::size_t kBytesPerReadMax = 128 << 10;
 
 class Connection;
 
 /// All connections of a ClientServer, with their shared state.
 class Connections : public std::enable_shared_from_this<Connections> {
 public:
+    using Batched = boost::container::static_vector<Connection*, SocketBatch::kTransfersMax>;
+
     Connections(boost::asio::io_context& io_context, const ServerOptions& server_options,
                 ConnectionEvents& server_events);
 
@@ -44,9 +49,11 @@ public:
     [[nodiscard]] Connection* find(ConnectionId id) const;
     void wait_for_sockets();
     void serve_sockets();
+    void read_together(const Batched& connections);
     void schedule_turn();
     void turn();
     void flush();
+    void write_together(const Batched& connections);
     void close_largest_above_total();
     /// The connection's id is invalid from now on; on_closed follows in the next turn.
     void retire(ConnectionId id);
@@ -66,6 +73,7 @@ public:
     Admission admission;
     boost::asio::posix::stream_descriptor epoll;                               // of all their sockets
     std::vector<std::pair<std::shared_ptr<Connection>, std::uint32_t>> ready;  // with their events, while served
+    SocketBatch batch;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
 
@@ -77,7 +85,7 @@ public:
     std::vector<ConnectionId> dirty;                            // connections with queued bytes, or to be closed
     std::vector<ConnectionId> flushing;                         // `dirty` during a flush
     std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
-    std::array<char, 128 << 10> read_buffer;
+    std::array<char, SocketBatch::kTransfersMax*(32 << 10)> read_buffer;  // the reads of a batch share it
     std::size_t queued_total = 0;
     std::size_t open_count = 0;
     std::uint64_t rejected = 0;
@@ -108,11 +116,17 @@ public:
           deadline_(server.after(server.options.first_frame_timeout)) {}
 
     void wait_for_input();
-    /// `events` are those of epoll.
-    void on_ready(std::uint32_t events);
+    /// `events` are those of epoll. True: the caller reads from descriptor(), and calls on_read().
+    [[nodiscard]] bool on_ready(std::uint32_t events);
+    void on_read(std::string_view bytes, const boost::system::error_code& failure);
+    /// What the caller may write to descriptor() before it calls write(). It reports the bytes to on_written().
+    [[nodiscard]] std::string_view plain_output() const;
+    void on_written(std::size_t bytes);
     /// Does the server's part of a TLS handshake before anything else.
     void begin_tls();
     void append(std::string_view bytes);
+    /// Its id has left Connections::dirty.
+    void mark_clean() { dirty_ = false; }
     void write();
     void set_reading(bool reading);
     void begin_close();
@@ -126,6 +140,7 @@ public:
     void go_on_with(const ConnectionImage& image);
 
     [[nodiscard]] ConnectionId id() const { return id_; }
+    [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] std::size_t queued_bytes() const { return outbox_.size(); }
 
@@ -139,7 +154,7 @@ private:
                 outbox_.size() <= server_.options.write_bytes_pause && server_.accepting);
     }
     void watch(std::uint32_t event, bool on);
-    void on_readable();
+    [[nodiscard]] bool on_readable();
     [[nodiscard]] bool begins_with_tls();
     void on_handshake(tls::Handshake handshake);
     void handle_input(std::string_view bytes);
@@ -149,7 +164,6 @@ private:
     void wait_for_writable();
     void watch_progress();
     void mark_dirty();
-    void on_written(std::size_t bytes);
     void return_buffer();
     void linger();
 
@@ -164,9 +178,9 @@ private:
     bool paused_ = false;
     bool peer_finished_ = false;
     bool read_posted_ = false;  // for what TLS has taken from the socket already
-    bool dirty_ = false;
-    bool had_frame_ = false;  // the first frame was complete
-    std::string start_;       // received part of the first four bytes, or of a word and its argument
+    bool dirty_ = false;        // its id is in Connections::dirty. It must not be there twice: a batch would send twice
+    bool had_frame_ = false;    // the first frame was complete
+    std::string start_;         // received part of the first four bytes, or of a word and its argument
     wire::FrameSplitter splitter_;
     Outbox outbox_;
     /// Open: for the current frame. Closing: for the next byte sent. Lingering: for the peer's FIN.

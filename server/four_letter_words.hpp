@@ -70,6 +70,7 @@ struct ServerFigures {
     std::uint64_t bytes_received = 0;        // from clients, since start
     std::uint64_t connections_rejected = 0;  // because of a limit
     std::uint64_t connections_expired = 0;   // closed because they asked for no session in time
+    bool io_uring = false;                   // is in use for client sockets
     std::uint64_t checkpoint_bytes = 0;
     Summary checkpoint_write_ms{};  // per batch
     std::uint64_t log_bytes = 0;

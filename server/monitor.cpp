@@ -242,6 +242,7 @@ std::vector<Figure> monitor_figures(const core::Status& status, const ServerFigu
         .add("max_fsynctime", figures.sync_us_max / kMicrosPerMilli)
         .add("cnt_fsynctime", figures.syncs)
         .add("sum_fsynctime", figures.sync_us_sum / kMicrosPerMilli)
+        .add("zabd_io_uring", figures.io_uring ? 1 : 0)
         .add("zabd_server_log_lines_dropped", figures.server_log_lines_dropped);
     add_counters(out, status.counters, figures);
     for (const auto& summary : monitor_summaries(status, figures)) out.add(summary);

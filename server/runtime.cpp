@@ -454,6 +454,7 @@ ServerFigures Runtime::Impl::figures() const {
     figures.recovery = recovery_;
     figures.connections_rejected = server_->rejected_count();
     figures.connections_expired = server_->expired_count();
+    figures.io_uring = server_->uses_io_uring();
     figures.proposals = proposals_;
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);

@@ -123,8 +123,9 @@ struct Config {
     std::size_t frame_bytes_max = 1048575;         // of a request
     std::size_t txn_bytes_extra = 1048575;         // bytes by which a transaction may exceed a request
     milliseconds first_frame_timeout{10'000};      // for the first request of a new connection
-    bool keep_alive = false;                       // TCP keep-alive probes on client connections
-    std::set<std::string> words{"srvr"};           // allowed four-letter words
+    bool io_uring = true;
+    bool keep_alive = false;              // TCP keep-alive probes on client connections
+    std::set<std::string> words{"srvr"};  // allowed four-letter words
 
     // TLS for clients.
     std::optional<std::uint16_t> secure_port;

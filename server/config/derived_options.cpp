@@ -78,6 +78,7 @@ net::ServerOptions net_options(const Config& config) {
     options.first_frame_timeout = config.first_frame_timeout;
     options.backlog = config.client_backlog;
     options.keep_alive = config.keep_alive;
+    options.io_uring = config.io_uring;
     options.waits_for_name = config.ensemble.has_value();
     options.tls_on_plain_port = config.client_port_unified;
     return options;

@@ -64,6 +64,7 @@ constexpr Row kRows[] = {
     {"jute.maxbuffer.extrasize", show<&Config::txn_bytes_extra>, true},
     {"nio.sessionlessCnxnTimeout", show<&Config::first_frame_timeout>},
     {"clientTcpKeepAlive", show<&Config::keep_alive>},
+    {"zabd.ioUring", show<&Config::io_uring>},
     {"4lw.commands.whitelist", show<&Config::words>},
     {"readonlymode.enabled", show<&Config::read_only_enabled>},
     {"client.portUnification", show<&Config::client_port_unified>},

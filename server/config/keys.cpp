@@ -119,6 +119,7 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.checkpoint.ageMs", set_checkpoint_time<&storage::CheckpointTriggers::age>},
     {"zabd.checkpoint.quietMs", set_checkpoint_time<&storage::CheckpointTriggers::quiet>},
     {"preAllocSize", set_segment_bytes},
+    {"zabd.ioUring", set_own_flag<&Config::io_uring>},
     {"zabd.log.pacing", set_own_flag<&Config::log_pacing>},
     {"fsync.warningthresholdms", set_milliseconds<&Config::slow_sync>},
     {"forceSync", check_force_sync},

@@ -1,8 +1,12 @@
 #include "net/connection.hpp"
 
+#include "net/socket_batch.hpp"
 #include "tests/unit/net/loopback.hpp"
 
 #include <catch2/catch.hpp>
+
+#include <array>
+#include <utility>
 
 using namespace zabd;
 using namespace zabd::net;
@@ -66,6 +70,64 @@ TEST_CASE("a turn ends once for all the input that was there", "[net]") {
     REQUIRE(loop.until([&] { return loop.recorder.turns > 0; }));
     CHECK(frames == 3);
     CHECK(loop.recorder.turns == 1);
+}
+
+TEST_CASE("many peers that are served in one turn each get their own bytes", "[net]") {
+    const bool io_uring = GENERATE(true, false);
+    CAPTURE(io_uring);
+    Loopback loop({.connections_per_address_max = 0, .io_uring = io_uring});
+    echo(loop);
+    const auto stream_of = [](std::size_t peer) {
+        return framed(std::to_string(peer)) + framed(std::string(peer * 600, static_cast<char>(peer)));
+    };
+    std::vector<tcp::socket> clients;
+    while (clients.size() < 70) clients.push_back(loop.open());
+    for (std::size_t peer = 0; peer < clients.size(); ++peer) loop.write(clients[peer], stream_of(peer));
+    clients[3].set_option(tcp::socket::linger(true, 0));  // a reset
+    clients[3].close();
+    clients[4].shutdown(tcp::socket::shutdown_send);
+
+    for (std::size_t peer = 0; peer < clients.size(); ++peer)
+        if (peer != 3) CHECK(loop.read(clients[peer], stream_of(peer).size()) == stream_of(peer));
+    CHECK(loop.until([&] { return loop.server.connection_count() == 68; }));
+}
+
+TEST_CASE("long replies to several peers at once arrive whole", "[net]") {
+    const bool io_uring = GENERATE(true, false);
+    CAPTURE(io_uring);
+    Loopback loop({.write_bytes_high = 64 << 20, .io_uring = io_uring});
+    std::string reply;
+    while (reply.size() < 8 << 20) reply += std::to_string(reply.size());
+    std::array clients{loop.open(), loop.open()};
+    for (const auto& [id, seen] : loop.recorder.seen) loop.server.send(id, reply);
+    for (auto& client : clients) CHECK((loop.read(client, reply.size()) == reply));
+}
+
+TEST_CASE("a slow peer that catches up in the middle of a turn gets each reply once", "[net]") {
+    Loopback loop;
+    std::vector<tcp::socket> others;
+    while (others.size() < SocketBatch::kTransfersMax) others.push_back(loop.open());
+    auto slow = loop.open();
+    const auto id = loop.recorder.last;
+    std::size_t unread = 0;
+    for (const std::string piece(1000, 'x'); loop.server.queued_bytes(id) == 0; unread += piece.size()) {
+        loop.server.send(id, piece);
+        loop.server.flush();
+    }
+    REQUIRE(loop.until([&] { return loop.io.poll() == 0; }));
+
+    // In one turn: a reply is queued, the socket has room and takes all, and another reply is queued.
+    for (auto& other : others) loop.write(other, kHello);
+    for (std::string received; unread > loop.server.queued_bytes(id); received.clear()) {
+        REQUIRE(Loopback::read_some(slow, received));
+        unread -= received.size();
+    }
+    loop.recorder.answer_frame = [&](auto, auto) { loop.server.send(id, "a"); };
+    bool ended = false;
+    loop.recorder.at_turn_end = [&] {
+        if (!std::exchange(ended, true)) loop.server.send(id, "end"), loop.server.close_after_send(id);
+    };
+    CHECK(loop.read_to_end(slow) == std::string(unread, 'x') + std::string(others.size(), 'a') + "end");
 }
 
 TEST_CASE("the peer's address and port are told", "[net]") {

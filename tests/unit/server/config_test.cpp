@@ -127,6 +127,7 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"zabd.holdMs=0", [](auto& got) { return got.hold_max == 0ms; }},
         {"zabd.linearizableReads=true", [](auto& got) { return got.linearizable_reads; }},
         {"zabd.eventHistoryMiB=0", [](auto& got) { return got.event_history_bytes_max == 0; }},
+        {"zabd.ioUring=false", [](auto& got) { return !got.io_uring; }},
         {"zabd.log.pacing=false", [](auto& got) { return !got.log_pacing; }},
         {"zabd.log.retainMiB=2", [](auto& got) { return got.log_retain_bytes == 2 << 20; }},
         {"zabd.epochCounterMax=1", [](auto& got) { return got.epoch_counter_max == 1; }},
