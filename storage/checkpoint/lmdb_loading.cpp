@@ -1,5 +1,6 @@
 #include "storage/checkpoint/lmdb_loading.hpp"
 
+#include "base/prefetch.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
 #include "storage/checkpoint/read_ahead.hpp"
 
@@ -55,6 +56,15 @@ struct NodeScan {
     Result<bool> data_there = data.next();
     Result<bool> more = true;
 };
+
+/// The part was written on another processor.
+void prefetch_ahead(const NodeScan::Part& part, std::size_t at) {
+    constexpr std::size_t kAhead = 4;
+    if (at + 2 * kAhead >= part.size()) return;
+    prefetch(&part[at + 2 * kAhead].first);
+    prefetch(&part[at + 2 * kAhead].second);
+    part[at + kAhead].second.prefetch();
+}
 
 class Loading {
 public:
@@ -134,7 +144,9 @@ private:
         if (visitor_.on_node_count) visitor_.on_node_count(meta_.node_count);
         std::uint64_t count = 0;
         while (auto part = parts.next()) {
-            for (auto& [node, data] : *part) {
+            for (std::size_t i = 0; i < part->size(); ++i) {
+                prefetch_ahead(*part, i);
+                auto& [node, data] = (*part)[i];
                 if (auto visited = visitor_.on_node(node, std::move(data)); !visited) return visited;
                 if (++count % kNodesPerClockRead == 0) report_progress(count);
             }

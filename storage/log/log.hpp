@@ -97,7 +97,8 @@ public:
     virtual void read(Zxid after, std::size_t bytes_max, std::function<void(Records)> done) = 0;
     /// The checkpoint holds everything up to `zxid`: segments without later records may be removed.
     virtual void discard_through(Zxid zxid) = 0;
-    /// Flushes, writes and syncs what is queued (on a full disk: what has room), then ends the thread.
+    /// Flushes, writes and syncs what is queued (on a full disk: what has room), removes the segments that wait to be
+    /// recycled, then ends the thread.
     virtual void stop() = 0;
 
     struct Figures {

@@ -249,6 +249,12 @@ std::vector<fs::path> LogSegments::release_through(Zxid zxid) {
     return paths;
 }
 
+std::vector<fs::path> LogSegments::release_spares() {
+    std::vector<fs::path> paths;
+    for (const auto& spare : std::exchange(spare_, {})) paths.push_back(path_of(spare.number));
+    return paths;
+}
+
 std::uint64_t LogSegments::size_bytes() const {
     std::uint64_t bytes = current_.bytes;
     for (const auto& segment : closed_) bytes += segment.bytes;

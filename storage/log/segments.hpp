@@ -115,6 +115,8 @@ public:
     /// that are being read, and the newest segment with a record, which tells where the log ends. Returns the files to
     /// remove, oldest first.
     std::vector<std::filesystem::path> release_through(Zxid zxid);
+    /// Gives up the released segments that wait to be recycled. Returns their files, oldest first.
+    std::vector<std::filesystem::path> release_spares();
 
     [[nodiscard]] Zxid zxid_last() const { return position_.zxid; }
     /// Records after this one can be read.

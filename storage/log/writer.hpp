@@ -49,6 +49,7 @@ public:
     void truncate(Zxid up_to);
     /// The checkpoint holds everything up to `zxid`: segments without later records may be released.
     void release_through(Zxid zxid) { released_ = zxid; }
+    [[nodiscard]] std::vector<std::filesystem::path> release_spares() { return segments_->release_spares(); }
 
     [[nodiscard]] bool empty() const { return begin_ == queue_.size() && truncations_waiting_.empty(); }
     /// The first waiting record or truncation has room.

@@ -136,6 +136,31 @@ TEST_CASE("what the checkpoint covers is discarded while writing goes on", "[sto
     CHECK(read_back(options, Zxid::of(0, next - 50)).size() == 49);
 }
 
+TEST_CASE("a stop leaves no discarded segment for the next start to read", "[storage][log]") {
+    const TemporaryDirectory directory;
+    const LogOptions options{.directory = directory.path(), .segment_bytes = 64 << 10, .retain_bytes = 0};
+    Durable durable;
+    Zxid begin;
+    const auto log = open_log(options);
+    log->start([&, report = durable.callback()](const LogProgress& progress) {
+        begin = progress.zxid_begin;
+        report(progress);
+    });
+    constexpr Counter kLast = 20;
+    for (Counter n = 1; n <= kLast; ++n) {
+        log->append(Zxid::of(0, n), Bytes::copy_of(std::string(50'000, 'x')));
+        log->flush(false);
+        REQUIRE(durable.await(Zxid::of(0, n)));
+        if (n % 5 == 0) log->discard_through(Zxid::of(0, n));
+    }
+    log->stop();
+    LogScan scan;
+    const auto ignore = [](const LogRecord&) {};
+    REQUIRE(Log::open(options, Zxid::of(0, kLast), ignore, scan));
+    CHECK(begin > Zxid{});
+    CHECK(scan.zxid_begin == begin);
+}
+
 TEST_CASE("S-01: a failed write or sync stops the server and nothing more is acknowledged", "[storage][log]") {
     const auto fails_at = GENERATE(range(1u, 7u));
     CAPTURE(fails_at);
