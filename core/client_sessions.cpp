@@ -153,7 +153,9 @@ void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& 
 
 void ClientSessions::open_session(Client& client, Outputs& out) {
     const bool room = !member_.leads() || core_.pipeline.has_room(0, core_.options.log_reserve_bytes / 4);
-    if (!room || member_.in_flight() > 2 * core_.options.outstanding_max) return close(client, out);
+    // Thousands of sessions may expire in one tick, and their clients come back just then.
+    const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.closing();
+    if (!room || member_.in_flight() > in_flight_max) return close(client, out);
     client.session = new_session();
     create_session(client, out);
 }

@@ -70,6 +70,8 @@ public:
     [[nodiscard]] bool has_room(std::uint64_t txn_bytes, std::uint64_t reserve_bytes) const;
     /// Transactions that this server has proposed and not yet applied.
     [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
+    /// Those of them that end a session.
+    [[nodiscard]] std::size_t closing() const { return closing_.size(); }
 
     /// Emits the changes since the last PutCheckpoint, if there are any.
     void put_checkpoint(Outputs& out);

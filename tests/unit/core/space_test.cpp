@@ -114,3 +114,19 @@ TEST_CASE("clients that come again and again while the disk hangs are held back,
     server.set_disk_syncs(true);
     CHECK(server.connect().id != SessionId::kNone);
 }
+
+TEST_CASE("a new session is accepted while many others expire at once", "[core][space]") {
+    auto options = default_options();
+    options.outstanding_max = 10;
+    Server server(options);
+    for (int n = 0; n < 100; ++n) server.disconnect(server.connect(4000).connection);
+    server.set_disk_syncs(false);
+    for (auto waited = 0ms; waited < 8000ms; waited += 1000ms) server.advance(1000ms);
+    REQUIRE(server.log().size() == 200);
+
+    const auto newcomer = server.connect();
+    server.sync_disk();
+    CHECK_FALSE(server.closed(newcomer));
+    CHECK(server.connect_reply(newcomer.connection));
+    CHECK(server.core().status().sessions == 1);
+}
