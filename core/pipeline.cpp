@@ -102,7 +102,7 @@ void Pipeline::propose(Outputs& out) {
     in_flight_.push_back({zxid, txn_.size() + log_overhead_bytes_max_});
     in_flight_bytes_ += in_flight_.back().log_bytes;
     ++proposals_;
-    step_zab(zab::Submit{zxid, Bytes::copy_of(txn_)}, out);
+    step_zab(zab::Submit{zxid, txn_}, out);
 }
 
 void Pipeline::discard_proposals() {

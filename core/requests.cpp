@@ -256,9 +256,8 @@ bool ClientSessions::must_wait(const Client& client, std::string_view frame) con
 
 void ClientSessions::release_syncs(Outputs& out) {
     auto& syncs = member_.syncs();
-    for (auto passed = syncs.next_passed(core_.zxid_applied()); !passed.empty();
-         passed = syncs.next_passed(core_.zxid_applied()))
-        for (const auto id : passed)
+    while (syncs.one_passes(core_.zxid_applied()))
+        for (const auto id : syncs.next_passed(core_.zxid_applied()))
             if (auto* client = find(id)) take_up(*client, out);
 }
 

@@ -45,7 +45,7 @@ std::vector<LinkId> Syncs::confirm(Zxid bound) {
 }
 
 std::vector<ConnectionId> Syncs::next_passed(Zxid applied) {
-    while (!confirmed_.empty() && confirmed_.front().bound <= applied) {
+    while (one_passes(applied)) {
         const auto group = std::move(confirmed_.front());
         confirmed_.pop_front();
         ZABD_ASSERT(group.number > passed_);

@@ -38,6 +38,9 @@ public:
     std::vector<LinkId> confirm(Zxid bound);
     [[nodiscard]] bool asking() const { return asked_.number != 0; }
 
+    [[nodiscard]] bool one_passes(Zxid applied) const {
+        return !confirmed_.empty() && confirmed_.front().bound <= applied;
+    }
     /// The connections of the next group that passes, now that everything up to `applied` is applied. Empty: no more
     /// groups pass.
     std::vector<ConnectionId> next_passed(Zxid applied);

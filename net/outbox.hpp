@@ -20,6 +20,7 @@ public:
     }
     [[nodiscard]] std::string_view waiting() const { return std::string_view(content_).substr(consumed_); }
     [[nodiscard]] std::size_t size() const { return content_.size() - consumed_; }
+    [[nodiscard]] std::size_t capacity() const { return content_.capacity(); }
     [[nodiscard]] bool empty() const { return size() == 0; }
     void consume(std::size_t bytes) { consumed_ += bytes; }
 
@@ -27,7 +28,7 @@ public:
     /// so that idle connections own none.
     void adopt(std::string buffer) { content_ = std::move(buffer), clear(); }
     [[nodiscard]] std::string release() { return clear(), std::exchange(content_, {}); }
-    [[nodiscard]] bool owns_buffer() const { return content_.capacity() > std::string().capacity(); }
+    [[nodiscard]] bool owns_buffer() const { return capacity() > std::string().capacity(); }
     void clear() { content_.clear(), consumed_ = 0; }
 
 private:

@@ -19,6 +19,7 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 constexpr std::size_t kPeerReadBytes = 128 << 10;
+constexpr std::size_t kPeerOutboxBytesKept = 1 << 20;  // else each batch of proposals grows a new buffer
 
 void set(int descriptor, int level, int option, int value) {
     ::setsockopt(descriptor, level, option, &value, sizeof value);
@@ -55,7 +56,7 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
         write_out(error);
         if (error == asio::error::would_block) return wait_for_writable();
         if (error) return lose();
-        (void)outbox.release();
+        if (outbox.capacity() > kPeerOutboxBytesKept) (void)outbox.release();
     }
 
     /// Writes as much as the socket accepts without blocking; `error` says why it stopped.

@@ -17,6 +17,7 @@ void Table::open(SessionId session, Millis timeout, bool zookeeper_password) {
     ZABD_ASSERT(session != SessionId::kNone);
     const bool added = timeouts_.emplace(session, timeout).second;
     ZABD_ASSERT(added);
+    open_.insert(session);
     if (zookeeper_password) zookeeper_.insert(session);
     restore_highest(session);
 }
@@ -37,6 +38,7 @@ SessionId Table::highest_of(ServerId server) const {
 
 void Table::close(SessionId session) {
     timeouts_.erase(session);
+    open_.erase(session);
     zookeeper_.erase(session);
 }
 

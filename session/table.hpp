@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <unordered_set>
 
 namespace zabd::session {
 
@@ -30,7 +31,7 @@ public:
     [[nodiscard]] bool has_zookeeper_password(SessionId session) const { return zookeeper_.contains(session); }
     /// How many open sessions do not.
     [[nodiscard]] std::size_t without_zookeeper_password() const { return timeouts_.size() - zookeeper_.size(); }
-    [[nodiscard]] bool is_open(SessionId session) const { return timeouts_.contains(session); }
+    [[nodiscard]] bool is_open(SessionId session) const { return open_.contains(session); }
     [[nodiscard]] const std::map<SessionId, Millis>& all() const { return timeouts_; }
     [[nodiscard]] std::size_t size() const { return timeouts_.size(); }
     /// Highest session id that `server` ever gave, closed sessions included; kNone: none. New ids must be above it.
@@ -38,6 +39,7 @@ public:
 
 private:
     std::map<SessionId, Millis> timeouts_;
+    std::unordered_set<SessionId> open_;  // the keys of timeouts_: each request looks here
     std::set<SessionId> zookeeper_;
     std::map<std::uint8_t, SessionId> highest_;  // highest id for each session_byte()
 };

@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -35,7 +36,7 @@ struct Tick {};
 /// Leader: broadcast this transaction. `zxid` is what next_zxid() returned.
 struct Submit {
     Zxid zxid;
-    Bytes txn;
+    std::string_view txn;  // valid during the step
 };
 /// Leader: check that a quorum still follows us, at some moment after this input. Answered by Confirmed, in order;
 /// never answered if we are no longer the leader.

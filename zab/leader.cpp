@@ -148,8 +148,9 @@ void Leader::handle(Instant now, Learner& learner, const wire::QuorumPacket& pac
 // --- broadcast -------------------------------------------------------------------------------------------------------
 
 bool Leader::accepts() const {
-    return may_serve() && !failure_ && !step_down_by_ && !members().proposed() && !removed() &&
-           (alone_ || proposed_.counter() < replica_.options().counter_max);
+    if (!may_serve() || failure_) return false;
+    return alone_ || (!step_down_by_ && !members().proposed() && !removed() &&
+                      proposed_.counter() < replica_.options().counter_max);
 }
 
 Zxid Leader::next_zxid() const {
@@ -165,7 +166,7 @@ void Leader::on(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(alone_ || submit.zxid.epoch() == epoch_);
     proposed_ = submit.zxid;
     slow_commits_.proposed(now, submit.zxid);
-    const auto appended = replica_.append(now, {submit.zxid, submit.txn}, out);
+    const auto appended = replica_.append(now, {submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());
     if (members().proposed()) follow_members(now);
     feed_all(now, out);

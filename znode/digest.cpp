@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <functional>
 
 namespace zabd::znode {
@@ -50,12 +51,12 @@ std::uint32_t compute_digest(std::string_view path, std::string_view data, Zxid 
 /// A CRC is linear: those of two texts of one length differ by the bare CRC of the texts' difference.
 std::uint32_t changed_digest(const NodeDetails& before, const NodeDetails& after, std::string_view path) {
     if (!in_digest(path)) return 0;
+    using Words = std::array<std::uint64_t, sizeof(NodeDetails) / sizeof(std::uint64_t)>;
+    auto words = std::bit_cast<Words>(before);
+    std::ranges::transform(words, std::bit_cast<Words>(after), words.begin(), std::bit_xor());
     // Zeros in front do not change a bare CRC, and libdeflate is fastest with a multiple of 16 bytes.
     std::array<char, 64> difference{};
-    std::array<char, 64> other{};
-    write_stat({}, before, &difference[difference.size() - kStatBytes]);
-    write_stat({}, after, &other[other.size() - kStatBytes]);
-    std::ranges::transform(difference, other, difference.begin(), std::bit_xor<char>());
+    write_stat({}, std::bit_cast<NodeDetails>(words), &difference[difference.size() - kStatBytes]);
     return before.digest ^ ~crc_of(~0u, {difference.data(), difference.size()});
 }
 

@@ -3,7 +3,9 @@
 #include "base/assert.hpp"
 #include "base/utf8.hpp"
 
+#include <algorithm>
 #include <cstdio>
+#include <cstring>
 
 namespace zabd::znode {
 
@@ -25,14 +27,37 @@ bool legal_component(std::string_view name) {
     return true;
 }
 
-/// Most paths: printable ASCII, and no name that begins with a dot.
+using Word = std::uint64_t;
+constexpr Word kEachByte = 0x0101'0101'0101'0101;
+constexpr Word kHighBits = 0x80 * kEachByte;
+
+Word word_at(std::string_view path, std::size_t at) {
+    Word word;
+    std::memcpy(&word, &path[at], sizeof word);
+    return word;
+}
+
+/// Not 0 if a byte is below `limit`. For bytes below 0x80.
+Word any_below(Word bytes, unsigned char limit) { return (bytes - limit * kEachByte) & kHighBits; }
+
+/// Most paths: printable ASCII, and no name that is empty or begins with a dot. The first byte is a slash. Checks
+/// eight bytes at once.
 bool plainly_valid(std::string_view path) {
-    char before = 0;
-    for (const char next : path) {
-        if (next < ' ' || next > '~' || (before == '/' && (next == '/' || next == '.'))) return false;
-        before = next;
+    if (path.back() == '/') return false;
+    char padded[] = "xxxxxxxxx";
+    if (path.size() <= sizeof(Word)) {
+        path.copy(padded, path.size());
+        path = {padded, sizeof(Word) + 1};
     }
-    return before != '/';
+    const auto last = path.size() - sizeof(Word);
+    for (std::size_t at = 1;; at = std::min(at + sizeof(Word), last)) {
+        const Word bytes = word_at(path, at);
+        const Word above_tilde = (bytes | (bytes + kEachByte)) & kHighBits;
+        // A zero byte where a slash is followed by '/' or '.', which differ in their lowest bit only.
+        const Word pairs = (word_at(path, at - 1) ^ '/' * kEachByte) | ((bytes | kEachByte) ^ '/' * kEachByte);
+        if ((above_tilde | any_below(bytes, ' ') | any_below(pairs, 1)) != 0) return false;
+        if (at == last) return true;
+    }
 }
 
 }  // namespace

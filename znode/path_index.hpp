@@ -10,6 +10,10 @@
 #include "znode/node.hpp"
 #include "znode/stable_array.hpp"
 
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -56,9 +60,18 @@ private:
 
         /// A bit for each entry with this hash. It has no branch, because the processor could not foresee any.
         [[nodiscard]] unsigned places_of(std::uint32_t hash) const {
+#ifdef __SSE2__
+            const auto four_from = [&](std::size_t first) {
+                const auto four = _mm_loadu_si128(reinterpret_cast<const __m128i*>(&hashes[first]));
+                const auto equal = _mm_cmpeq_epi32(four, _mm_set1_epi32(static_cast<int>(hash)));
+                return static_cast<unsigned>(_mm_movemask_ps(_mm_castsi128_ps(equal))) << first;
+            };
+            const unsigned places = four_from(0) | four_from(3);
+#else
             unsigned places = 0;
 #pragma GCC unroll 7
             for (std::size_t i = hashes.size(); i > 0; --i) places = 2 * places + (hashes[i - 1] == hash ? 1 : 0);
+#endif
             return places & ((1u << count) - 1);
         }
         void set(std::uint32_t place, Entry entry) { hashes[place] = entry.hash, slots[place] = entry.slot; }

@@ -86,11 +86,12 @@ const std::regex kWordNotForPure{
 
 /// Where a pure folder has what it may not, and why that is no effect.
 const std::set<std::pair<std::string, std::string>> kExceptions{
-    {"base/bytes.hpp", "atomic"},           // threads share a blob, so the count of its owners is one
-    {"base/assert.cpp", "fprintf"},         // last words before abort
-    {"base/assert.cpp", "unistd.h"},        // alarm(), in case nobody reads them
-    {"base/host_port.cpp", "arpa/inet.h"},  // parses addresses, and opens nothing
-    {"base/huge_page.cpp", "sys/mman.h"},   // gets memory, as operator new does
+    {"base/bytes.hpp", "atomic"},             // threads share a blob, so the count of its owners is one
+    {"base/assert.cpp", "fprintf"},           // last words before abort
+    {"base/assert.cpp", "unistd.h"},          // alarm(), in case nobody reads them
+    {"base/host_port.cpp", "arpa/inet.h"},    // parses addresses, and opens nothing
+    {"base/huge_page.cpp", "sys/mman.h"},     // gets memory, as operator new does
+    {"znode/path_index.hpp", "emmintrin.h"},  // compares four numbers at once
 };
 
 using Sources = std::map<std::string, std::string>;  // path from the root -> text

@@ -344,7 +344,7 @@ Ensemble::Server* Ensemble::leader() {
 
 Zxid Ensemble::submit(Server& server, const std::string& txn) {
     const auto zxid = server.participant->next_zxid();
-    input(server, Submit{zxid, Bytes::copy_of(txn)});
+    input(server, Submit{zxid, txn});
     return zxid;
 }
 

@@ -87,7 +87,7 @@ public:
         hear(PacketType::kAck, Zxid::of(2, 0));
         REQUIRE(participant_.serving());
     }
-    void propose() { step(Submit{participant_.next_zxid(), Bytes::copy_of("mine")}); }
+    void propose() { step(Submit{participant_.next_zxid(), "mine"}); }
 
     [[nodiscard]] const Participant& participant() const { return participant_; }
     [[nodiscard]] const std::string& closed() const { return closed_; }

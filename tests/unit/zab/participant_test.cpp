@@ -41,7 +41,7 @@ public:
         step(Start{});
         return *this;
     }
-    Lines submit(std::string_view txn) { return step(Submit{participant.next_zxid(), Bytes::copy_of(txn)}); }
+    Lines submit(std::string_view txn) { return step(Submit{participant.next_zxid(), txn}); }
     Lines durable(Epoch epoch, Counter counter) { return step(LogDurable{Zxid::of(epoch, counter)}); }
     Lines logged(Epoch epoch, Counter counter, std::string_view txn) {
         return step(Logged{Zxid::of(epoch, counter), Bytes::copy_of(txn)});

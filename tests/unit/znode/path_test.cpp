@@ -59,6 +59,28 @@ TEST_CASE("a path is legal or not by ZooKeeper's rules", "[znode][path]") {
     CHECK(valid_path(c.path) == c.legal);
 }
 
+TEST_CASE("what makes a path illegal does so at every place, in paths of every length", "[znode][path]") {
+    const auto with = [](std::size_t before, const std::string& part, std::size_t after) {
+        return "/" + std::string(before, 'a') + part + std::string(after, 'z');
+    };
+    for (std::size_t before = 1; before < 20; ++before) {
+        for (std::size_t after = 1; after < 20; ++after) {
+            CAPTURE(before, after);
+            std::string legal_bytes;
+            for (int byte = 0; byte < 256; ++byte)
+                if (const std::string one(1, static_cast<char>(byte)); valid_path(with(before, one, after)))
+                    legal_bytes += one;
+            CHECK(legal_bytes.size() == 95);
+            CHECK(legal_bytes.front() == ' ');
+            CHECK(legal_bytes.back() == '~');
+            for (const auto* part : {"//", "/./", "/../"}) CHECK_FALSE(valid_path(with(before, part, after)));
+            for (const auto* part : {"/.", "/..", "./", "/\xc3\xa9"}) CHECK(valid_path(with(before, part, after)));
+        }
+        for (const auto* end : {"/", "/.", "/.."}) CHECK_FALSE(valid_path(with(before, end, 0)));
+        for (const auto* begin : {"/", "./", "../"}) CHECK_FALSE(valid_path(with(0, begin, before)));
+    }
+}
+
 TEST_CASE("create and delete first ask for a slash and against NUL only", "[znode][path]") {
     CHECK(has_slash_and_no_nul("/"));
     CHECK(has_slash_and_no_nul("x/"));
