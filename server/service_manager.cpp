@@ -72,8 +72,8 @@ void ServiceManager::send(std::string_view message) const {
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket_.size());
     const net::Descriptor link(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     ::setsockopt(link.get(), SOL_SOCKET, SO_SNDTIMEO, &kSendMax, sizeof kSendMax);
-    (void)::sendto(link.get(), message.data(), message.size(), MSG_NOSIGNAL,
-                   reinterpret_cast<const sockaddr*>(&address), size);
+    (void)TEMP_FAILURE_RETRY(::sendto(link.get(), message.data(), message.size(), MSG_NOSIGNAL,
+                                      reinterpret_cast<const sockaddr*>(&address), size));
 }
 
 ServiceManager::Patience::Patience(const ServiceManager& manager) {

@@ -58,6 +58,8 @@ std::optional<ucred> peer_of(int link) {
     return ::getsockopt(link, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 ? std::optional(peer) : std::nullopt;
 }
 
+/// The kernel does not restart an interrupted call on such a socket, so each call must be retried after EINTR. That
+/// comes without a signal handler too: when a stopped process continues, and after this thread has closed an io_uring.
 void limit_waiting(int link, std::chrono::seconds time) {
     const timeval limit{.tv_sec = time.count(), .tv_usec = 0};
     ::setsockopt(link, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
@@ -66,7 +68,7 @@ void limit_waiting(int link, std::chrono::seconds time) {
 
 bool send_all(int link, std::string_view bytes) {
     while (!bytes.empty()) {
-        const auto sent = ::send(link, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+        const auto sent = TEMP_FAILURE_RETRY(::send(link, bytes.data(), bytes.size(), MSG_NOSIGNAL));
         if (sent <= 0) return false;
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
@@ -75,7 +77,7 @@ bool send_all(int link, std::string_view bytes) {
 
 bool receive_all(int link, std::span<char> into) {
     while (!into.empty()) {
-        const auto received = ::recv(link, into.data(), into.size(), 0);
+        const auto received = TEMP_FAILURE_RETRY(::recv(link, into.data(), into.size(), 0));
         if (received <= 0) return false;
         into = into.subspan(static_cast<std::size_t>(received));
     }
@@ -118,12 +120,12 @@ bool send_descriptors(int link, std::span<const int> descriptors) {
     header->cmsg_type = SCM_RIGHTS;
     header->cmsg_len = CMSG_LEN(descriptors.size_bytes());
     std::memcpy(CMSG_DATA(header), descriptors.data(), descriptors.size_bytes());
-    return ::sendmsg(link, &parcel.message, MSG_NOSIGNAL) == 1;
+    return TEMP_FAILURE_RETRY(::sendmsg(link, &parcel.message, MSG_NOSIGNAL)) == 1;
 }
 
 bool receive_descriptors(int link, std::vector<net::Descriptor>& into) {
     Parcel parcel(kDescriptorsAtOnce);
-    if (::recvmsg(link, &parcel.message, MSG_CMSG_CLOEXEC) != 1) return false;
+    if (TEMP_FAILURE_RETRY(::recvmsg(link, &parcel.message, MSG_CMSG_CLOEXEC)) != 1) return false;
     const auto* header = CMSG_FIRSTHDR(&parcel.message);
     if (header == nullptr || header->cmsg_type != SCM_RIGHTS) return false;
     std::vector<int> received((header->cmsg_len - CMSG_LEN(0)) / sizeof(int));
@@ -158,13 +160,13 @@ Result<void> Successor::hand_over(const Handover& handover) {
 
 Result<void> Successor::await_confirmation() {
     char answer = 0;
-    const auto received = ::recv(link_.get(), &answer, 1, 0);
+    const auto received = TEMP_FAILURE_RETRY(::recv(link_.get(), &answer, 1, 0));
     if (received == 1 && answer == kConfirmed) return {};
     if (received >= 0 || errno != EAGAIN) return failure(ErrorKind::kIo, "the new process has ended before it served");
     // It may hold the data directory. Nothing that it has was acknowledged to anybody.
     if (const auto peer = peer_of(link_.get())) {
         ::kill(peer->pid, SIGKILL);
-        (void)::recv(link_.get(), &answer, 1, 0);  // until it is gone
+        (void)TEMP_FAILURE_RETRY(::recv(link_.get(), &answer, 1, 0));  // until it is gone
     }
     return failure(ErrorKind::kIo,
                    "the new process did not serve within " + std::to_string(kPatience.count()) + " s: ended it");
