@@ -47,21 +47,19 @@ find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(prometheus-cpp CONFIG REQUIRED)
 find_package(Snappy REQUIRED)                       # it and zlib: ZooKeeper's compressed snapshots
-find_library(DEFLATE_LIBRARY deflate REQUIRED)
-find_path(DEFLATE_INCLUDE_DIR libdeflate.h REQUIRED)
-add_library(deflate::deflate UNKNOWN IMPORTED)      # of it only the CRC-32, eight times as fast as zlib's
-set_target_properties(deflate::deflate PROPERTIES
-    IMPORTED_LOCATION ${DEFLATE_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${DEFLATE_INCLUDE_DIR})
-find_library(LMDB_LIBRARY lmdb REQUIRED)
-find_path(LMDB_INCLUDE_DIR lmdb.h REQUIRED)
-add_library(LMDB::lmdb UNKNOWN IMPORTED)
-set_target_properties(LMDB::lmdb PROPERTIES
-    IMPORTED_LOCATION ${LMDB_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${LMDB_INCLUDE_DIR})
-find_library(URING_LIBRARY uring REQUIRED)
-find_path(URING_INCLUDE_DIR liburing.h REQUIRED)
-add_library(uring::uring UNKNOWN IMPORTED)
-set_target_properties(uring::uring PROPERTIES
-    IMPORTED_LOCATION ${URING_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${URING_INCLUDE_DIR})
+
+# For a library that has no CMake files. Its places are in <NAME>_LIBRARY and <NAME>_INCLUDE_DIR.
+function(zabd_import_library target name header)
+    string(TOUPPER ${name} prefix)
+    find_library(${prefix}_LIBRARY ${name} REQUIRED)
+    find_path(${prefix}_INCLUDE_DIR ${header} REQUIRED)
+    add_library(${target} UNKNOWN IMPORTED)
+    set_target_properties(${target} PROPERTIES
+        IMPORTED_LOCATION ${${prefix}_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${${prefix}_INCLUDE_DIR})
+endfunction()
+zabd_import_library(deflate::deflate deflate libdeflate.h)      # of it only the CRC-32, eight times as fast as zlib's
+zabd_import_library(LMDB::lmdb lmdb lmdb.h)
+zabd_import_library(uring::uring uring liburing.h)
 
 # --- What every target of ours is compiled with -----------------------------------------------------------------------
 
