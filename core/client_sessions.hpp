@@ -120,8 +120,10 @@ private:
     [[nodiscard]] bool is_password(SessionId session, std::string_view given) const;
     [[nodiscard]] bool gives_zookeeper_password(SessionId session) const;
     /// The key may change when a leader sends its own.
-    [[nodiscard]] session::Credentials credentials() const {
-        return session::Credentials(core_.zab().hard_state().secret);
+    [[nodiscard]] const session::Credentials& credentials() const {
+        const auto& key = core_.zab().hard_state().secret;
+        if (!credentials_ || credentials_->secret() != key) credentials_.emplace(key);
+        return *credentials_;
     }
 
     // --- new passwords (password_renewal.cpp) ---
@@ -193,7 +195,8 @@ private:
     std::map<SessionId, Instant> readers_;
     std::set<ConnectionId> waiting_for_leader_;
 
-    bool mixed_ = false;  // a ZooKeeper server is a member
+    bool mixed_ = false;                                       // a ZooKeeper server is a member
+    mutable std::optional<session::Credentials> credentials_;  // see credentials()
     ClusterSecret key_;
     ClusterSecret former_key_{};
     Instant former_key_until_{};

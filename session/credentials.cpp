@@ -1,14 +1,13 @@
 #include "session/credentials.hpp"
 
 #include "base/assert.hpp"
+#include "base/big_endian.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 #include <cstdint>
-#include <string>
 
 namespace zabd::session {
 namespace {
@@ -62,14 +61,28 @@ SessionId IdSource::next() {
     return given;
 }
 
+Credentials::Credentials(const Secret& secret) : secret_(secret) {
+    auto* hmac = EVP_MAC_fetch(nullptr, "HMAC", nullptr);
+    ZABD_ASSERT(hmac != nullptr);
+    mac_.reset(EVP_MAC_CTX_new(hmac));
+    EVP_MAC_free(hmac);
+    char digest[] = "SHA256";
+    const std::array parameters{OSSL_PARAM_construct_utf8_string("digest", digest, 0), OSSL_PARAM_construct_end()};
+    const bool keyed = mac_ && EVP_MAC_init(mac_.get(), secret.data(), secret.size(), parameters.data()) == 1;
+    ZABD_ASSERT(keyed);
+}
+
+void Credentials::FreeMac::operator()(EVP_MAC_CTX* mac) const { EVP_MAC_CTX_free(mac); }
+
 wire::Password Credentials::password(SessionId session) const {
-    const auto message = wire::encoded(session);
+    std::array<unsigned char, sizeof session> message{};
+    store_big_endian(message.data(), static_cast<std::uint64_t>(session));
     std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-    unsigned hash_bytes = 0;
-    const auto* done =
-        HMAC(EVP_sha256(), secret_.data(), static_cast<int>(secret_.size()),
-             reinterpret_cast<const unsigned char*>(message.data()), message.size(), hash.data(), &hash_bytes);
-    ZABD_ASSERT(done != nullptr);
+    std::size_t hash_bytes = 0;
+    const bool done = EVP_MAC_init(mac_.get(), nullptr, 0, nullptr) == 1 &&  // again, with the same key
+                      EVP_MAC_update(mac_.get(), message.data(), message.size()) == 1 &&
+                      EVP_MAC_final(mac_.get(), hash.data(), &hash_bytes, hash.size()) == 1;
+    ZABD_ASSERT(done);
     ZABD_ASSERT(hash_bytes >= wire::kPasswordBytes);
     wire::Password password;
     std::copy_n(hash.begin(), password.size(), password.begin());

@@ -13,7 +13,10 @@
 #include "wire/connect.hpp"
 
 #include <array>
+#include <memory>
 #include <string_view>
+
+struct evp_mac_ctx_st;  // OpenSSL's EVP_MAC_CTX
 
 namespace zabd::session {
 
@@ -37,7 +40,9 @@ private:
 
 class Credentials {
 public:
-    explicit Credentials(const Secret& secret) : secret_(secret) {}
+    /// Costs as much as several passwords, so keep the object. One thread at a time may use it.
+    explicit Credentials(const Secret& secret);
+    [[nodiscard]] const Secret& secret() const { return secret_; }
     [[nodiscard]] wire::Password password(SessionId session) const;
     /// Takes the same time for every wrong password.
     [[nodiscard]] bool matches(SessionId session, std::string_view password) const;
@@ -47,7 +52,12 @@ public:
     [[nodiscard]] static bool matches_zookeeper(SessionId session, std::string_view password);
 
 private:
+    struct FreeMac {
+        void operator()(evp_mac_ctx_st* mac) const;
+    };
+
     Secret secret_;
+    std::unique_ptr<evp_mac_ctx_st, FreeMac> mac_;  // has the secret as its key
 };
 
 }  // namespace zabd::session
