@@ -39,10 +39,40 @@ Word load(const char* from) {
 }
 
 #if defined(__x86_64__)
+/// The instruction takes three cycles, and one can begin in each cycle. So three stripes are summed side by side.
+constexpr std::size_t kStripeBytes = 128;
+
+/// shift[n] advances byte n of a checksum over one stripe of zeros.
+constexpr auto kShift = [] {
+    std::array<std::array<std::uint32_t, 256>, 4> shift{};
+    for (std::size_t bit = 0; bit < 32; ++bit) {
+        std::uint32_t crc = 1u << bit;
+        for (std::size_t i = 0; i < kStripeBytes; ++i) crc = (crc >> 8) ^ kTables[0][crc & 0xff];
+        for (std::size_t byte = 0; byte < 256; ++byte)
+            if ((byte >> bit % 8 & 1) != 0) shift[bit / 8][byte] ^= crc;
+    }
+    return shift;
+}();
+
+std::uint64_t after_stripe(std::uint64_t crc) {
+    return kShift[0][crc & 0xff] ^ kShift[1][crc >> 8 & 0xff] ^ kShift[2][crc >> 16 & 0xff] ^
+           kShift[3][crc >> 24 & 0xff];
+}
+
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_sse(std::string_view content, std::uint32_t before) {
     std::uint64_t crc = ~before;
     const char* at = content.data();
     std::size_t left = content.size();
+    for (; left >= 3 * kStripeBytes; at += 3 * kStripeBytes, left -= 3 * kStripeBytes) {
+        std::uint64_t second = 0;
+        std::uint64_t third = 0;
+        for (std::size_t i = 0; i < kStripeBytes; i += 8) {
+            crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at + i));
+            second = __builtin_ia32_crc32di(second, load<std::uint64_t>(at + kStripeBytes + i));
+            third = __builtin_ia32_crc32di(third, load<std::uint64_t>(at + 2 * kStripeBytes + i));
+        }
+        crc = after_stripe(after_stripe(crc) ^ second) ^ third;
+    }
     for (; left >= 8; at += 8, left -= 8) crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
     auto narrow = static_cast<std::uint32_t>(crc);
     for (; left >= 4; at += 4, left -= 4) narrow = __builtin_ia32_crc32si(narrow, load<std::uint32_t>(at));

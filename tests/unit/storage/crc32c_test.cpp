@@ -25,7 +25,7 @@ TEST_CASE("crc32c gives the values of the standard", "[storage][crc32c]") {
 
 TEST_CASE("crc32c is the same by tables, by the processor, whole and in parts", "[storage][crc32c]") {
     std::mt19937 random(1);
-    std::string content(300, '\0');
+    std::string content(1300, '\0');
     for (auto& byte : content) byte = static_cast<char>(random());
     const std::string_view all(content);
     for (std::size_t size = 0; size <= all.size(); ++size) {
