@@ -45,14 +45,12 @@ std::vector<LinkId> Syncs::confirm(Zxid bound) {
 }
 
 std::vector<ConnectionId> Syncs::next_passed(Zxid applied) {
-    while (one_passes(applied)) {
-        const auto group = std::move(confirmed_.front());
-        confirmed_.pop_front();
-        ZABD_ASSERT(group.number > passed_);
-        passed_ = group.number;
-        if (!group.connections.empty()) return group.connections;
-    }
-    return {};
+    ZABD_ASSERT(one_passes(applied));
+    auto group = std::move(confirmed_.front());
+    confirmed_.pop_front();
+    ZABD_ASSERT(group.number > passed_);
+    passed_ = group.number;
+    return std::move(group.connections);
 }
 
 std::size_t Syncs::waiting() const {

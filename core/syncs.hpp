@@ -41,8 +41,8 @@ public:
     [[nodiscard]] bool one_passes(Zxid applied) const {
         return !confirmed_.empty() && confirmed_.front().bound <= applied;
     }
-    /// The connections of the next group that passes, now that everything up to `applied` is applied. Empty: no more
-    /// groups pass.
+    /// The connections of the next group that passes, now that everything up to `applied` is applied. Requires
+    /// one_passes().
     std::vector<ConnectionId> next_passed(Zxid applied);
     [[nodiscard]] bool passed(Group group) const { return group <= passed_; }
     /// Syncs in all groups that have not passed.

@@ -36,11 +36,13 @@ public:
 
 private:
     void report(int source, const Progress& progress) {
-        const std::lock_guard lock(mutex_);
+        std::unique_lock lock(mutex_);
         if (source != source_) return;
         latest_ = progress;
         waiting_ = true;
-        if (!std::exchange(posted_, true)) boost::asio::post(io_, [this] { deliver(); });
+        if (std::exchange(posted_, true)) return;
+        lock.unlock();  // else the io thread would wake only to wait for it
+        boost::asio::post(io_, [this] { deliver(); });
     }
 
     boost::asio::io_context& io_;
