@@ -141,6 +141,15 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through ma
     endforeach()
 endif()
 
+# Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces
+# comparisons, which finds more, but would slow down the unit tests.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND ZABD_SANITIZE MATCHES address AND NOT ZABD_FUZZ)
+    set(zabd_branch_counters -fsanitize-coverage=inline-8bit-counters,pc-table)
+    foreach(target backup base core http net sasl server session storage tls wire zab znode)
+        target_compile_options(zabd_${target} PRIVATE ${zabd_branch_counters})
+    endforeach()
+endif()
+
 if(ZABD_TESTS)
     enable_testing()
     add_subdirectory(tests)

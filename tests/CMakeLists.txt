@@ -1,5 +1,5 @@
 # What ctest runs. Labels: unit, e2e, and e2e-long for what only scripts/test --long runs.
-# The fuzz preset has the fuzz targets alone (label fuzz).
+# The fuzz targets (label fuzz) are in the preset asan, and alone in the preset fuzz.
 
 if(ZABD_FUZZ)
     add_subdirectory(fuzz)
@@ -14,6 +14,9 @@ set(zabd_coroutine_headers <boost/asio/any_completion_handler.hpp> <boost/asio/a
 add_subdirectory(unit)
 add_subdirectory(sim)
 add_subdirectory(client)
+if(zabd_branch_counters)
+    add_subdirectory(fuzz)
+endif()
 if(ZABD_SANITIZE)
     return()        # what follows is run on the release build alone
 endif()

@@ -1,6 +1,6 @@
 # tests/fuzz/<name>_fuzz.cpp is a libFuzzer target, tests/fuzz/corpus/<name>/ its stored inputs. scripts/fuzz runs them.
 
-set(ZABD_FUZZ_SECONDS 5 CACHE STRING "How long each target runs in ctest")
+set(ZABD_FUZZ_SECONDS 3 CACHE STRING "How long each target runs in ctest")
 
 file(GLOB sources CONFIGURE_DEPENDS *_fuzz.cpp)
 foreach(source ${sources})
@@ -8,6 +8,7 @@ foreach(source ${sources})
     string(REPLACE "_fuzz" "" name ${target})
     add_executable(${target} ${source})
     target_link_libraries(${target} PRIVATE zabd_server zabd_http)
+    target_compile_options(${target} PRIVATE ${zabd_branch_counters})
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
 
     set(found ${PROJECT_BINARY_DIR}/found/${name})
