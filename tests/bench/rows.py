@@ -252,8 +252,11 @@ def measure_big_tree(bench, kind):
                                                sessions=16, in_flight=60)}
     results["quiet_seconds_after_load"] = contestants.await_quiet(server)
     results["bytes_per_znode"] = contestants.rss_bytes(server.pid) / sizes.nodes
-    contestants.stop(server)
-    results["restart_seconds"] = _seconds(server.start)
+    restarts = []
+    for _ in range(bench.sizes.rounds):
+        contestants.stop(server)
+        restarts.append(_seconds(server.start))
+    results["restart_seconds"] = statistics.median(restarts)
     results["quiet_seconds_after_restart"] = contestants.await_quiet(server)
     results["bytes_per_znode_after_restart"] = contestants.rss_bytes(server.pid) / sizes.nodes
     server.kill()
