@@ -56,6 +56,8 @@ public:
         for (int offset = 0; offset <= 128; offset += 64)
             zabd::prefetch(reinterpret_cast<const char*>(block_) + offset);
     }
+    /// Prefetches the count of users, before a copy or destruction.
+    void prefetch_count() const { prefetch_to_write(block_); }
 
 private:
     /// The content follows in memory.

@@ -3,10 +3,20 @@
 
 namespace zabd {
 
-/// Any address will do.
-inline void prefetch(const void* address) {
+/// Any address will do. A lambda, so that argument-dependent lookup in Boost does not find it.
+inline constexpr auto prefetch = [](const void* address) {
     __builtin_prefetch(address);
     asm volatile("");  // g++ takes a function that only prefetches for one without effect, and drops its calls
+};
+
+/// For memory that another processor may have in its cache too.
+inline void prefetch_to_write(const void* address) {
+#ifdef __x86_64__
+    asm volatile("prefetchw (%0)" : : "r"(address));  // the builtin emits it only for a named processor
+#else
+    __builtin_prefetch(address, 1);
+    asm volatile("");
+#endif
 }
 
 }  // namespace zabd

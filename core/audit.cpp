@@ -75,7 +75,8 @@ void Audit::own(const wire::TxnHeader& header, OwnAct act, Outputs& out) {
 
 void Audit::abandoned(const Client& client, Outputs& out) {
     if (!core_.options.audit) return;
-    for (const auto& waiting : client.waiting) {
+    for (std::size_t i = 0; i < client.waiting.size(); ++i) {
+        const auto& waiting = client.waiting[i];
         if (waiting.what != Waiting::For::kWrite) continue;
         report_each(client, waiting.op, body_of(waiting.frame), {.unknown = true}, out);
     }

@@ -7,7 +7,7 @@
 
 namespace zabd::core {
 
-void Backlog::push(Client& client, Waiting waiting, Outputs& out) {
+void Backlog::push(Client& client, Waiting&& waiting, Outputs& out) {
     ++size_;
     client.frame_bytes += waiting.frame.size();
     if (waiting.what == Waiting::For::kBarrier) ++client.barriers;
@@ -17,8 +17,7 @@ void Backlog::push(Client& client, Waiting waiting, Outputs& out) {
 
 Waiting Backlog::pop(Client& client) {
     ZABD_ASSERT(size_ != 0 && !client.waiting.empty());
-    auto front = std::move(client.waiting.front());
-    client.waiting.pop_front();
+    auto front = client.waiting.pop_front();
     ZABD_ASSERT(client.frame_bytes >= front.frame.size());
     ZABD_ASSERT(!front.lost || client.lost != 0);
     ZABD_ASSERT(front.what != Waiting::For::kBarrier || client.barriers != 0);
@@ -38,8 +37,7 @@ void Backlog::hold(Client& client, std::string_view frame, Outputs& out) {
 
 Held Backlog::pop_held(Client& client) {
     ZABD_ASSERT(size_ != 0 && !client.held.empty());
-    auto held = std::move(client.held.front());
-    client.held.pop_front();
+    auto held = client.held.pop_front();
     ZABD_ASSERT(client.frame_bytes >= held.frame.size());
     client.frame_bytes -= held.frame.size();
     --size_;

@@ -16,7 +16,7 @@ public:
     Backlog(const CoreContext& core, const Member& member) : core_(core), member_(member) {}
 
     /// Behind the client's other requests.
-    void push(Client& client, Waiting waiting, Outputs& out);
+    void push(Client& client, Waiting&& waiting, Outputs& out);
     Waiting pop(Client& client);
     /// A frame that cannot be looked at yet.
     void hold(Client& client, std::string_view frame, Outputs& out);

@@ -314,10 +314,14 @@ void ClientSessions::check_invariants() const {
     std::size_t queued = 0;
     for (const auto& [id, client] : clients_) {
         queued += client.queued();
-        const auto lost = std::ranges::count_if(client.waiting, &Waiting::lost);
-        ZABD_ASSERT(static_cast<std::size_t>(lost) == client.lost);
-        const auto barriers = std::ranges::count(client.waiting, Waiting::For::kBarrier, &Waiting::what);
-        ZABD_ASSERT(static_cast<std::size_t>(barriers) == client.barriers);
+        std::size_t lost = 0;
+        std::size_t barriers = 0;
+        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
+            if (client.waiting[i].lost) ++lost;
+            if (client.waiting[i].what == Waiting::For::kBarrier) ++barriers;
+        }
+        ZABD_ASSERT(lost == client.lost);
+        ZABD_ASSERT(barriers == client.barriers);
     }
     ZABD_ASSERT(queued == backlog_.size());
     for (const auto& [session, connection] : connections_) ZABD_ASSERT(session_of(connection) == session);

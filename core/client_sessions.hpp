@@ -33,12 +33,13 @@
 #include "wire/txns.hpp"
 #include "znode/watches.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 namespace zabd::core {
@@ -185,8 +186,8 @@ private:
     LoginLimit login_limit_;
 
     Clients clients_;
-    Client* found_last_ = nullptr;                             // requests and replies come in runs of one client
-    std::unordered_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
+    Client* found_last_ = nullptr;                                    // requests and replies come in runs of one client
+    boost::unordered_flat_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
 
     bool given_up_ = false;   // no leader came in time: clients are turned away, or may only read
     Instant give_up_next_{};  // when the next one of those that may wait longer has waited enough

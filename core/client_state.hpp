@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "base/time.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
@@ -10,7 +11,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -66,8 +66,8 @@ struct Client {
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
-    std::deque<Waiting> waiting;
-    std::deque<Held> held;
+    Ring<Waiting, 32> waiting;
+    Ring<Held, 0> held;
     std::size_t lost = 0;         // how many of `waiting` are lost
     bool dropped = false;         // a request was ignored, because the session's end had been proposed
     std::size_t barriers = 0;     // how many of `waiting` are barriers

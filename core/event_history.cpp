@@ -29,8 +29,7 @@ void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, c
         auto& event = block.events.emplace_back();
         event.zxid = zxid;
         event.acl = trigger.acl;
-        event.type = static_cast<std::uint32_t>(trigger.type) & 7;
-        event.path_begin = static_cast<std::uint32_t>(block.paths.size()) & kPathsBytesMax;
+        event.packed = static_cast<std::uint32_t>(block.paths.size() * kTypes + static_cast<std::size_t>(trigger.type));
         block.paths += trigger.path;
         block.bytes += sizeof(Event) + trigger.path.size();
         if (trigger.acl != AclId::kOpen) add_acl(block, trigger.acl, acls);
@@ -71,11 +70,11 @@ void EventHistory::skip_to(Zxid zxid) {
 
 EventHistory::Past EventHistory::Block::at(std::size_t index) const {
     const auto& event = events[index];
-    const std::size_t end = index + 1 < events.size() ? events[index + 1].path_begin : paths.size();
-    ZABD_ASSERT(end >= event.path_begin && end <= paths.size());
+    const std::size_t end = index + 1 < events.size() ? events[index + 1].path_begin() : paths.size();
+    ZABD_ASSERT(end >= event.path_begin() && end <= paths.size());
     return {.zxid = event.zxid,
-            .type = static_cast<wire::EventType>(event.type),
-            .path = std::string_view(paths).substr(event.path_begin, end - event.path_begin),
+            .type = event.type(),
+            .path = std::string_view(paths).substr(event.path_begin(), end - event.path_begin()),
             .acl = event.acl == AclId::kOpen ? nullptr : &acls.at(event.acl)};
 }
 

@@ -62,11 +62,15 @@ public:
     }
 
 private:
+    static constexpr std::uint32_t kTypes = 8;
     struct Event {
         Zxid zxid;
         AclId acl = AclId::kOpen;
-        std::uint32_t type : 3 = 0;
-        std::uint32_t path_begin : 29 = 0;  // in Block::paths. The path ends where the next one begins
+        std::uint32_t packed = 0;  // path_begin() * kTypes + type(). A write to a bit field would read the word first
+
+        [[nodiscard]] wire::EventType type() const { return static_cast<wire::EventType>(packed % kTypes); }
+        /// In Block::paths. The path ends where the next one begins.
+        [[nodiscard]] std::size_t path_begin() const { return packed / kTypes; }
     };
     static_assert(sizeof(Event) == 16);
 

@@ -38,7 +38,7 @@ void Member::forward(const Asker& asker, OpCode op, std::string_view body, Outpu
                               wire::encoded_request({asker.session, asker.xid, op, body})};
     if (op != OpCode::kCreateSession) packet.identities.emplace(asker.identities.begin(), asker.identities.end());
     ZABD_ASSERT(serving_ && leader_link_ != LinkId::kNone);
-    forwarded_.emplace_back(asker.session, asker.xid);
+    forwarded_.push_back({asker.session, asker.xid});
     peers_.send(leader_link_, packet, out);
 }
 

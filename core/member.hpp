@@ -10,6 +10,7 @@
 //           ClientsSide.
 #pragma once
 
+#include "base/ring.hpp"
 #include "core/context.hpp"
 #include "core/inspect.hpp"
 #include "core/learners.hpp"
@@ -154,7 +155,7 @@ private:
     Zxid sync_bound_;  // leader: what was proposed when it asked its quorum for the confirmation under way
     std::deque<zab::PacketForCore> deferred_;  // leader: from learners, while nothing could be proposed
     /// Learner: requests that the leader has and whose transactions have not come. They come in this order.
-    std::deque<std::pair<SessionId, Xid>> forwarded_;
+    Ring<std::pair<SessionId, Xid>> forwarded_;
 };
 
 }  // namespace zabd::core

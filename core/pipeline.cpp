@@ -182,8 +182,7 @@ void Pipeline::deliver(const zab::Deliver& committed, Outputs& out) {
 
     if (!in_flight_.empty() && in_flight_.front().zxid == committed.zxid) {
         ZABD_ASSERT(in_flight_bytes_ >= in_flight_.front().log_bytes);
-        in_flight_bytes_ -= in_flight_.front().log_bytes;
-        in_flight_.pop_front();
+        in_flight_bytes_ -= in_flight_.pop_front().log_bytes;
     }
     // Transactions are applied in zxid order, so none of ours can have been left out.
     ZABD_ASSERT(in_flight_.empty() || in_flight_.front().zxid > committed.zxid);
@@ -197,8 +196,7 @@ void Pipeline::on_durable(Zxid up_to) {
 
 void Pipeline::finish_times(Zxid applied) {
     while (!times_.empty() && times_.front().zxid <= applied) {
-        times_of_applied_ = times_.front();
-        times_.pop_front();
+        times_of_applied_ = times_.pop_front();
         if (durable_times_ != 0) --durable_times_;
     }
     ZABD_ASSERT(durable_times_ <= times_.size());

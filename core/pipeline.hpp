@@ -10,6 +10,7 @@
 // Errors    none. A log that does not fit its own history is a broken invariant and stops the process.
 #pragma once
 
+#include "base/ring.hpp"
 #include "core/core.hpp"
 #include "core/snapshot_receiver.hpp"
 #include "session/table.hpp"
@@ -149,11 +150,11 @@ private:
         Zxid zxid;
         std::uint64_t log_bytes;  // upper bound of what its record takes in the log
     };
-    std::deque<InFlight> in_flight_;  // oldest first
+    Ring<InFlight> in_flight_;  // oldest first
     std::uint64_t in_flight_bytes_ = 0;
     std::uint64_t room_bytes_ = kUnlimitedRoom;  // free space for records after the durable ones
     std::uint64_t log_overhead_bytes_max_;
-    std::deque<Times> times_;        // records given to the log and not yet applied, in log order
+    Ring<Times> times_;              // records given to the log and not yet applied, in log order
     std::size_t durable_times_ = 0;  // the first so many of times_ are durable
     Times times_of_applied_;
     znode::Changes changes_;

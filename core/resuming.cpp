@@ -28,7 +28,8 @@ std::vector<ConnectionId> ClientSessions::connections_in_order() const {
 void ClientSessions::leader_lost() {
     for (auto& [id, client] : clients_) {
         if (client.phase == Client::Phase::kOpen) client.phase = Client::Phase::kResuming;
-        for (auto& waiting : client.waiting) {
+        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
+            auto& waiting = client.waiting[i];
             using enum Waiting::For;
             if (waiting.lost || (waiting.what != kWrite && waiting.what != kBarrier)) continue;
             waiting.lost = true;

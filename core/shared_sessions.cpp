@@ -49,7 +49,7 @@ bool SharedSessions::is_owner(SessionId session, LinkId link) {
 }
 
 void SharedSessions::forget(LinkId link) {
-    std::erase_if(owner_of_, [&](const auto& entry) { return entry.second == link; });
+    erase_if(owner_of_, [&](const auto& entry) { return entry.second == link; });
 }
 
 Bytes SharedSessions::take_touches() {

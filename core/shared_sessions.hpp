@@ -14,9 +14,10 @@
 #include "session/expiry.hpp"
 #include "session/table.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <deque>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 namespace zabd::core {
@@ -69,8 +70,8 @@ private:
     Millis tick_;
     bool leading_ = false;
     session::Expiry expiry_;
-    std::unordered_map<SessionId, LinkId> owner_of_;
-    std::unordered_map<SessionId, Millis> touched_;
+    boost::unordered_flat_map<SessionId, LinkId> owner_of_;
+    boost::unordered_flat_map<SessionId, Millis> touched_;
     std::deque<Asked> asked_;
     std::deque<Answer> answers_;
 };

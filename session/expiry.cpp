@@ -45,9 +45,10 @@ void Expiry::advance(Instant now, std::vector<SessionId>& expired) {
     while (!buckets_.empty() && buckets_.begin()->first <= now) {
         const auto due = buckets_.extract(buckets_.begin());
         for (const auto session : due.mapped()) {
-            const auto entry = entries_.extract(session);
-            ZABD_ASSERT(!entry.empty());
-            remove_timeout(entry.mapped().timeout);
+            const auto entry = entries_.find(session);
+            ZABD_ASSERT(entry != entries_.end());
+            remove_timeout(entry->second.timeout);
+            entries_.erase(entry);
             expired.push_back(session);
         }
     }

@@ -12,11 +12,12 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <cstddef>
 #include <map>
 #include <set>
 #include <tuple>
-#include <unordered_map>
 #include <vector>
 
 namespace zabd::session {
@@ -53,7 +54,7 @@ private:
 
     Millis tick_;
     std::map<Instant, std::set<SessionId>> buckets_;
-    std::unordered_map<SessionId, Entry> entries_;
+    boost::unordered_flat_map<SessionId, Entry> entries_;
     /// Number of sessions for each timeout. There are few different ones, and the shortest decides what is a pause.
     std::map<Millis, std::size_t> timeouts_;
     Touch touched_last_;  // since any other change. Requests that arrive together repeat it

@@ -7,11 +7,12 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 
+#include <boost/unordered/unordered_flat_set.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
 #include <set>
-#include <unordered_set>
 
 namespace zabd::session {
 
@@ -39,7 +40,7 @@ public:
 
 private:
     std::map<SessionId, Millis> timeouts_;
-    std::unordered_set<SessionId> open_;  // the keys of timeouts_: each request looks here
+    boost::unordered_flat_set<SessionId> open_;  // the keys of timeouts_: each request looks here
     std::set<SessionId> zookeeper_;
     std::map<std::uint8_t, SessionId> highest_;  // highest id for each session_byte()
 };

@@ -1,22 +1,25 @@
 #include "wire/jute.hpp"
 
-#include "base/assert.hpp"
-
-#include <limits>
-
 namespace zabd::wire {
 
 void Encoder::put_counted(std::string_view content) {
-    ZABD_ASSERT(content.size() <= static_cast<std::size_t>(std::numeric_limits<std::int32_t>::max()));
-    put_int(static_cast<std::int32_t>(content.size()));
-    out_.append(content);
+    SizeCounter size;
+    size.put_counted(content);
+    InPlaceEncoder(extend(size.bytes)).put_counted(content);
+}
+
+char* Encoder::extend(std::size_t bytes) {
+    const auto before = out_.size();
+    const auto after = before + bytes;
+    out_.resize_and_overwrite(after, [after](char*, std::size_t) { return after; });  // g++ 12 may pass the capacity
+    return out_.data() + before;
 }
 
 std::optional<std::size_t> Decoder::get_count(std::size_t element_bytes_min) {
     const auto count = get_int();
     if (failed_ || count == -1) return std::nullopt;
     if (count < 0) return 0;
-    if (static_cast<std::size_t>(count) > in_.size() / element_bytes_min) return fail(), std::nullopt;
+    if (static_cast<std::uint64_t>(count) * element_bytes_min > in_.size()) return fail(), std::nullopt;
     return static_cast<std::size_t>(count);
 }
 

@@ -8,6 +8,7 @@
 //           against the remaining bytes before memory is allocated.
 #pragma once
 
+#include "base/assert.hpp"
 #include "base/big_endian.hpp"
 #include "base/ids.hpp"
 
@@ -22,7 +23,7 @@
 
 namespace zabd::wire {
 
-/// Appends to the caller's string.
+/// Appends to the caller's string. What is encoded must not be a view into that string.
 class Encoder {
 public:
     explicit Encoder(std::string& out) : out_(out) {}
@@ -35,6 +36,8 @@ public:
     void put_null() { put_int(-1); }
     /// Appends bytes that are encoded already.
     void put_raw(std::string_view bytes) { out_.append(bytes); }
+    /// Appends uninitialized bytes and returns their address.
+    [[nodiscard]] char* extend(std::size_t bytes);
 
 private:
     template <class Unsigned>
@@ -137,13 +140,34 @@ std::size_t encoded_bytes_min() {
     }
 }
 
-/// Overwrites an encoded record of fixed size in place.
+/// Counts the bytes that an Encoder would append.
+struct SizeCounter {
+    std::size_t bytes = 0;
+
+    void put_byte(std::uint8_t) { bytes += 1; }
+    void put_int(std::int32_t) { bytes += 4; }
+    void put_long(std::int64_t) { bytes += 8; }
+    void put_counted(std::string_view content) {
+        ZABD_ASSERT(content.size() <= INT32_MAX);
+        bytes += 4 + content.size();
+    }
+    void put_null() { bytes += 4; }
+};
+
+/// Overwrites bytes in place. The caller knows that there are enough.
 class InPlaceEncoder {
 public:
     explicit InPlaceEncoder(char* at) : at_(at) {}
 
+    void put_byte(std::uint8_t value) { put_big_endian(value); }
     void put_int(std::int32_t value) { put_big_endian(static_cast<std::uint32_t>(value)); }
     void put_long(std::int64_t value) { put_big_endian(static_cast<std::uint64_t>(value)); }
+    void put_counted(std::string_view content) {
+        put_int(static_cast<std::int32_t>(content.size()));
+        std::char_traits<char>::copy(at_, content.data(), content.size());
+        at_ += content.size();
+    }
+    void put_null() { put_int(-1); }
 
 private:
     template <class Unsigned>
@@ -156,26 +180,22 @@ private:
 };
 
 template <class T>
-inline constexpr bool kIntOrLong = std::is_same_v<T, Zxid> ||
-                                   (sizeof(T) >= 4 && (std::is_integral_v<T> || std::is_enum_v<T>));
-
-template <class T>
 void encode(auto& out, const T& value);
 
-/// Headers and stats are most of what a server writes, so a record of numbers is appended at once.
+/// The string grows once for all fields, which costs less than appending each. So fields are visited twice.
 template <class Out, class... Field>
 void encode_fields(Out& out, const Field&... field) {
-    if constexpr (std::is_same_v<Out, Encoder> && sizeof...(Field) > 1 && (kIntOrLong<Field> && ...)) {
-        char bytes[(sizeof(Field) + ...)];
-        InPlaceEncoder in_place(bytes);
-        (encode(in_place, field), ...);
-        out.put_raw({bytes, sizeof bytes});
+    if constexpr (std::is_same_v<Out, Encoder> && sizeof...(Field) > 1) {
+        SizeCounter size;
+        encode_fields(size, field...);
+        InPlaceEncoder in_place(out.extend(size.bytes));
+        encode_fields(in_place, field...);
     } else {
         (encode(out, field), ...);
     }
 }
 
-/// `out` is an Encoder. For numbers, and records of numbers, it may be an InPlaceEncoder.
+/// `out` is an Encoder, an InPlaceEncoder or a SizeCounter.
 template <class T>
 void encode(auto& out, const T& value) {
     if constexpr (std::is_same_v<T, bool> || std::is_same_v<T, std::uint8_t>) {

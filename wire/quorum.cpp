@@ -42,9 +42,7 @@ void decode_if_present(Decoder& in, T& value) {
 
 void encode(std::string& out, const QuorumPacket& packet) {
     Encoder encoder(out);
-    encode_fields(encoder, packet.type, packet.zxid);
-    encode(encoder, packet.data.nullable_view());
-    encode(encoder, packet.identities);
+    encode_fields(encoder, packet.type, packet.zxid, packet.data.nullable_view(), packet.identities);
 }
 
 std::string_view txn_in(const QuorumPacket& packet) {

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace zabd::zab {
@@ -40,10 +41,7 @@ void History::append(LogRecord record) {
 
 void History::truncate(Zxid up_to) {
     ZABD_ASSERT(holds(up_to));
-    while (!window_.empty() && window_.back().zxid > up_to) {
-        window_bytes_ -= bytes_of(window_.back());
-        window_.pop_back();
-    }
+    while (!window_.empty() && window_.back().zxid > up_to) window_bytes_ -= bytes_of(window_.pop_back());
     std::erase_if(epoch_ends_, [&](Zxid end) { return end >= up_to; });
     last_ = up_to;
     window_begin_ = std::min(window_begin_, up_to);
@@ -73,17 +71,21 @@ const LogRecord* History::next(Zxid after) const {
     // Within an epoch the index follows from the counter.
     const auto guess = after.value - window_.front().zxid.value + 1;
     if (guess < window_.size() && window_[guess].zxid.value == after.value + 1) return &window_[guess];
-    const auto found = std::ranges::upper_bound(window_, after, {}, &LogRecord::zxid);
-    ZABD_ASSERT(found != window_.end());
-    return &*found;
+    const auto indices = std::views::iota(std::size_t{0}, window_.size());
+    return &window_[*std::ranges::upper_bound(indices, after, {}, [&](std::size_t i) { return window_[i].zxid; })];
+}
+
+void History::expect_next(Zxid after) const {
+    const auto guess = after.value - window_begin_.value + kRecordsAhead;
+    if (guess < window_.size()) window_[guess].txn.prefetch_count();
 }
 
 void History::trim(std::size_t bytes_max, Zxid up_to) {
     while (window_bytes_ > bytes_max && !window_.empty() && window_.front().zxid <= up_to) {
         window_begin_ = window_.front().zxid;
-        window_bytes_ -= bytes_of(window_.front());
-        window_.pop_front();
-        if (window_.size() > kRecordsAhead) window_[kRecordsAhead].txn.prefetch();  // the window exceeds the caches
+        window_bytes_ -= bytes_of(window_.pop_front());
+        if (window_.size() > kRecordsAhead)
+            window_[kRecordsAhead].txn.prefetch_count();  // the window exceeds the caches
     }
     check_window();
 }

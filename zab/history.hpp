@@ -8,9 +8,9 @@
 
 #include "base/ids.hpp"
 #include "base/log_record.hpp"
+#include "base/ring.hpp"
 
 #include <cstddef>
-#include <deque>
 #include <optional>
 #include <vector>
 
@@ -40,6 +40,8 @@ public:
 
     /// The record that follows `after`, if the window has it. Valid until the next change.
     [[nodiscard]] const LogRecord* next(Zxid after) const;
+    /// The records after this one will be copied soon, one by one. The log's thread has used them last.
+    void expect_next(Zxid after) const;
     /// Drops the oldest records of the window, none above `up_to`, until the others take at most `bytes_max`.
     void trim(std::size_t bytes_max, Zxid up_to);
 
@@ -49,7 +51,7 @@ private:
     Zxid begin_;
     Zxid last_;
     std::vector<Zxid> epoch_ends_;  // above begin_ and below last_, ascending
-    std::deque<LogRecord> window_;  // all records after window_begin_, up to last_
+    Ring<LogRecord> window_;        // all records after window_begin_, up to last_
     Zxid window_begin_;
     std::size_t window_bytes_ = 0;
 };

@@ -56,7 +56,10 @@ private:
 
     void swap(NodeName& other) noexcept {
         std::swap(size_, other.size_);
-        std::swap(inline_, other.inline_);
+        char ours[kInlineBytes];  // std::swap would take one byte at a time
+        std::memcpy(ours, inline_, kInlineBytes);
+        std::memcpy(inline_, other.inline_, kInlineBytes);
+        std::memcpy(other.inline_, ours, kInlineBytes);
     }
 
     char inline_[kInlineBytes] = {};  // the characters, or a pointer to them and their number

@@ -126,7 +126,7 @@ void Overlay::prefetch_entry(Slot slot) const {
 }
 
 void Overlay::commit() {
-    for (const auto& undo : undo_) in_flight_.emplace_back(zxid_open_, undo.slot);
+    for (const auto& undo : undo_) in_flight_.push_back({zxid_open_, undo.slot});
     undo_.clear();
     accounted_.clear();
 }
@@ -150,9 +150,8 @@ void Overlay::rollback() {
 void Overlay::applied(Zxid zxid) {
     while (!in_flight_.empty() && in_flight_.front().first <= zxid) {
         // If a later transaction changed the entry too, that one has its own place in the queue and erases it.
-        const auto [changed_by, slot] = in_flight_.front();
+        const auto [changed_by, slot] = in_flight_.pop_front();
         if (entries_[slot].change.zxid == changed_by) erase(slot);
-        in_flight_.pop_front();
         if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
 }

@@ -9,19 +9,20 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/ring.hpp"
 #include "wire/acl.hpp"
 #include "znode/apply.hpp"
 #include "znode/node_store.hpp"
 #include "znode/path_index.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -106,12 +107,12 @@ private:
     const State& state_;
     StableArray<Entry> entries_;
     std::vector<Slot> free_;
-    PathIndex index_;                              // of entries_
-    std::deque<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()
+    PathIndex index_;                        // of entries_
+    Ring<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()
     /// Entries that are existing ephemerals, by session and path.
     std::set<std::pair<SessionId, std::string_view>> ephemerals_;
     /// For ephemeral_bytes_of(): sessions that it was called for, while their sum is not 0.
-    std::unordered_map<SessionId, std::int64_t> ephemeral_bytes_;
+    boost::unordered_flat_map<SessionId, std::int64_t> ephemeral_bytes_;
 
     // Of the transaction that has begun and not ended.
     Zxid zxid_open_;

@@ -60,6 +60,12 @@ bool plainly_valid(std::string_view path) {
     }
 }
 
+/// As path.rfind('/'), which looks at one byte at a time.
+std::size_t last_slash(std::string_view path) {
+    const auto* slash = path.empty() ? nullptr : static_cast<const char*>(::memrchr(path.data(), '/', path.size()));
+    return slash ? static_cast<std::size_t>(slash - path.data()) : std::string_view::npos;
+}
+
 }  // namespace
 
 bool valid_path(std::string_view path) {
@@ -84,12 +90,12 @@ bool special_path(std::string_view path) {
 }
 
 std::string_view parent_path(std::string_view path) {
-    const auto slash = path.rfind('/');
+    const auto slash = last_slash(path);
     ZABD_ASSERT(slash != std::string_view::npos);
     return slash == 0 ? kRootPath : path.substr(0, slash);
 }
 
-std::string_view base_name(std::string_view path) { return path.substr(path.rfind('/') + 1); }
+std::string_view base_name(std::string_view path) { return path.substr(last_slash(path) + 1); }
 
 bool is_at_or_below(std::string_view path, std::string_view top) {
     if (top == kRootPath) return path.starts_with('/');

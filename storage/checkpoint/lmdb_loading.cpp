@@ -62,7 +62,7 @@ void prefetch_ahead(const NodeScan::Part& part, std::size_t at) {
     constexpr std::size_t kAhead = 4;
     if (at + 2 * kAhead >= part.size()) return;
     prefetch(&part[at + 2 * kAhead].first);
-    prefetch(&part[at + 2 * kAhead].second);
+    prefetch_to_write(&part[at + 2 * kAhead].second);
     part[at + kAhead].second.prefetch();
 }
 

@@ -1,0 +1,93 @@
+// A queue in one block of memory, for what each request passes through.
+//
+// Purpose   A std::deque allocates for every few elements, and the processor cannot foresee where its next block is.
+// Memory    None before the first element. The block doubles when it is full.
+// Validity  Elements move when the ring grows. So the argument of push_back() must not be one of them.
+#pragma once
+
+#include "base/assert.hpp"
+#include "base/prefetch.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <utility>
+
+namespace zabd {
+
+/// When it becomes empty, it frees a block for more than `kKeptMax` elements.
+template <class T, std::size_t kKeptMax = 4096>
+class Ring {
+public:
+    Ring() = default;
+    Ring(Ring&& other) noexcept { swap(other); }
+    Ring& operator=(Ring other) noexcept { return swap(other), *this; }
+    ~Ring() {
+        for (std::size_t i = 0; i < size_; ++i) std::destroy_at(place_of(i));
+        if (places_) std::allocator<T>().deallocate(places_, capacity_);
+    }
+
+    [[nodiscard]] bool empty() const { return size_ == 0; }
+    [[nodiscard]] std::size_t size() const { return size_; }
+    [[nodiscard]] std::size_t capacity() const { return capacity_; }
+
+    /// The oldest element has the index 0.
+    [[nodiscard]] T& operator[](std::size_t index) { return *element(index); }
+    [[nodiscard]] const T& operator[](std::size_t index) const { return *element(index); }
+    [[nodiscard]] const T& front() const { return *element(0); }
+    [[nodiscard]] const T& back() const { return *element(size_ - 1); }
+
+    void push_back(T&& value) {
+        if (size_ == capacity_) grow();
+        prefetch(place_of(size_ + kAhead));
+        std::construct_at(place_of(size_), std::move(value));
+        ++size_;
+    }
+    T pop_front() {
+        T* first = element(0);
+        ++first_;
+        prefetch(place_of(kAhead));
+        return take(first);
+    }
+    T pop_back() { return take(element(size_ - 1)); }
+    void clear() { *this = {}; }
+
+private:
+    static constexpr std::size_t kAhead = 128 / sizeof(T);
+
+    [[nodiscard]] T* place_of(std::size_t index) const { return places_ + ((first_ + index) & (capacity_ - 1)); }
+    [[nodiscard]] T* element(std::size_t index) const {
+        ZABD_ASSERT(index < size_);
+        return place_of(index);
+    }
+    T take(T* place) {
+        T value = std::move(*place);
+        std::destroy_at(place);
+        if (--size_ == 0) {
+            first_ = 0;  // a queue that is mostly short then touches little of its block
+            if (capacity_ > kKeptMax) clear();
+        }
+        return value;
+    }
+    [[gnu::noinline]] void grow() {
+        Ring larger;
+        larger.capacity_ = std::max<std::size_t>(1, 2 * capacity_);
+        larger.places_ = std::allocator<T>().allocate(larger.capacity_);
+        for (; larger.size_ < size_; ++larger.size_)
+            std::construct_at(larger.places_ + larger.size_, std::move(*place_of(larger.size_)));
+        swap(larger);
+    }
+    void swap(Ring& other) noexcept {
+        std::swap(places_, other.places_);
+        std::swap(capacity_, other.capacity_);
+        std::swap(first_, other.first_);
+        std::swap(size_, other.size_);
+    }
+
+    T* places_ = nullptr;
+    std::size_t capacity_ = 0;  // a power of two, or 0
+    std::size_t first_ = 0;     // modulo capacity_: the place of the oldest element
+    std::size_t size_ = 0;
+};
+
+}  // namespace zabd

@@ -1,0 +1,55 @@
+#include "base/ring.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <deque>
+#include <memory>
+#include <random>
+#include <string>
+#include <utility>
+
+using zabd::Ring;
+
+TEST_CASE("a ring does what a deque does, while it wraps around, grows and is freed", "[base][ring]") {
+    std::mt19937 random(GENERATE(1, 2, 3));
+    Ring<std::string, 8> ring;
+    std::deque<std::string> model;
+    for (int step = 0; step < 4000; ++step) {
+        const bool filling = step / 200 % 2 == 0;
+        if (model.empty() || random() % 10 < (filling ? 7 : 2)) {
+            model.push_back(std::string(random() % 40, 'x') + std::to_string(step));
+            ring.push_back(std::string(model.back()));
+        } else if (random() % 4 == 0) {
+            REQUIRE(ring.pop_back() == model.back());
+            model.pop_back();
+        } else {
+            REQUIRE(ring.pop_front() == model.front());
+            model.pop_front();
+        }
+        REQUIRE(ring.size() == model.size());
+        if (model.empty()) continue;
+        const auto index = random() % model.size();
+        REQUIRE(ring[index] == model[index]);
+        REQUIRE(ring.front() == model.front());
+        REQUIRE(ring.back() == model.back());
+    }
+}
+
+TEST_CASE("an empty ring keeps a small block and frees a large one", "[base][ring]") {
+    const auto [count, kept] = GENERATE(table<int, std::size_t>({{0, 0}, {3, 4}, {8, 8}, {9, 0}}));
+    Ring<int, 8> ring;
+    for (int i = 0; i < count; ++i) ring.push_back(int{i});
+    while (!ring.empty()) ring.pop_front();
+    CHECK(ring.capacity() == kept);
+}
+
+TEST_CASE("a ring destroys each element once", "[base][ring]") {
+    const auto counted = std::make_shared<int>();
+    Ring<std::shared_ptr<int>> ring;
+    for (int i = 0; i < 5; ++i) ring.push_back(std::shared_ptr(counted));
+    ring.pop_front();
+    auto moved = std::move(ring);
+    CHECK(counted.use_count() == 1 + 4);
+    moved.clear();
+    CHECK(counted.use_count() == 1);
+}
