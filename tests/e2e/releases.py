@@ -1,12 +1,16 @@
 """What earlier releases left in tests/releases, and how to start today's server on it. Of a folder there:
 
-    lone.tar.xz       data directory of a lone server that was killed under load, with a session open
-    member.tar.xz     the same of a member of an ensemble
-    archive.tar.xz  an archive, with the tree at its end in nodes.json
-    trees.json        what that release itself showed of both when it started on them again
-    lone.cfg          every key of zoo.cfg that a lone server acts on; member.cfg: a member's
-    settings.json     how that release understood both
-    routes.txt        the HTTP endpoint's routes, each with the status that it answers
+    lone.tar.xz           data directory of a lone server that was killed under load, with a session open
+    member.tar.xz         the same of a member of an ensemble
+    adopted-*.tar.xz      the same two, of servers that took over ZooKeeper's directories in place
+    restored-*.tar.xz     the same two, of servers that began with a restored backup
+    reconfigured.tar.xz   the same of a member, after one server has joined and another has left
+    trees.json            what that release itself showed of each when it started on it again
+    archive.tar.xz        an archive, with the tree at its end in nodes.json
+    backup.tar.xz         a backup, likewise
+    lone.cfg              every key of zoo.cfg that a lone server acts on; member.cfg: a member's
+    settings.json         how that release understood both
+    routes.txt            the HTTP endpoint's routes, each with the status that it answers
 """
 
 import base64
@@ -23,14 +27,16 @@ from collections.abc import Iterator
 from typing import Any
 
 import harness
+import namespaces
 import wire
 from admin import http
-from ensemble import Ensemble
+from backups import session
+from changing import client_port
+from ensemble import TIMES, Ensemble
 from every_kind import Node
 from mixed import SETTINGS
 
 ROOT = pathlib.Path(__file__).parent.parent / "releases"
-RELEASES = sorted(path.parent for path in ROOT.glob("*/trees.json"))
 
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
@@ -50,6 +56,24 @@ def ensemble_with(directory: pathlib.Path, archive: pathlib.Path) -> Ensemble:
         unpack(archive, ensemble[number].data_dir)
         (ensemble[number].data_dir / "myid").write_text(f"{number}\n")
     return ensemble
+
+
+@contextlib.contextmanager
+def reconfigured_with(directory: pathlib.Path, archive: pathlib.Path,
+                      first_lines: list[str]) -> Iterator[harness.Server]:
+    """Member 2 of the members 2 and 3, which have the archived directory and a zoo.cfg from before the change.
+
+    They run in a network of their own, because the directory names their ports."""
+    lines = dict(line.split("=") for line in first_lines)
+    with namespaces.namespace(), contextlib.ExitStack() as running:
+        members = [harness.zabd(directory / str(number), {**CONFIG, **TIMES, **lines}, reconfigEnabled="true",
+                                clientPort=client_port(lines[f"server.{number}"])) for number in (2, 3)]
+        for number, member in enumerate(members, start=2):
+            unpack(archive, member.data_dir)
+            (member.data_dir / "myid").write_text(f"{number}\n")
+            running.callback(member.kill)
+        members[1].launch()
+        yield members[0].start()
 
 
 def pack(data_dir: pathlib.Path, archive: pathlib.Path) -> None:
@@ -74,8 +98,14 @@ def nodes_from_json(nodes: dict[str, Any]) -> dict[str, Node]:
             for path, (data, stat, acl) in nodes.items()}
 
 
-def trees(release: pathlib.Path) -> dict[str, Any]:
-    return json.loads((release / "trees.json").read_text())
+def shown_of(archive: pathlib.Path) -> dict[str, Any]:
+    """What the release that wrote this data directory showed of it."""
+    return json.loads((archive.parent / "trees.json").read_text())[archive.name.removesuffix(".tar.xz")]
+
+
+def members_of(server: harness.Server) -> str:
+    with session(server) as link:
+        return link.result(wire.Op.GET_DATA, wire.get_data("/zookeeper/config"))[0].decode()
 
 
 @contextlib.contextmanager

@@ -1,7 +1,6 @@
 """The continuous archive, and restoring any moment of it."""
 
 import concurrent.futures
-import json
 import os
 import pathlib
 import random
@@ -11,10 +10,9 @@ from typing import Any
 import pytest
 
 import harness
-import releases
 import wire
 from admin import admin_server
-from backups import archiving, await_archived, create, eventually, lasting, metric, restored_tree, run, session, zabd
+from backups import archiving, await_archived, create, eventually, metric, restored_tree, run, session, zabd
 from ensemble import Ensemble
 from wire import Op
 
@@ -127,11 +125,3 @@ def test_a_missing_file_is_named_and_the_moments_before_it_stay(tmp_path: pathli
     assert "the file before it is missing" in zabd("verify", archive, code=3).stdout
     zabd("restore", "--from", archive, "--to", tmp_path / "x", code=3)
     assert "/a" in restored_tree(archive, tmp_path / "restored", "--zxid", "0x2")
-
-
-@pytest.mark.parametrize("file", sorted(releases.ROOT.glob("*/archive.tar.xz")), ids=lambda path: path.parent.name)
-def test_an_archive_of_each_release_is_restored(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    releases.unpack(file, tmp_path / "archive")
-    zabd("verify", tmp_path / "archive")
-    expected = releases.nodes_from_json(json.loads((tmp_path / "archive/nodes.json").read_text()))
-    assert lasting(restored_tree(tmp_path / "archive", tmp_path / "new", config=releases.CONFIG)) == lasting(expected)

@@ -1,4 +1,4 @@
-"""What users of earlier releases have goes on working: data directories, zoo.cfg, HTTP routes (see releases.py)."""
+"""What users of earlier releases have goes on working: data, backups, zoo.cfg, HTTP routes (see releases.py)."""
 
 import json
 import pathlib
@@ -6,9 +6,11 @@ import pathlib
 import pytest
 
 import harness
+import namespaces
 import releases
 import wire
 from admin import admin_server
+from backups import lasting, restored_tree, zabd
 from every_kind import LIVES_MS, tree_of
 from mixed import differences
 from wire import Op
@@ -19,9 +21,11 @@ def _of_zabd(only_zabd: None) -> None:
     pass
 
 
-@pytest.fixture(params=releases.RELEASES, ids=lambda path: path.name)
-def release(request: pytest.FixtureRequest) -> pathlib.Path:
-    return request.param
+def each(pattern: str) -> pytest.MarkDecorator:
+    """Runs a test for each such file of each release."""
+    files = sorted(releases.ROOT.glob(f"*/{pattern}"))
+    assert files, f"no release has {pattern}"
+    return pytest.mark.parametrize("file", files, ids=lambda path: f"{path.parent.name}/{path.name}")
 
 
 def check_opened(server: harness.Server, expected: dict) -> None:
@@ -37,27 +41,56 @@ def check_opened(server: harness.Server, expected: dict) -> None:
     assert "/later" in nodes and "/leased" not in nodes
 
 
-def test_the_data_of_a_lone_server_open_whole(release: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    with releases.lone_server(tmp_path, release / "lone.tar.xz") as server:
-        check_opened(server, releases.trees(release)["lone"])
+def check_restored(file: pathlib.Path, directory: pathlib.Path) -> None:
+    source = directory / "source"
+    releases.unpack(file, source)
+    zabd("verify", source)
+    expected = releases.nodes_from_json(json.loads((source / "nodes.json").read_text()))
+    assert lasting(restored_tree(source, directory / "new", config=releases.CONFIG)) == lasting(expected)
+
+
+@each("*lone.tar.xz")
+def test_the_data_of_a_lone_server_open_whole(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    with releases.lone_server(tmp_path, file) as server:
+        check_opened(server, releases.shown_of(file))
         server.restart()
         assert "/later" in tree_of(server)
 
 
-def test_the_data_of_a_member_open_whole(release: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    with releases.ensemble_with(tmp_path, release / "member.tar.xz") as ensemble:
-        check_opened(ensemble[1], releases.trees(release)["member"])
+@each("*member.tar.xz")
+def test_the_data_of_a_member_open_whole(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    with releases.ensemble_with(tmp_path, file) as ensemble:
+        check_opened(ensemble[1], releases.shown_of(file))
         ensemble.await_converged(node_by_node=False)
 
 
-@pytest.mark.parametrize("file", sorted(releases.ROOT.glob("*/*.cfg")), ids=lambda path: path.name)
+@pytest.mark.skipif(not namespaces.available(), reason="needs root and ip, for a network of its own")
+@each("reconfigured.tar.xz")
+def test_changed_members_open_with_the_data(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    expected = releases.shown_of(file)
+    with releases.reconfigured_with(tmp_path, file, expected["first_lines"]) as server:
+        assert releases.members_of(server) == expected["members"]
+        check_opened(server, expected)
+
+
+@each("backup.tar.xz")
+def test_a_backup_is_restored(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    check_restored(file, tmp_path)
+
+
+@each("archive.tar.xz")
+def test_an_archive_is_restored(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    check_restored(file, tmp_path)
+
+
+@each("*.cfg")
 def test_a_configuration_file_means_what_it_meant(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
     then = json.loads((file.parent / "settings.json").read_text())[file.name]
     now = releases.settings(file, tmp_path / "server")
     assert {key: now.get(key) for key in then} == then
 
 
-@pytest.mark.parametrize("file", sorted(releases.ROOT.glob("*/routes.txt")), ids=lambda path: path.parent.name)
+@each("routes.txt")
 def test_each_http_route_answers_as_it_did(file: pathlib.Path, tmp_path: pathlib.Path) -> None:
     lines = file.read_text().splitlines()
     routes = [line.split(" ", 3) for line in lines if not line.startswith("#")]
