@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(zabd VERSION 0.2.0 LANGUAGES CXX DESCRIPTION "Coordination service that speaks ZooKeeper's protocol")
+project(zabd VERSION 0.3.0 LANGUAGES CXX DESCRIPTION "Coordination service that speaks ZooKeeper's protocol")
 
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/subproject.cmake)        # the libraries for C++ programs alone

@@ -151,7 +151,7 @@ spec:
               app.kubernetes.io/instance: zabd
       containers:
         - name: zabd
-          image: "zabd:0.2.0"
+          image: "zabd:0.3.0"
           imagePullPolicy: IfNotPresent
           # Member N+1 is pod N.
           command:
