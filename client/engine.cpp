@@ -65,8 +65,7 @@ void Engine::start() {
     // The coroutine owns `release`, so drop_waiting() runs when the coroutine ends or is destroyed with its executor,
     // even if it never started.
     const std::shared_ptr<void> release(nullptr, [self = shared_from_this()](void*) { self->drop_waiting(); });
-    asio::co_spawn(
-        executor_, [this, release] { return keep_connected(); }, asio::detached);
+    asio::co_spawn(executor_, [this, release] { return keep_connected(); }, asio::detached);
 }
 
 void Engine::stop() {
@@ -396,8 +395,7 @@ void Engine::after_input() {
     if (!waiters_.empty()) finish_waiters();
     if (protocol_.state() == State::kConnectedReadOnly && !looking_for_quorum_) {
         looking_for_quorum_ = true;
-        asio::co_spawn(
-            executor_, [self = shared_from_this()] { return self->look_for_quorum(); }, asio::detached);
+        asio::co_spawn(executor_, [self = shared_from_this()] { return self->look_for_quorum(); }, asio::detached);
     }
     set_timer();
 }

@@ -85,7 +85,7 @@ public:
     std::vector<ConnectionId> dirty;                            // connections with queued bytes, or to be closed
     std::vector<ConnectionId> flushing;                         // `dirty` during a flush
     std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
-    std::array<char, SocketBatch::kTransfersMax*(32 << 10)> read_buffer;  // the reads of a batch share it
+    std::array<char, SocketBatch::kTransfersMax * (32 << 10)> read_buffer;  // the reads of a batch share it
     std::size_t queued_total = 0;
     std::size_t open_count = 0;
     std::uint64_t rejected = 0;

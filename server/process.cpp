@@ -59,7 +59,7 @@ Environment environment() {
     }
     std::error_code error;
     environment.user_dir = std::filesystem::current_path(error).string();
-    struct sysinfo memory {};
+    struct sysinfo memory{};
     if (::sysinfo(&memory) == 0) {
         environment.memory_free_mb = memory.freeram * memory.mem_unit / kMegabyte;
         environment.memory_max_mb = memory.totalram * memory.mem_unit / kMegabyte;

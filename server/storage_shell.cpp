@@ -76,21 +76,19 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         return {};
     };
     const auto alone = [&](const HardState& found) { return votes_alone(config_, found.members); };
-    auto opened = storage::open_storage({.data_root = config_.data_dir,
-                                         .log_root = config_.log_dir,
-                                         .segment_bytes = config_.log_segment_bytes,
-                                         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
-                                         .pacing = config_.log_pacing,
-                                         .checkpoint = config_.checkpoint,
-                                         .quarantine = config_.ensemble.has_value(),
-                                         .votes_alone = alone},
-                                        {.state = std::move(state),
-                                         .on_state = on_state,
-                                         .on_record =
-                                             [&](LogRecord record) {
-                                                 callbacks.on_record({record.zxid, std::move(record.txn)});
-                                             },
-                                         .on_quarantine = [&] { restorer.clear(); }});
+    auto opened = storage::open_storage(
+        {.data_root = config_.data_dir,
+         .log_root = config_.log_dir,
+         .segment_bytes = config_.log_segment_bytes,
+         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
+         .pacing = config_.log_pacing,
+         .checkpoint = config_.checkpoint,
+         .quarantine = config_.ensemble.has_value(),
+         .votes_alone = alone},
+        {.state = std::move(state),
+         .on_state = on_state,
+         .on_record = [&](LogRecord record) { callbacks.on_record({record.zxid, std::move(record.txn)}); },
+         .on_quarantine = [&] { restorer.clear(); }});
     if (!opened) return std::unexpected(opened.error());
     storage_ = std::move(*opened);
     loading_ = storage_.checkpoint.get();

@@ -40,7 +40,7 @@ struct Address {
 
 /// nullopt: there is no such directory.
 std::optional<Address> address_of(const std::filesystem::path& data_dir) {
-    struct stat found {};
+    struct stat found{};
     if (::stat(data_dir.c_str(), &found) != 0) return std::nullopt;
     const auto text = "zabd-" + std::to_string(found.st_dev) + "-" + std::to_string(found.st_ino);
     Address address;

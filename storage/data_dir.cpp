@@ -57,7 +57,7 @@ std::string value_of(std::string_view text, std::string_view key) {
 bool on_network(const fs::path& path) {
     constexpr long kNetworks[] = {0x6969 /* nfs */,    0xff534d42 /* cifs */, 0x517b /* smb */, 0xfe534d42 /* smb2 */,
                                   0x01021997 /* 9p */, 0x00c36400 /* ceph */, 0x5346414f /* afs */};
-    struct statfs status {};
+    struct statfs status{};
     if (::statfs(path.c_str(), &status) != 0) return false;
     return std::find(std::begin(kNetworks), std::end(kNetworks), static_cast<long>(status.f_type)) !=
            std::end(kNetworks);

@@ -191,7 +191,7 @@ Result<Trusted> load_trusted(const Store& store) {
 std::string state_of(const Store& store) {
     std::string state;
     for (const auto& file : files_of(store)) {
-        struct stat found {};
+        struct stat found{};
         if (::stat(file.c_str(), &found) != 0) continue;
         for (const auto part : {static_cast<std::int64_t>(found.st_ino), static_cast<std::int64_t>(found.st_size),
                                 static_cast<std::int64_t>(found.st_mtim.tv_sec), std::int64_t{found.st_mtim.tv_nsec}})

@@ -102,9 +102,7 @@ struct NullAsEmpty {
 
 /// A record lists its fields once, in fields(), for reading, writing and printing.
 template <class T>
-concept Record = requires(T& record) {
-    std::remove_const_t<T>::fields(record, [](auto&&...) {});
-};
+concept Record = requires(T& record) { std::remove_const_t<T>::fields(record, [](auto&&...) {}); };
 
 template <class T>
 struct IsNullAsEmpty : std::false_type {};

@@ -52,7 +52,7 @@ void AtomicFile::open_temporary(const fs::path& directory) {
 
 /// mkstemp() creates a file that only its owner may access.
 void AtomicFile::copy_mode_of_target() const {
-    struct ::stat old {};
+    struct ::stat old{};
     if (::stat(target_.c_str(), &old) == 0) {
         const bool same_owner = ::fchown(file_, old.st_uid, old.st_gid) == 0;
         ::fchmod(file_, same_owner ? old.st_mode & 07777 : old.st_mode & 0777);

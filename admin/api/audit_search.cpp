@@ -38,7 +38,7 @@ constexpr std::size_t kLimitMax = 1000;
 class File {
 public:
     explicit File(const std::filesystem::path& path) : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-        struct stat status {};
+        struct stat status{};
         if (descriptor_ < 0 || ::fstat(descriptor_, &status) != 0) return;
         inode_ = status.st_ino;
         size_ = static_cast<std::uint64_t>(status.st_size);

@@ -90,7 +90,7 @@ struct Busy {
 
 asio::awaitable<net::HttpResponse> top(Services& services, Call call) {
     const auto by = call.request.parameter("by").value_or("reads");
-    std::uint64_t core::PathLoad::*member = nullptr;
+    std::uint64_t core::PathLoad::* member = nullptr;
     if (by == "reads") member = &core::PathLoad::reads;
     if (by == "writes") member = &core::PathLoad::writes;
     if (by == "bytes") member = &core::PathLoad::bytes;

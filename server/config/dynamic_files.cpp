@@ -30,7 +30,7 @@ Result<std::string> text_in(const fs::path& file) {
 
 /// zoo.cfg may hold passwords, so nobody else can read the new file before it has the owner and mode of `like`.
 Result<void> replace_like(const fs::path& file, std::string_view text, const fs::path& like) {
-    struct stat model {};
+    struct stat model{};
     if (::stat(like.c_str(), &model) != 0) return std::unexpected(storage::system_error(errno, like, "read"));
     if (auto replaced = storage::replace_file(storage::real_file_system(), file, text, true); !replaced)
         return replaced;

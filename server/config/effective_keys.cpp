@@ -17,12 +17,13 @@ std::string text(std::chrono::duration<Count, Unit> value) {
 std::string text(const std::string& value) { return value; }
 std::string text(const std::filesystem::path& value) { return value.string(); }
 template <class Number>
-requires std::integral<Number> &&(!std::same_as<Number, bool>)std::string text(Number value) {
+    requires std::integral<Number> && (!std::same_as<Number, bool>)
+std::string text(Number value) {
     return std::to_string(value);
 }
 template <class Strings>
-requires std::same_as<Strings, std::set<std::string>> || std::same_as<Strings, std::vector<std::string>> std::string
-text(const Strings& values) {
+    requires std::same_as<Strings, std::set<std::string>> || std::same_as<Strings, std::vector<std::string>>
+std::string text(const Strings& values) {
     return fmt::format("{}", fmt::join(values, ","));
 }
 
@@ -31,7 +32,7 @@ std::string mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20);
 
 using Show = std::string (*)(const Config&);
 
-template <auto Config::*member>
+template <auto Config::* member>
 std::string show(const Config& config) {
     return text(config.*member);
 }

@@ -20,14 +20,14 @@ namespace {
 
 enum class From { kParser, kProperty };  // how ZooKeeper reads the key: see Range::property
 
-template <milliseconds Config::*member, std::int64_t min = 0, From from = From::kProperty>
+template <milliseconds Config::* member, std::int64_t min = 0, From from = From::kProperty>
 KeyOutcome set_milliseconds(ConfigDraft& draft, std::string_view value) {
     const Range range{.min = min, .unit = " of ms", .property = from == From::kProperty};
     return with_number(value, range, [&](std::int64_t ms) { draft.config.*member = milliseconds{ms}; });
 }
 
 /// A limit. 0 and negative numbers mean no limit.
-template <std::size_t Config::*member, From from>
+template <std::size_t Config::* member, From from>
 KeyOutcome set_limit(ConfigDraft& draft, std::string_view value) {
     const Range range{.min = kAnyInt.min, .property = from == From::kProperty};
     return with_number(value, range, [&](std::int64_t limit) {
@@ -36,35 +36,35 @@ KeyOutcome set_limit(ConfigDraft& draft, std::string_view value) {
 }
 
 /// A key that ZooKeeper reads as a Java property.
-template <bool Config::*member>
+template <bool Config::* member>
 KeyOutcome set_flag(ConfigDraft& draft, std::string_view value) {
     return with_flag(value, [&](bool yes) { draft.config.*member = yes; });
 }
 
 /// A key of zabd's own, or one that ZooKeeper reads only from zoo.cfg.
-template <bool Config::*member>
+template <bool Config::* member>
 KeyOutcome set_own_flag(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.config.*member = yes, accepted(); });
 }
 
-template <bool ConfigDraft::*member>
+template <bool ConfigDraft::* member>
 KeyOutcome set_bool(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.*member = yes, accepted(); });
 }
 
-template <int ConfigDraft::*member>
+template <int ConfigDraft::* member>
 KeyOutcome set_ticks(ConfigDraft& draft, std::string_view value) {
     const Range range{.min = 1, .unit = " of ticks"};
     return with_number(value, range, [&](std::int64_t ticks) { draft.*member = static_cast<int>(ticks); });
 }
 
-template <Millis storage::CheckpointTriggers::*member>
+template <Millis storage::CheckpointTriggers::* member>
 KeyOutcome set_checkpoint_time(ConfigDraft& draft, std::string_view value) {
     return with_number(value, {.min = 1, .unit = " of ms"},
                        [&](std::int64_t ms) { draft.config.checkpoint.*member = Millis{ms}; });
 }
 
-template <tls::Options Config::*member>
+template <tls::Options Config::* member>
 KeyOutcome set_reload(ConfigDraft& draft, std::string_view value) {
     return with_flag(value, [&](bool yes) { (draft.config.*member).reloads = yes; });
 }

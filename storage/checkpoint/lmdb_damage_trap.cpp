@@ -41,7 +41,7 @@ LmdbDamageTrap::LmdbDamageTrap(const std::filesystem::path& directory) {
     const auto text = "fatal: " + checkpoint_damage(directory, "LMDB cannot read it").where;
     message_bytes = text.copy(message, sizeof message);
     watch({});
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_sigaction = on_signal;
     action.sa_flags = SA_SIGINFO;
     ::sigaction(SIGSEGV, &action, &before_[0]);

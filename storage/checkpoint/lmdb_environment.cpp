@@ -58,7 +58,7 @@ OpenDirectories& open_directories() {
 }
 
 struct stat status_of(const fs::path& path) {
-    struct stat status {};
+    struct stat status{};
     (void)::stat(path.c_str(), &status);
     return status;
 }
@@ -285,7 +285,7 @@ Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
 }
 
 std::uint64_t LmdbEnvironment::file_bytes() const {
-    struct stat status {};
+    struct stat status{};
     if (env_ != nullptr) (void)::fstat(descriptor_of(env_), &status);
     return static_cast<std::uint64_t>(status.st_size);
 }

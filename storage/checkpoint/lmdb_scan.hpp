@@ -35,7 +35,9 @@ public:
     // The functions below refer to the current record.
     [[nodiscard]] std::uint64_t id() const { return id_; }
     template <class Take>
-    [[nodiscard]] auto read(Take&& take) const requires OwnsItsBytes<std::invoke_result_t<Take, std::string_view>> {
+    [[nodiscard]] auto read(Take&& take) const
+        requires OwnsItsBytes<std::invoke_result_t<Take, std::string_view>>
+    {
         return take(content_);
     }
     [[nodiscard]] Error damage(std::string_view what) const;

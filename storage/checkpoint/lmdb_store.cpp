@@ -125,8 +125,7 @@ Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
     auto transaction = environment_->begin(LmdbEnvironment::Access::kWrite);
     if (!transaction) return std::unexpected(transaction.error());
     auto meta = meta_;
-    int code = write_batch(
-        *environment_, transaction->get(), batch, [this] { between_slices(); }, meta);
+    int code = write_batch(*environment_, transaction->get(), batch, [this] { between_slices(); }, meta);
     if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(*transaction));
     if (code == MDB_MAP_FULL) return false;
     if (code != MDB_SUCCESS) {

@@ -83,7 +83,7 @@ public:
     }
 
     Result<std::uint64_t> size() override {
-        struct stat status {};
+        struct stat status{};
         if (::fstat(descriptor_, &status) != 0) return failed(path_, "fstat");
         return static_cast<std::uint64_t>(status.st_size);
     }

@@ -153,7 +153,7 @@ Result<std::unique_ptr<InputFile>> InputFile::open(const fs::path& path) {
     const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
     std::unique_ptr<InputFile> file(new InputFile(descriptor, path));
-    struct stat status {};
+    struct stat status{};
     if (::fstat(descriptor, &status) != 0) return std::unexpected(system_error(errno, path, "fstat"));
     file->size_ = static_cast<std::uint64_t>(status.st_size);
     return file;

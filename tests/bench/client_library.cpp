@@ -124,8 +124,7 @@ class TheirLoad {
 public:
     explicit TheirLoad(const Plan& plan) : plan_(plan) {
         zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
-        handle_ = zookeeper_init(
-            plan.server.c_str(), [](auto...) {}, 10'000, nullptr, nullptr, 0);
+        handle_ = zookeeper_init(plan.server.c_str(), [](auto...) {}, 10'000, nullptr, nullptr, 0);
         const auto limit = Clock::now() + std::chrono::seconds(10);
         while (zoo_state(handle_) != ZOO_CONNECTED_STATE) {
             if (Clock::now() > limit) throw std::runtime_error("not connected");

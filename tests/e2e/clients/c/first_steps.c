@@ -42,8 +42,7 @@ struct Events {
     int taken;
 };
 
-#define NO_EVENTS \
-    { .mutex = PTHREAD_MUTEX_INITIALIZER, .arrived = PTHREAD_COND_INITIALIZER }
+#define NO_EVENTS {.mutex = PTHREAD_MUTEX_INITIALIZER, .arrived = PTHREAD_COND_INITIALIZER}
 
 static struct Events session_events = NO_EVENTS; /* types are session states here */
 
