@@ -54,15 +54,14 @@ RequestMaker Handle::maker() const {
 }
 
 template <class Signature>
-void Handle::submit(const Weak& engine, Request request, Handler<Signature> handler) {
-    const auto alive = engine.lock();
-    alive ? submit_as<Signature>(alive, std::move(request), std::move(handler))
-          : refuse<Signature>(request, std::move(handler));
+void Handle::submit(const Target& target, Request request, Handler<Signature> handler) {
+    target.engine ? submit_as<Signature>(target.engine, std::move(request), std::move(handler))
+                  : refuse(target.executor, request, std::move(handler));
 }
 
-#define ZABD_SUBMITS(...)                                                                                          \
-    template void Handle::submit<Completion<__VA_ARGS__>>(const Weak&, Request, Handler<Completion<__VA_ARGS__>>); \
-    template void Handle::submit<detail::Thrown<__VA_ARGS__>>(const Weak&, Request,                                \
+#define ZABD_SUBMITS(...)                                                                                            \
+    template void Handle::submit<Completion<__VA_ARGS__>>(const Target&, Request, Handler<Completion<__VA_ARGS__>>); \
+    template void Handle::submit<detail::Thrown<__VA_ARGS__>>(const Target&, Request,                                \
                                                               Handler<detail::Thrown<__VA_ARGS__>>)
 ZABD_SUBMITS(void);
 ZABD_SUBMITS(Created);
@@ -79,24 +78,23 @@ ZABD_SUBMITS(std::vector<MultiReadResult>);
 #undef ZABD_SUBMITS
 
 template <class Signature>
-void Handle::start_connected(const Weak& engine, Millis timeout, Handler<Signature> handler) {
+void Handle::start_connected(const Target& target, Millis timeout, Handler<Signature> handler) {
     const Request request{.op = wire::OpCode::kCreateSession, .timeout = timeout};
-    const auto alive = engine.lock();
-    if (!alive) return refuse<Signature>(request, std::move(handler));
+    const auto& alive = target.engine;
+    if (!alive) return refuse(target.executor, request, std::move(handler));
     const auto number = alive->new_waiter();
     if (auto slot = asio::get_associated_cancellation_slot(handler); slot.is_connected()) {
-        slot.assign([engine, number](asio::cancellation_type) {
+        slot.assign([engine = Weak(alive), number](asio::cancellation_type) {
             if (const auto self = engine.lock()) self->cancel_waiter(number);
         });
     }
     alive->wait_connected(number, timeout, std::make_unique<TypedCall<Signature>>(alive, request, std::move(handler)));
 }
-template void Handle::start_connected(const Weak&, Millis, Handler<Completion<void>>);
-template void Handle::start_connected(const Weak&, Millis, Handler<detail::Thrown<void>>);
+template void Handle::start_connected(const Target&, Millis, Handler<Completion<void>>);
+template void Handle::start_connected(const Target&, Millis, Handler<detail::Thrown<void>>);
 
-void Handle::start_close(const Weak& engine, Handler<void(error_code)> handler) {
-    const auto alive = engine.lock();
-    alive ? alive->close(std::move(handler)) : complete(std::move(handler), asio::system_executor(), {});
+void Handle::start_close(const Target& target, Handler<void(error_code)> handler) {
+    target.engine ? target.engine->close(std::move(handler)) : complete(std::move(handler), target.executor, {});
 }
 
 asio::awaitable<Created> Handle::create_protected(std::string path, std::string data, CreateOptions options,

@@ -51,9 +51,11 @@
 
 #include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/execution_context.hpp>
+#include <boost/asio/system_executor.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/error_code.hpp>
 
@@ -124,7 +126,8 @@ public:
         using Signature = SignatureFor<void, Token>;
         return boost::asio::async_initiate<Token, Signature>(
             [engine = engine_, timeout](auto handler) {
-                start_connected<Signature>(engine, timeout, std::move(handler));
+                const auto target = target_of(engine, handler);
+                start_connected<Signature>(target, timeout, std::move(handler));
             },
             token);
     }
@@ -134,7 +137,11 @@ public:
     template <boost::asio::completion_token_for<void(error_code)> Token = Awaited>
     auto close(Token&& token = {}) const {
         return boost::asio::async_initiate<Token, void(error_code)>(
-            [engine = engine_](auto handler) { start_close(engine, std::move(handler)); }, token);
+            [engine = engine_](auto handler) {
+                const auto target = target_of(engine, handler);
+                start_close(target, std::move(handler));
+            },
+            token);
     }
 
     // --- writes ---
@@ -348,12 +355,26 @@ private:
     using SignatureFor =
         std::conditional_t<detail::kThrows<std::remove_cvref_t<Token>>, detail::Thrown<Result>, Completion<Result>>;
 
+    /// Where an operation goes: to the engine, or to the executor that tells its handler that the Client is destroyed.
+    struct Target {
+        std::shared_ptr<Engine> engine;
+        executor_type executor;
+    };
+    /// That executor is the handler's own. A thread of Asio's pool could still use it after its context has ended.
+    static Target target_of(const Weak& engine, const auto& handler) {
+        if (auto alive = engine.lock()) return {std::move(alive), {}};
+        const auto own = boost::asio::get_associated_executor(handler);
+        if constexpr (std::is_convertible_v<decltype(own), executor_type>) return {nullptr, own};
+        return {nullptr, boost::asio::system_executor()};
+    }
+
     template <class Result, class Token>
     auto start(Request request, Token& token) const {
         using Signature = SignatureFor<Result, Token>;
         return boost::asio::async_initiate<Token, Signature>(
             [engine = engine_](auto handler, Request asked) {
-                submit<Signature>(engine, std::move(asked), Handler<Signature>(std::move(handler)));
+                const auto target = target_of(engine, handler);
+                submit<Signature>(target, std::move(asked), Handler<Signature>(std::move(handler)));
             },
             token, std::move(request));
     }
@@ -361,10 +382,10 @@ private:
 
     /// client.cpp instantiates both signatures (error code and exception) for each type of result.
     template <class Signature>
-    static void submit(const Weak& engine, Request request, Handler<Signature> handler);
+    static void submit(const Target& target, Request request, Handler<Signature> handler);
     template <class Signature>
-    static void start_connected(const Weak& engine, Millis timeout, Handler<Signature> handler);
-    static void start_close(const Weak& engine, Handler<void(error_code)> handler);
+    static void start_connected(const Target& target, Millis timeout, Handler<Signature> handler);
+    static void start_close(const Target& target, Handler<void(error_code)> handler);
 
     /// Throws system_error(kClosed) if the Client is destroyed.
     [[nodiscard]] std::shared_ptr<Engine> alive() const;

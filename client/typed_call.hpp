@@ -13,7 +13,6 @@
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/cancellation_type.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/asio/system_executor.hpp>
 
 #include <cstddef>
 #include <exception>
@@ -66,7 +65,7 @@ using ErrorConverter = std::conditional_t<std::is_same_v<Error, std::exception_p
 template <class Signature>
 class TypedCall;
 
-/// A call whose handler takes one result or none. Without an engine it can only fail.
+/// A call whose handler takes one result or none.
 template <class Error, class... Results>
 class TypedCall<void(Error, Results...)> final : public Call {
 public:
@@ -78,10 +77,9 @@ public:
     void finish(std::error_code error, std::string_view body) override {
         std::tuple<Results...> results;
         const auto finish_with = [&](Results&... result) {
-            if (engine_) ((error = read_answer(error, body, engine_->chroot(), result)), ...);
+            ((error = read_answer(error, body, engine_->chroot(), result)), ...);
             const auto converted = convert_error_(error, engine_.get(), result...);
-            const auto executor = engine_ ? engine_->executor() : Engine::Executor(boost::asio::system_executor());
-            complete(std::move(handler_), executor, converted, std::move(result)...);
+            complete(std::move(handler_), engine_->executor(), converted, std::move(result)...);
         };
         std::apply(finish_with, results);
     }
@@ -93,9 +91,11 @@ private:
 };
 
 /// Completes the handler with kClosed, because the client no longer exists.
-template <class Signature>
-void refuse(const Request& request, boost::asio::any_completion_handler<Signature> handler) {
-    TypedCall<Signature>(nullptr, request, std::move(handler)).finish(Errc::kClosed, {});
+template <class Error, class... Results>
+void refuse(const Engine::Executor& executor, const Request& request,
+            boost::asio::any_completion_handler<void(Error, Results...)> handler) {
+    const auto error = ErrorConverter<Error>(request)(Errc::kClosed, static_cast<const Engine*>(nullptr));
+    complete(std::move(handler), executor, error, Results()...);
 }
 
 template <class Signature>
