@@ -66,7 +66,8 @@ LineEditor::LineEditor(EventLoop& loop, Complete complete)
     ::el_set(editor, EL_GETCFN, &LineEditor::read_character);
     ::el_set(editor, EL_EDITOR, "emacs");
     ::el_set(editor, EL_HIST, ::history, history_.get());
-    ::el_set(editor, EL_ADDFN, "zabctl-complete", "Completes a command, a flag or a path", &LineEditor::complete);
+    // Wide texts, because libedit never frees its copies of narrow ones.
+    ::el_wset(editor, EL_ADDFN, L"zabctl-complete", L"Completes a command, a flag or a path", &LineEditor::complete);
     ::el_set(editor, EL_BIND, "^I", "zabctl-complete", nullptr);
     ::el_set(editor, EL_BIND, "^R", "em-inc-search-prev", nullptr);
     ::el_source(editor, nullptr);
