@@ -26,6 +26,9 @@ default_crl_days = 30
 policy = any
 copy_extensions = copy
 unique_subject = no
+x509_extensions = issued
+[issued]
+authorityKeyIdentifier = keyid
 [any]
 countryName = optional
 organizationName = optional
@@ -33,7 +36,9 @@ organizationalUnitName = optional
 commonName = supplied
 emailAddress = optional
 [authority]
+subjectKeyIdentifier = hash
 basicConstraints = critical, CA:true
+keyUsage = critical, keyCertSign, cRLSign, digitalSignature
 [req]
 distinguished_name = name
 [name]

@@ -36,6 +36,7 @@ def secure_port(server: harness.Server) -> int:
 
 def context(certificates: Certificates, own: Certificate | None) -> ssl.SSLContext:
     made = ssl.create_default_context(cafile=str(certificates.authority.certificate))
+    made.verify_flags |= ssl.VERIFY_X509_STRICT     # the default from Python 3.13 on
     if own:
         made.load_cert_chain(own.pem)
     return made
