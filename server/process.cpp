@@ -76,8 +76,13 @@ void release_free_memory() {
 
 void keep_freed_memory([[maybe_unused]] bool keep) {
 #ifdef ZABD_MIMALLOC
-    static const auto usual_ms = mi_option_get(mi_option_decommit_delay);
-    mi_option_set(mi_option_decommit_delay, keep ? usual_ms : 0);
+#if MI_MALLOC_VERSION >= 212
+    constexpr auto kDelay = mi_option_purge_delay;
+#else
+    constexpr auto kDelay = mi_option_decommit_delay;
+#endif
+    static const auto usual_ms = mi_option_get(kDelay);
+    mi_option_set(kDelay, keep ? usual_ms : 0);
 #endif
 }
 

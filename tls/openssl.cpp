@@ -14,13 +14,22 @@ int send_without_signal(BIO* bio, const char* bytes, int size) {
     return sent;
 }
 
-const BIO_METHOD* make_socket_method() {
-    const auto* usual = ::BIO_s_socket();
-    auto* method = ::BIO_meth_new(BIO_TYPE_SOCKET, "socket without SIGPIPE");
-    ::BIO_meth_set_create(method, ::BIO_meth_get_create(usual));
-    ::BIO_meth_set_destroy(method, ::BIO_meth_get_destroy(usual));
-    ::BIO_meth_set_ctrl(method, ::BIO_meth_get_ctrl(usual));
-    ::BIO_meth_set_read(method, ::BIO_meth_get_read(usual));
+int read_from_next(BIO* bio, char* bytes, int size) {
+    const int read = ::BIO_read(::BIO_next(bio), bytes, size);
+    BIO_clear_retry_flags(bio);
+    ::BIO_copy_next_retry(bio);
+    return read;
+}
+
+long control_next(BIO* bio, int command, long number, void* pointer) {
+    return ::BIO_ctrl(::BIO_next(bio), command, number, pointer);
+}
+
+/// A filter that writes by itself, and leaves all else to OpenSSL's socket after it.
+const BIO_METHOD* make_sending_method() {
+    auto* method = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_FILTER, "send without SIGPIPE");
+    ::BIO_meth_set_ctrl(method, control_next);
+    ::BIO_meth_set_read(method, read_from_next);
     ::BIO_meth_set_write(method, send_without_signal);
     return method;
 }
@@ -28,10 +37,8 @@ const BIO_METHOD* make_socket_method() {
 }  // namespace
 
 Bio socket_bio(int socket) {
-    static const auto* const kMethod = make_socket_method();
-    Bio bio(::BIO_new(kMethod));
-    BIO_set_fd(bio.get(), socket, BIO_NOCLOSE);
-    return bio;
+    static const auto* const kMethod = make_sending_method();
+    return Bio(::BIO_push(::BIO_new(kMethod), ::BIO_new_socket(socket, BIO_NOCLOSE)));
 }
 
 std::string openssl_error() {

@@ -12,17 +12,20 @@
 #include <fmt/ranges.h>
 #include <openssl/evp.h>
 
-#include <ctime>
-
 namespace zabd::zabctl {
 namespace {
 
 /// Formats local time as "Sun Nov 22 06:34:14 UTC 2026".
-std::string time_text(std::int64_t ms) {
-    return fmt::format("{:%a %b %d %H:%M:%S %Z %Y}", fmt::localtime(static_cast<std::time_t>(ms / 1000)));
-}
+std::string time_text(std::int64_t ms) { return fmt::format("{:%a %b %d %H:%M:%S %Z %Y}", local_time(ms)); }
 
 }  // namespace
+
+std::tm local_time(std::int64_t ms) {
+    const auto seconds = static_cast<std::time_t>(ms / 1000);
+    std::tm local{};
+    ::localtime_r(&seconds, &local);  // cannot fail: the year of every such time fits into an int
+    return local;
+}
 
 Json json_of(const client::Stat& stat) {
     return {{"czxid", hex(stat.czxid.value)},

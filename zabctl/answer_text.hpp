@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include <cstdint>
+#include <ctime>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,9 @@ using Json = nlohmann::ordered_json;  // keeps the order of members
 void put_data(Json& object, std::string_view data);
 /// Reads "data" or "data_base64"; returns empty data if neither is there. Throws Failure if the base64 is malformed.
 [[nodiscard]] std::string parse_data(const Json& object);
+
+/// Of milliseconds since 1970.
+[[nodiscard]] std::tm local_time(std::int64_t ms);
 
 [[nodiscard]] std::string text_of(const client::Stat& stat);               // several lines, without a final newline
 [[nodiscard]] std::string text_of(const client::AclList& acl);             // the same

@@ -5,15 +5,12 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 #include <spawn.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
-
-extern "C" {  // missing in the header of glibc 2.36
-#include <sys/pidfd.h>
-}
 
 namespace zabd::zabctl {
 
@@ -28,7 +25,7 @@ int spawn(std::vector<std::string>& words) {
     pid_t process = 0;
     const int error = ::posix_spawnp(&process, arguments[0], nullptr, nullptr, arguments.data(), environ);
     if (error) throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(error)));
-    const int handle = ::pidfd_open(process, 0);
+    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));  // glibc has no function before 2.36
     if (handle < 0)
         throw Failure(kCannotRun, fmt::format("cannot monitor {}: {}", words.front(), std::strerror(errno)));
     return handle;
@@ -46,6 +43,6 @@ asio::awaitable<int> ChildProcess::exited() {
     co_return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
 }
 
-void ChildProcess::send(int signal) { ::pidfd_send_signal(handle_.native_handle(), signal, nullptr, 0); }
+void ChildProcess::send(int signal) { ::syscall(SYS_pidfd_send_signal, handle_.native_handle(), signal, nullptr, 0); }
 
 }  // namespace zabd::zabctl

@@ -87,8 +87,8 @@ std::string health_text(const EnsembleConfiguration& configuration, const std::v
     if (!configuration.membership) return {};
     std::map<ServerId, zab::MemberHealth> members;
     for (const auto& [id, member] : configuration.members) {
-        const auto found = std::ranges::find_if(
-            servers, [&, id = id, &member = member](const auto& server) { return is_member(server, id, member); });
+        const auto found =
+            std::ranges::find_if(servers, [&](const auto& server) { return is_member(server, id, member); });
         if (found != servers.end()) members[id] = health_of(*found);
     }
     return zab::ensemble_health(*configuration.membership, members).text;

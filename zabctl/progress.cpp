@@ -1,6 +1,6 @@
 #include "zabctl/progress.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 

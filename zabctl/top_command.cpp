@@ -1,10 +1,10 @@
+#include "zabctl/answer_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/http_get.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
-#include <ctime>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -15,7 +15,7 @@ namespace asio = boost::asio;
 constexpr int kRows = 10;
 
 std::string clock_text(const Json& ms) {
-    return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::localtime(static_cast<std::time_t>(ms.get<std::int64_t>() / 1000)));
+    return fmt::format("{:%Y-%m-%d %H:%M:%S}", local_time(ms.get<std::int64_t>()));
 }
 
 std::string cell(const Json& value) {
@@ -56,7 +56,8 @@ class Top : public Command {
         auto at = history["from_ms"].get<std::int64_t>();
         for (const auto& row : history["rows"]) {
             Json one{{"at_ms", at}};
-            for (std::size_t column = 0; column < row.size(); ++column) one[history["columns"][column]] = row[column];
+            for (std::size_t column = 0; column < row.size(); ++column)
+                one[history["columns"][column].get<std::string>()] = row[column];
             if (!row.front().is_null()) figures.push_back(std::move(one));
             at += history["interval_ms"].get<std::int64_t>();
         }
