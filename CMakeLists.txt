@@ -1,17 +1,22 @@
 cmake_minimum_required(VERSION 3.25)
 project(zabd VERSION 0.3.0 LANGUAGES CXX DESCRIPTION "Coordination service that speaks ZooKeeper's protocol")
 
+if(POLICY CMP0167)
+    cmake_policy(SET CMP0167 NEW)       # Boost is found by its own CMake files
+endif()
+
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/subproject.cmake)        # the libraries for C++ programs alone
     return()
 endif()
 
 # --- Options ---------------------------------------------------------------------------------------------------------
-# The presets (CMakePresets.json) set these; a plain `cmake -B build` gives the release build with tests.
+# A plain `cmake -B build` makes the programs and the libraries. The presets (CMakePresets.json) are for the checks: they
+# add the tests, and make warnings errors.
 
-option(ZABD_TESTS "Configure tests and benchmarks, which need more packages than the programs (scripts/setup)" ON)
-option(ZABD_UNIT_TESTS "Build the unit tests" ON)
-option(ZABD_GROUPS "Compile up to ten files of a folder at once: all of zabd takes a third of the time, one changed file twice" ON)
+option(ZABD_TESTS "Configure tests and benchmarks, which need more packages than the programs (scripts/setup)" OFF)
+option(ZABD_OPTIMIZE_TESTS "Optimize the tests themselves, which take long to compile and not to run" OFF)
+option(ZABD_GROUPS "Compile the files of a folder as one: all of zabd takes a fraction of the time, one changed file longer" ON)
 option(ZABD_FUZZ "Build the fuzz targets and nothing else (needs clang)" OFF)
 set(ZABD_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them: address,undefined or thread")
 
@@ -24,6 +29,18 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
+# One compiler for each processor, as far as the memory goes: the largest group of files takes over 2 GiB.
+cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+math(EXPR compilers "${memory_mib} / 2048")
+if(compilers GREATER processors)
+    set(compilers ${processors})
+elseif(compilers EQUAL 0)
+    set(compilers 1)
+endif()
+set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
+set(CMAKE_JOB_POOL_COMPILE compilers)
+
 find_program(ZABD_CCACHE ccache)
 mark_as_advanced(ZABD_CCACHE)
 if(ZABD_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
@@ -35,7 +52,7 @@ if(ZABD_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${ccache_settings} ${ZABD_CCACHE})
 endif()
 
-# --- Dependencies: Debian 12's packages (scripts/setup) ---------------------------------------------------------------
+# --- Dependencies: scripts/setup has their lowest versions and their packages -----------------------------------------
 
 find_package(Threads REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -67,11 +84,13 @@ add_library(zabd_options INTERFACE)
 target_include_directories(zabd_options INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(zabd_options INTERFACE _GLIBCXX_ASSERTIONS)
 target_compile_options(zabd_options INTERFACE
-    -Wall -Wextra -Wpedantic -Werror -Wshadow -Wconversion -Wno-sign-conversion -Wcast-qual -Wformat=2
+    -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wcast-qual -Wformat=2
     -Wnon-virtual-dtor -Woverloaded-virtual -Wextra-semi -Wimplicit-fallthrough
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op>
     # g++ 12 gives false alarms on std::string (GCC bugs 105651, 105329).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>
+    # g++ does not collect its garbage below 1 GiB, which saves a fifth of its time and changes nothing in the code.
+    $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>
     "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>"      # so that ccache may keep precompiled headers
     $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)      # libstdc++'s stable_sort uses what it deprecates
 if(ZABD_SANITIZE)
@@ -107,21 +126,20 @@ function(zabd_folder target)
     zabd_group_files(${target})
 endfunction()
 
-# What files of one folder have in their unnamed namespaces must have different names, then. scripts/tidy without --quick
-# reads each file by itself, so that none lacks an #include.
+# Compiles the files of a target as one. Most of the time goes into the templates of Asio, JSON and fmt, and is then spent
+# once. What the files have in their unnamed namespaces must have different names. scripts/tidy without --quick reads each
+# file by itself, so that none lacks an #include.
 function(zabd_group_files target)
     if(ZABD_GROUPS)
-        set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 10)
+        set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
         # g++ warns of types in unnamed namespaces if they are used in an included file, as each file of a group is.
         target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
     endif()
 endfunction()
 
-set(folders base wire znode session zab core storage backup tls sasl net server client recipes scaling
-    backup/past admin/http admin zabd)
-if(NOT ZABD_SANITIZE)
-    list(APPEND folders testing zabctl)     # which are nothing but the client's users
-endif()
+# Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
+set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http backup/past wire
+    scaling sasl base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -131,12 +149,11 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client http net program sasl scaling server tls)
+    foreach(target admin asio client http net past program recipes sasl scaling server testing tls zabctl)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
     foreach(target core zab znode)
-        set_target_properties(zabd_${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
         target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
     endforeach()
 endif()

@@ -2,8 +2,12 @@ zabd_folder(zabd_admin
     LINK zabd_server zabd_past zabd_scaling zabd_http zabd_client zabd_contenders
     nlohmann_json::nlohmann_json prometheus-cpp::core)
 
-find_library(RE2_LIBRARY re2 REQUIRED)      # regular expressions in linear time, for searches
-target_link_libraries(zabd_admin PUBLIC ${RE2_LIBRARY})
+# Regular expressions in linear time, for searches. Versions from 2023 on need Abseil, which their CMake files name.
+find_package(re2 CONFIG QUIET)
+if(NOT re2_FOUND)
+    zabd_import_library(re2::re2 re2 re2/re2.h)
+endif()
+target_link_libraries(zabd_admin PUBLIC re2::re2)
 
 # Embeds the OpenAPI description as a C++ string.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)
@@ -26,4 +30,7 @@ add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp
         -D DIRECTORY=${CMAKE_CURRENT_SOURCE_DIR}/page -D FILES=${page_names}
         -P ${CMAKE_CURRENT_SOURCE_DIR}/embed_page.cmake
     DEPENDS ${page_paths} embed_page.cmake VERBATIM)
-target_sources(zabd_admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
+# A target of its own: with a generated source, zabd_admin would be compiled only after all that it links.
+add_library(zabd_page_files STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
+target_link_libraries(zabd_page_files PRIVATE zabd_options)
+target_link_libraries(zabd_admin PRIVATE zabd_page_files)

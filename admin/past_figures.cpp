@@ -8,7 +8,7 @@ namespace zabd::server::admin {
 namespace {
 
 /// The average of two averages, each over `weight` of what it counts. An average over nothing does not count.
-float average(float one, float weight, float other, float other_weight) {
+float weighted_average(float one, float weight, float other, float other_weight) {
     if (std::isnan(other) || other_weight == 0) return one;
     if (std::isnan(one) || weight == 0) return other;
     return (one * weight + other * other_weight) / (weight + other_weight);
@@ -27,12 +27,12 @@ std::size_t place_of(Interval interval, std::int64_t begin) {
 void Point::merge(const Point& other) {
     const auto weight = static_cast<float>(seconds);
     const auto other_weight = static_cast<float>(other.seconds);
-    latency_avg_ms = average(latency_avg_ms, ops * weight, other.latency_avg_ms, other.ops * other_weight);
-    sync_avg_us = average(sync_avg_us, sync_rate * weight, other.sync_avg_us, other.sync_rate * other_weight);
+    latency_avg_ms = weighted_average(latency_avg_ms, ops * weight, other.latency_avg_ms, other.ops * other_weight);
+    sync_avg_us = weighted_average(sync_avg_us, sync_rate * weight, other.sync_avg_us, other.sync_rate * other_weight);
     latency_max_ms = std::fmax(latency_max_ms, other.latency_max_ms);  // ignores kNone
     sync_max_us = std::fmax(sync_max_us, other.sync_max_us);
     for (const auto rate : {&Point::ops, &Point::zxid_rate, &Point::sync_rate})
-        this->*rate = average(this->*rate, weight, other.*rate, other_weight);
+        this->*rate = weighted_average(this->*rate, weight, other.*rate, other_weight);
     for (const auto count :
          {&Point::outstanding, &Point::connections, &Point::nodes, &Point::sessions, &Point::watches})
         this->*count = std::max(this->*count, other.*count);

@@ -1,3 +1,1 @@
-if(NOT ZABD_SANITIZE)
-    zabd_folder(zabd_testing LINK zabd_client)
-endif()
+zabd_folder(zabd_testing LINK zabd_client)

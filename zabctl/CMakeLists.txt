@@ -1,8 +1,4 @@
-find_library(EDIT_LIBRARY edit REQUIRED)
-find_path(EDIT_INCLUDE_DIR histedit.h REQUIRED)
-add_library(edit::edit UNKNOWN IMPORTED)
-set_target_properties(edit::edit PROPERTIES
-    IMPORTED_LOCATION ${EDIT_LIBRARY} INTERFACE_INCLUDE_DIRECTORIES ${EDIT_INCLUDE_DIR})
+zabd_import_library(edit::edit edit histedit.h)
 
 zabd_folder(zabd_zabctl
     LINK zabd_scaling zabd_past zabd_client zabd_recipes

@@ -88,7 +88,7 @@ class Quit : public Command {
     }
 };
 
-class History : public Command {
+class ListHistory : public Command {
     static constexpr std::size_t kShown = 11;
 
     void declare(CLI::App&) override {}
@@ -129,7 +129,7 @@ CommandFamily shell_commands() {
             {
                 entry<Connect>("connect", "Closes the connection and opens another one", Use::kShellOnly),
                 entry<Close>("close", "Closes the session", Use::kShellOnly),
-                entry<History>("history", "Lists the latest lines with their numbers", Use::kShellOnly),
+                entry<ListHistory>("history", "Lists the latest lines with their numbers", Use::kShellOnly),
                 entry<Redo>("redo", "Runs a line of the history again", Use::kShellOnly),
                 entry<Help>("help", "Explains one command or all commands"),
                 entry<Version>("version", "Prints the version of zabctl"),

@@ -23,7 +23,7 @@ namespace {
 namespace asio = boost::asio;
 using nlohmann::json;
 
-constexpr std::int64_t kMillisPerSecond = 1000;
+constexpr std::int64_t kMsPerSecond = 1000;
 
 /// The parameter `at`. nullopt: it is missing.
 std::optional<WallTime> moment_in(const net::HttpRequest& request) {
@@ -91,8 +91,8 @@ net::HttpResponse history(Services& services, const net::HttpRequest& request) {
     const auto& newest = services.history.newest();
     const auto end = newest ? newest->at : backup::wall_clock();
     const auto until = std::min(moment_in(request).value_or(end), end);
-    const auto points = services.history.figures().rows(wanted.interval, wanted.count,
-                                                        static_cast<std::int64_t>(until) / kMillisPerSecond);
+    const auto points =
+        services.history.figures().rows(wanted.interval, wanted.count, static_cast<std::int64_t>(until) / kMsPerSecond);
     json columns = json::array();
     for (const auto& column : kColumns) columns.push_back(column.name);
     json rows = json::array();
@@ -102,8 +102,8 @@ net::HttpResponse history(Services& services, const net::HttpRequest& request) {
         rows.push_back(std::move(row));
     }
     json body;
-    body["interval_ms"] = std::to_underlying(wanted.interval) * kMillisPerSecond;
-    body["from_ms"] = points.empty() ? static_cast<std::int64_t>(until) : points.front()->begin * kMillisPerSecond;
+    body["interval_ms"] = std::to_underlying(wanted.interval) * kMsPerSecond;
+    body["from_ms"] = points.empty() ? static_cast<std::int64_t>(until) : points.front()->begin * kMsPerSecond;
     body["columns"] = std::move(columns);
     body["rows"] = std::move(rows);
     return json_reply(body);

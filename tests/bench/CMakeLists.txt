@@ -15,14 +15,15 @@ zabd_bench_program(zabd-bench main.cpp)
 zabd_bench_program(zabd-bench-echo echo.cpp)
 zabd_bench_program(zabd-bench-disk disk.cpp)
 
-add_test(NAME e2e/bench
-    COMMAND /usr/bin/python3 -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py
+add_test(NAME e2e/bench COMMAND ${zabd_pytest} -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-set_tests_properties(e2e/bench PROPERTIES LABELS e2e TIMEOUT 120 ENVIRONMENT
-    "ZABD_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e;PYTHONDONTWRITEBYTECODE=1")
+set_tests_properties(e2e/bench PROPERTIES LABELS e2e-full TIMEOUT 120 ENVIRONMENT
+    "${zabd_pytest_environment};ZABD_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e")
 
-find_library(ZOOKEEPER_LIBRARY zookeeper_mt REQUIRED)      # what zabd-bench-client is held against
-add_executable(zabd-bench-client client_library.cpp)
-target_compile_definitions(zabd-bench-client PRIVATE THREADED)
-target_link_libraries(zabd-bench-client PRIVATE
-    zabd_client CLI11::CLI11 nlohmann_json::nlohmann_json ${ZOOKEEPER_LIBRARY})
+find_library(ZOOKEEPER_LIBRARY zookeeper_mt)      # what zabd-bench-client is held against; scripts/setup full
+if(ZOOKEEPER_LIBRARY)
+    add_executable(zabd-bench-client client_library.cpp)
+    target_compile_definitions(zabd-bench-client PRIVATE THREADED)
+    target_link_libraries(zabd-bench-client PRIVATE
+        zabd_client CLI11::CLI11 nlohmann_json::nlohmann_json ${ZOOKEEPER_LIBRARY})
+endif()

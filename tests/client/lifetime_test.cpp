@@ -3,6 +3,7 @@
 
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/strand.hpp>
 
 #include <memory>
 #include <optional>
@@ -144,6 +145,27 @@ TEST_CASE("a handle that outlives its client fails, and asks nobody", "[lifetime
         co_await expect(Errc::kClosed, handle.get("/"));
         co_await expect(Errc::kClosed, handle.connected());
     });
+}
+
+TEST_CASE("a handle of a destroyed client completes on the handler's executor, with no other thread", "[lifetime]") {
+    const Site site;
+    asio::io_context context;
+    const Handle handle = Client(context.get_executor(), site.connection_string());
+    context.run();
+    for (int round = 0; round < 100; ++round) {
+        std::vector<error_code> errors;
+        const auto noted = [&] {
+            return asio::bind_executor(asio::make_strand(context),
+                                       [&](error_code error, const auto&...) { errors.push_back(error); });
+        };
+        handle.get("/", {}, noted());
+        handle.connected({}, noted());
+        handle.close(noted());
+        CHECK(errors.empty());
+        context.restart();
+        context.poll();
+        REQUIRE(errors == std::vector<error_code>{Errc::kClosed, Errc::kClosed, {}});
+    }
 }
 
 TEST_CASE("watches outlive their client harmlessly", "[lifetime]") {

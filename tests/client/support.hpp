@@ -14,6 +14,7 @@
 #pragma once
 
 #include "client/client.hpp"
+#include "tests/catch.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -22,7 +23,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <catch2/catch.hpp>
 
 #include <chrono>
 #include <exception>

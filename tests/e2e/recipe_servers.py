@@ -12,7 +12,6 @@ import harness
 sys.path.append(str(pathlib.Path(__file__).parent / "clients"))
 from restless import RestlessEnsemble  # noqa: E402
 
-KINDS = ("zabd", "zabd-ensemble", "zookeeper")
 SHORT_SESSIONS = {"tickTime": 200, "maxSessionTimeout": 40000}
 CONFIG = {"maxClientCnxns": 0, "znode.container.checkIntervalMs": 300, "4lw.commands.whitelist": "*"}
 KILL_EVERY = 1

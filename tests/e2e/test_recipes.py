@@ -25,11 +25,11 @@ def program():
     return recipe_servers.program("ZABD_RECIPES_TESTS", "tests/recipes/zabd-recipes-tests")
 
 
-@pytest.mark.parametrize("kind", recipe_servers.KINDS)
+@pytest.mark.parametrize("kind", ["zabd", "zabd-ensemble", pytest.param("zookeeper", marks=pytest.mark.full)])
 def test_recipes(kind, request, program, tmp_path):
     if request.config.getoption("--server") == "zookeeper" and kind != "zookeeper":
         pytest.skip("another server was asked for")
-    cases = subprocess.run([program, "--list-test-names-only"], capture_output=True, text=True).stdout.splitlines()
+    cases = cases_of(program)
     assert cases
     with recipe_servers.running(kind, tmp_path) as server:
         failures = [text for case in cases if (text := failure_of(case, program, server))]
@@ -43,6 +43,14 @@ def test_exclusion_while_leaders_are_killed(flavor, recipe, limit, only_zabd, tm
         while server.kills < KILLS:
             command = [contender, server.address, "/contest", flavor, recipe, limit, TURNS_AT_ONCE]
             recipe_servers.check_contenders([recipe_servers.start(command) for _ in range(4)], TURNS_AT_ONCE)
+
+
+def cases_of(program):
+    def printed(*options):
+        return subprocess.run([program, *options], capture_output=True, text=True).stdout
+
+    of_catch_2 = "--list-test-names-only"
+    return printed(*([of_catch_2] if of_catch_2 in printed("--help") else ["--list-tests", "-v", "quiet"])).splitlines()
 
 
 def failure_of(case, program, server):

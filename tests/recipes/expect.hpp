@@ -6,8 +6,9 @@
 // are never evaluated, g++ 12 awaits all three.
 #pragma once
 
+#include "tests/catch.hpp"
+
 #include <boost/asio/awaitable.hpp>
-#include <catch2/catch.hpp>
 
 #include <source_location>
 #include <utility>

@@ -63,7 +63,9 @@ TEST_CASE("a grant that is destroyed or overwritten is released in the backgroun
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
         Lock lock(client, "/lock");
-        { const auto forgotten = co_await lock.acquire(); }
+        {
+            const auto forgotten = co_await lock.acquire();
+        }
         auto kept = co_await lock.acquire();
         kept = Grant();
         const auto last = co_await lock.acquire();

@@ -15,11 +15,11 @@ using client::Errc;
 
 namespace {
 
-constexpr const char* kPath = "/members/me";
+constexpr const char* kKeptPath = "/members/me";
 
 /// The data of the node if it belongs to the client's session.
 asio::awaitable<std::optional<std::string>> own_data(Client& client) {
-    const auto [error, node] = co_await client.get(kPath, {.linearizable = true}, as_value);
+    const auto [error, node] = co_await client.get(kKeptPath, {.linearizable = true}, as_value);
     const bool own = !error && SessionId{node.stat.ephemeral_owner} == client.session().id;
     co_return own ? std::optional(node.data) : std::nullopt;
 }
@@ -48,7 +48,7 @@ TEST_CASE("a persistent ephemeral stands until it is closed", "[persistent_ephem
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
-        PersistentEphemeral node(client, kPath, "hello");
+        PersistentEphemeral node(client, kKeptPath, "hello");
         co_await node.established();
         CHECK(node.present());
         co_await expect(own_data(client), "hello");
@@ -56,7 +56,7 @@ TEST_CASE("a persistent ephemeral stands until it is closed", "[persistent_ephem
         co_await expect(own_data(client), "changed");
         co_await node.close();
         CHECK_FALSE(node.present());
-        co_await expect(client.exists(kPath), std::nullopt);
+        co_await expect(client.exists(kKeptPath), std::nullopt);
         co_await expect(failure_of_node(node), Errc::kClosed);
     });
 }
@@ -69,12 +69,12 @@ TEST_CASE("a persistent ephemeral that is destroyed goes, made or not", "[persis
         auto client = co_await site.connect();
         co_await client.ensure_path("/members");
         {
-            PersistentEphemeral node(client, kPath);
+            PersistentEphemeral node(client, kKeptPath);
             if (made) co_await node.established();
             if (!made) co_await asio::post(asio::use_awaitable);  // the request is under way
         }
         for (int i = 0; i < 3; ++i) {
-            co_await expect(client.exists(kPath, {.linearizable = true}), std::nullopt);
+            co_await expect(client.exists(kKeptPath, {.linearizable = true}), std::nullopt);
             co_await sleep_for(10ms);
         }
     });
@@ -85,10 +85,10 @@ TEST_CASE("a persistent ephemeral comes back", "[persistent_ephemeral]") {
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
         auto other = co_await site.connect();
-        PersistentEphemeral node(client, kPath, "data");
+        PersistentEphemeral node(client, kKeptPath, "data");
         co_await node.established();
         for (int i = 0; i < 3; ++i) {
-            SECTION("deleted by somebody") { co_await other.remove(kPath); }
+            SECTION("deleted by somebody") { co_await other.remove(kKeptPath); }
             SECTION("its session ended") { co_await site.expire(client); }
             SECTION("its connection was lost") { client.drop_connection(); }
             co_await until_own(client, "data");
@@ -102,7 +102,7 @@ TEST_CASE("data set while the connection is down are written afterwards", "[pers
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
-        PersistentEphemeral node(client, kPath, "old");
+        PersistentEphemeral node(client, kKeptPath, "old");
         co_await node.established();
         client.drop_connection();
         co_await node.set_data("new");
@@ -120,8 +120,8 @@ TEST_CASE("what a former session has left is replaced", "[persistent_ephemeral]"
         auto former = co_await site.connect();
         auto client = co_await site.connect();
         co_await former.ensure_path("/members");
-        co_await former.create(kPath, "of old", {.mode = CreateMode::kEphemeral});
-        PersistentEphemeral node(client, kPath, "of now");
+        co_await former.create(kKeptPath, "of old", {.mode = CreateMode::kEphemeral});
+        PersistentEphemeral node(client, kKeptPath, "of now");
         co_await node.established();
         co_await expect(own_data(client), "of now");
         co_await former.close();
@@ -136,12 +136,12 @@ TEST_CASE("what another session has may be waited for", "[persistent_ephemeral]"
         auto former = co_await site.connect();
         auto client = co_await site.connect();
         co_await former.ensure_path("/members");
-        co_await former.create(kPath, "of old", {.mode = CreateMode::kEphemeral});
+        co_await former.create(kKeptPath, "of old", {.mode = CreateMode::kEphemeral});
         {
-            PersistentEphemeral gives_up(client, kPath, "of now", Leftover::kWait);
+            PersistentEphemeral gives_up(client, kKeptPath, "of now", Leftover::kWait);
             co_await sleep_for(30ms);
         }
-        PersistentEphemeral node(client, kPath, "of now", Leftover::kWait);
+        PersistentEphemeral node(client, kKeptPath, "of now", Leftover::kWait);
         co_await sleep_for(50ms);
         CHECK_FALSE(node.present());
         co_await expect(own_data(former), "of old");
@@ -157,9 +157,9 @@ TEST_CASE("of two that live at one path the first gives way, and says so", "[per
     run([&]() -> asio::awaitable<void> {
         auto first = co_await site.connect();
         auto second = co_await site.connect();
-        PersistentEphemeral older(first, kPath, "older");
+        PersistentEphemeral older(first, kKeptPath, "older");
         co_await older.established();
-        PersistentEphemeral newer(second, kPath, "newer");
+        PersistentEphemeral newer(second, kKeptPath, "newer");
         co_await newer.established();
         co_await eventually([&] { return older.failure() == Errc::kNodeExists; });
         co_await expect(failure_of_node(older), Errc::kNodeExists);
@@ -173,11 +173,11 @@ TEST_CASE("a node that is not ephemeral is left alone", "[persistent_ephemeral]"
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
-        co_await client.ensure_path(kPath);
-        PersistentEphemeral node(client, kPath);
+        co_await client.ensure_path(kKeptPath);
+        PersistentEphemeral node(client, kKeptPath);
         co_await expect(failure_of_node(node), Errc::kNodeExists);
         co_await node.close();
-        const auto stat = co_await client.exists(kPath);
+        const auto stat = co_await client.exists(kKeptPath);
         CHECK(stat.has_value());
     });
 }

@@ -10,7 +10,7 @@
 namespace zabd::recipes::tests {
 namespace {
 
-struct Room {
+struct ReadingRoom {
     int readers = 0;
     int writers = 0;
     int readers_most = 0;
@@ -22,7 +22,7 @@ struct Room {
     }
 };
 
-asio::awaitable<void> stay(Lock& lock, int& count, Room& room, int turns) {
+asio::awaitable<void> stay(Lock& lock, int& count, ReadingRoom& room, int turns) {
     for (int i = 0; i < turns; ++i) {
         const auto grant = co_await lock.acquire();
         ++count;
@@ -39,7 +39,7 @@ TEST_CASE("readers share a lock, writers have it alone", "[rw_lock]") {
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
         ReadWriteLock lock(client, "/lock", {.flavor = flavor});
-        Room room;
+        ReadingRoom room;
         Tasks tasks(co_await asio::this_coro::executor);
         for (int i = 0; i < 6; ++i) tasks.start(stay(lock.read(), room.readers, room, 10));
         for (int i = 0; i < 3; ++i) tasks.start(stay(lock.write(), room.writers, room, 5));

@@ -14,6 +14,7 @@
 #pragma once
 
 #include "client/client.hpp"
+#include "tests/catch.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/as_tuple.hpp>
@@ -24,7 +25,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/system_error.hpp>
-#include <catch2/catch.hpp>
 
 #include <chrono>
 #include <cstddef>

@@ -3,10 +3,9 @@
 #include "backup/archiver.hpp"
 #include "backup/replay.hpp"
 #include "backup/verify.hpp"
+#include "tests/catch.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/world.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::sim {
 namespace {

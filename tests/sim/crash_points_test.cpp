@@ -1,8 +1,8 @@
 #include "tests/sim/crash_points.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/sim/stage.hpp"
 
-#include <catch2/catch.hpp>
 #include <fmt/format.h>
 
 namespace zabd::sim {

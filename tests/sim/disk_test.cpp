@@ -1,8 +1,7 @@
 #include "tests/sim/disk.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/sim/power_cut.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <string>

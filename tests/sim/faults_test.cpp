@@ -1,6 +1,6 @@
 #include "tests/sim/faults.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 namespace zabd::sim {
 

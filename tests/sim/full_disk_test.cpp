@@ -1,10 +1,9 @@
 // The log on disks that are full now and then, of which some take new space for what is overwritten.
 #include "storage/log/writer.hpp"
+#include "tests/catch.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/power_cut.hpp"
 #include "tests/unit/storage/log_history.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <limits>
@@ -85,7 +84,7 @@ public:
         reopen();
         // Of what was not acknowledged something may be there, and a truncation that was under way may be done or not.
         before_cut_.push_back(history);
-        const bool known = std::ranges::any_of(before_cut_, [&](const History& one) {
+        const bool known = std::ranges::any_of(before_cut_, [&](const storage::History& one) {
             return seen_.size() <= one.size() && std::equal(seen_.begin(), seen_.end(), one.begin());
         });
         REQUIRE(known);
@@ -97,7 +96,7 @@ public:
 
     Disk disk;
     std::unique_ptr<LogWriter> writer;
-    History history;  // all that was added behind the checkpoint, without what was cut
+    storage::History history;  // all that was added behind the checkpoint, without what was cut
     Instant now{std::chrono::seconds(1000)};
 
 private:
@@ -124,8 +123,8 @@ private:
     Random random_;
     int salt_ = 0;
     Zxid covered_;
-    History seen_;
-    std::vector<History> before_cut_;
+    storage::History seen_;
+    std::vector<storage::History> before_cut_;
 };
 
 }  // namespace

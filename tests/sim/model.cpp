@@ -17,11 +17,6 @@ using wire::OpCode;
 
 namespace {
 
-std::string parent_of(std::string_view path) {
-    const auto slash = path.rfind('/');
-    return slash == 0 ? "/" : std::string(path.substr(0, slash));
-}
-
 std::string name_of(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
 bool version_fits(std::int32_t wanted, std::int32_t actual) { return wanted == -1 || wanted == actual; }

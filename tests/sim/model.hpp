@@ -103,4 +103,9 @@ private:
     std::vector<std::pair<std::string, std::optional<Node>>> before_;  // nodes as they were before it
 };
 
+inline std::string parent_of(std::string_view path) {
+    const auto slash = path.rfind('/');
+    return slash == 0 ? "/" : std::string(path.substr(0, slash));
+}
+
 }  // namespace zabd::sim

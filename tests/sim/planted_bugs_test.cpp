@@ -1,7 +1,7 @@
 // The checkers are tested: each planted bug must be found, by the invariant that it breaks, within so many seeds.
+#include "tests/catch.hpp"
 #include "tests/sim/world.hpp"
 
-#include <catch2/catch.hpp>
 #include <fmt/format.h>
 #include <sys/wait.h>
 #include <unistd.h>

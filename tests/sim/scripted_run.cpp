@@ -81,10 +81,7 @@ Result<RecoveredState> recover_and_go_on(Disk& disk, const Images& checkpoint, s
     storage::LogScan scan;
     auto segments = storage::LogSegments::open(
         log_options(disk), checkpoint.summary.zxid,
-        [&](LogRecord record) {
-            core.step(core::LogRecovered{record.zxid, std::move(record.txn)}, outputs);
-        },
-        scan);
+        [&](LogRecord record) { core.step(core::LogRecovered{record.zxid, std::move(record.txn)}, outputs); }, scan);
     if (!segments) return std::unexpected(segments.error());
     storage::LogWriter log(std::move(*segments));
     if (sessions > 0) core.step(core::TimeIs{kBegin}, outputs);
@@ -118,8 +115,7 @@ Result<void> ScriptedRun::open() {
     core_ = std::make_unique<core::Core>(core_options(), core::Recovered{});
     states_[Zxid{}] = digest_of(*core_);
     storage::LogScan scan;
-    auto segments = storage::LogSegments::open(
-        log_options(disk_), Zxid{}, [](LogRecord) {}, scan);
+    auto segments = storage::LogSegments::open(log_options(disk_), Zxid{}, [](LogRecord) {}, scan);
     if (!segments) return std::unexpected(segments.error());
     log_ = std::make_unique<storage::LogWriter>(std::move(*segments));
     checkpoint_ = std::make_unique<storage::CheckpointWriter>(storage::CheckpointTriggers{}, checkpoint_store_, Zxid{});

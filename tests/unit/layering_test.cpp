@@ -1,6 +1,6 @@
 // Holds the sources to the diagram of docs/architecture.md: who may include whom, and what pure folders never use.
 // C++ does not refuse an include by itself, so this takes the compiler's place.
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <filesystem>

@@ -1,6 +1,7 @@
 #include "tests/sim/checkers/watches.hpp"
 
 #include "base/assert.hpp"
+#include "tests/sim/model.hpp"
 
 #include <fmt/format.h>
 
@@ -14,11 +15,6 @@ using wire::EventType;
 using wire::OpCode;
 
 namespace {
-
-std::string parent_of(std::string_view path) {
-    const auto slash = path.rfind('/');
-    return slash == 0 ? "/" : std::string(path.substr(0, slash));
-}
 
 std::string text(EventType type, std::string_view path) {
     return fmt::format("event {} of {}", static_cast<int>(type), path);

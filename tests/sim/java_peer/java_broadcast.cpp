@@ -18,7 +18,7 @@ using wire::PacketType;
 namespace {
 
 constexpr Duration kCarryOut = milliseconds(1);
-constexpr std::int64_t kWallBegin = 1'700'000'000'000;
+constexpr std::int64_t kJavaWallBegin = 1'700'000'000'000;
 constexpr std::int32_t kDigestVersion = 2;
 
 }  // namespace
@@ -156,7 +156,7 @@ void JavaLeader::take_request(Learner& learner, const wire::QuorumPacket& packet
 void JavaLeader::prepare(Learner* learner, const wire::ForwardedRequest& request, const wire::QuorumPacket& packet) {
     if (phase_ != Phase::kServing) return;
     const auto link = learner ? learner->link : LinkId::kNone;
-    const auto wall = kWallBegin + std::chrono::duration_cast<std::chrono::milliseconds>(peer_.now()).count();
+    const auto wall = kJavaWallBegin + std::chrono::duration_cast<std::chrono::milliseconds>(peer_.now()).count();
     const znode::WriteContext context{
         .session = request.session,
         .xid = request.xid,

@@ -1,6 +1,6 @@
 #include "admin/access.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <optional>
 #include <string>

@@ -1,14 +1,14 @@
 // Requests are taken apart strictly: what is not understood is refused, with words that say what.
 #include "admin/body.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 
 namespace zabd::server::admin {
 namespace {
 
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 /// What the caller is told; empty: nothing is wrong.
 template <class Action>
@@ -62,15 +62,15 @@ TEST_CASE("a body that is no object of known members is refused", "[admin][body]
         static_cast<void>(body.acl("acl"));
         body.finish();
     });
-    CHECK_THAT(told, Contains(c.complaint));
+    CHECK_THAT(told, ContainsSubstring(c.complaint));
 }
 
 TEST_CASE("a member of another type or out of range is refused", "[admin][body]") {
-    const auto json =
+    const auto value =
         GENERATE(as<std::string>(), "1.5", "\"1\"", "null", "true", "6", "-6", "18446744073709551615", "1e2", "[]");
-    CAPTURE(json);
-    Body body("{\"n\": " + json + "}");
-    CHECK_THAT(complaint([&] { static_cast<void>(body.number("n", -5, 5)); }), Contains("n must be"));
+    CAPTURE(value);
+    Body body("{\"n\": " + value + "}");
+    CHECK_THAT(complaint([&] { static_cast<void>(body.number("n", -5, 5)); }), ContainsSubstring("n must be"));
 }
 
 TEST_CASE("data and ACLs that are none are refused", "[admin][body]") {
@@ -97,7 +97,7 @@ TEST_CASE("data and ACLs that are none are refused", "[admin][body]") {
         static_cast<void>(body.data("data"));
         static_cast<void>(body.acl("acl"));
     });
-    CHECK_THAT(told, Contains(c.complaint));
+    CHECK_THAT(told, ContainsSubstring(c.complaint));
 }
 
 TEST_CASE("parameters are checked like members", "[admin][body]") {
@@ -111,11 +111,11 @@ TEST_CASE("parameters are checked like members", "[admin][body]") {
     CHECK_FALSE(parameters.flag("absent"));
     CHECK(parameters.number("n", 0, 17) == 17);
     CHECK_FALSE(parameters.number("absent", 0, 1));
-    CHECK_THAT(complaint([&] { static_cast<void>(parameters.number("n", 0, 16)); }), Contains("from 0 to 16"));
-    CHECK_THAT(complaint([&] { static_cast<void>(parameters.flag("n")); }), Contains("must be true or false"));
-    CHECK_THAT(complaint([&] { static_cast<void>(parameters.text("two")); }), Contains("repeated"));
-    CHECK_THAT(complaint([&] { parameters.finish(); }), Contains("unknown parameter: bad"));
-    CHECK_THAT(complaint([&] { static_cast<void>(parameters.number("bad", 0, 9)); }), Contains("bad must be"));
+    CHECK_THAT(complaint([&] { static_cast<void>(parameters.number("n", 0, 16)); }), ContainsSubstring("from 0 to 16"));
+    CHECK_THAT(complaint([&] { static_cast<void>(parameters.flag("n")); }), ContainsSubstring("must be true or false"));
+    CHECK_THAT(complaint([&] { static_cast<void>(parameters.text("two")); }), ContainsSubstring("repeated"));
+    CHECK_THAT(complaint([&] { parameters.finish(); }), ContainsSubstring("unknown parameter: bad"));
+    CHECK_THAT(complaint([&] { static_cast<void>(parameters.number("bad", 0, 9)); }), ContainsSubstring("bad must be"));
     CHECK(complaint([&] { parameters.finish(); }).empty());
 }
 

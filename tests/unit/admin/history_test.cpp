@@ -1,7 +1,8 @@
 #include "admin/history.hpp"
 
+#include "tests/catch.hpp"
+
 #include <boost/asio/io_context.hpp>
-#include <catch2/catch.hpp>
 
 #include <string>
 

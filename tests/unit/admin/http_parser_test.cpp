@@ -1,6 +1,5 @@
 #include "admin/http/parser.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <functional>
 #include <string>

@@ -2,6 +2,7 @@
 #include "admin/http/http.hpp"
 
 #include "admin/http/session.hpp"
+#include "tests/catch.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -9,7 +10,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
-#include <catch2/catch.hpp>
 
 #include <chrono>
 #include <functional>

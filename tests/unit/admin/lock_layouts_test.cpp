@@ -1,6 +1,6 @@
 #include "admin/lock_layouts.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>

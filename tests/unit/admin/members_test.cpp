@@ -1,6 +1,6 @@
 #include "admin/members.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>
@@ -22,7 +22,7 @@ TEST_CASE("what srvr says of a member is taken apart", "[admin][members]") {
     CHECK(answer->zxid == Zxid::of(2, 0x1a));
     CHECK(answer->connections == 3);
     CHECK(answer->outstanding == 1);
-    CHECK(answer->latency_avg_ms == Approx(0.4286));
+    CHECK(answer->latency_avg_ms == Catch::Approx(0.4286));
     CHECK(answer->version == "3.8.0-1");
     CHECK_FALSE(answer->id);
     CHECK(parse_srvr(std::string(kSrvr) + "Server id: 3\n")->id == ServerId{3});

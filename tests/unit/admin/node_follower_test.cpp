@@ -1,7 +1,7 @@
 // From looks at a tree to events, with a tree of its own behind the looks.
 #include "admin/node_follower.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <map>
@@ -20,7 +20,7 @@ using Type = NodeEvent::Type;
 using Events = std::vector<NodeEvent>;
 
 /// /d and its children, as a core would show them.
-class Directory {
+class FollowedDirectory {
 public:
     void create(const std::string& name) {
         children_[name] = {.czxid = next(), .mzxid = now_, .pzxid = now_};
@@ -73,7 +73,7 @@ private:
 };
 
 /// A look at all, by slices of two.
-Events look(NodeFollower& follower, const Directory& directory) {
+Events look(NodeFollower& follower, const FollowedDirectory& directory) {
     Events events;
     follower.update(directory.node(), events);
     follower.begin_sweep(directory.now());
@@ -83,7 +83,7 @@ Events look(NodeFollower& follower, const Directory& directory) {
 }
 
 TEST_CASE("the first look tells nothing, and no change nothing more", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c"}) directory.create(name);
     NodeFollower follower("/d", 100);
     CHECK(look(follower, directory).empty());
@@ -91,7 +91,7 @@ TEST_CASE("the first look tells nothing, and no change nothing more", "[admin][e
 }
 
 TEST_CASE("what happens to a node and its children is told once", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c"}) directory.create(name);
     NodeFollower follower("/d", 100);
     look(follower, directory);
@@ -113,7 +113,7 @@ TEST_CASE("what happens to a node and its children is told once", "[admin][event
 }
 
 TEST_CASE("a node that goes takes its children along, and one that comes brings its own", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     directory.create("a");
     NodeFollower follower("/d", 100);
     look(follower, directory);
@@ -126,7 +126,7 @@ TEST_CASE("a node that goes takes its children along, and one that comes brings 
 }
 
 TEST_CASE("of a directory with too many names, deletions are told by the parent", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c", "e"}) directory.create(name);
     NodeFollower follower("/d", 3);
     CHECK(look(follower, directory).empty());
@@ -141,7 +141,7 @@ TEST_CASE("of a directory with too many names, deletions are told by the parent"
 }
 
 TEST_CASE("what changes between two slices of the first sweep is told", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c", "e"}) directory.create(name);
     NodeFollower follower("/d", 100);
     Events events;
@@ -156,7 +156,7 @@ TEST_CASE("what changes between two slices of the first sweep is told", "[admin]
 }
 
 TEST_CASE("what changes behind a sweep is told by the next one", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c"}) directory.create(name);
     NodeFollower follower("/d", 100);
     look(follower, directory);
@@ -178,7 +178,7 @@ TEST_CASE("what changes behind a sweep is told by the next one", "[admin][events
 }
 
 TEST_CASE("a sweep whose tree was replaced begins anew", "[admin][events]") {
-    Directory directory;
+    FollowedDirectory directory;
     for (const auto* name : {"a", "b", "c"}) directory.create(name);
     NodeFollower follower("/d", 100);
     look(follower, directory);

@@ -2,8 +2,8 @@
 #include "admin/node_values.hpp"
 
 #include "base/utf8.hpp"
+#include "tests/catch.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include <string>

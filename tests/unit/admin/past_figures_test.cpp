@@ -1,6 +1,6 @@
 #include "admin/past_figures.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <cmath>
 #include <vector>
@@ -48,7 +48,7 @@ TEST_CASE("rows are the intervals up to a time, from the first with figures on",
     REQUIRE(rows.size() == c.ops.size());
     for (std::size_t row = 0; row < rows.size(); ++row) {
         REQUIRE(rows[row].has_value() == c.ops[row].has_value());
-        if (rows[row]) CHECK(rows[row]->ops == Approx(*c.ops[row]));
+        if (rows[row]) CHECK(rows[row]->ops == Catch::Approx(*c.ops[row]));
     }
 }
 
@@ -84,8 +84,8 @@ TEST_CASE("averages are weighted, and peaks are kept", "[admin][history]") {
     one.merge(other);
     one.merge(second(2, 0));
     CHECK(one.seconds == 3);
-    CHECK(one.ops == Approx(40.0 / 3));
-    CHECK(one.latency_avg_ms == Approx(2));
+    CHECK(one.ops == Catch::Approx(40.0 / 3));
+    CHECK(one.latency_avg_ms == Catch::Approx(2));
     CHECK(one.latency_max_ms == 9);
     CHECK(std::isnan(one.sync_avg_us));
     CHECK(one.nodes == 7);

@@ -1,6 +1,6 @@
 #include "admin/router.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>

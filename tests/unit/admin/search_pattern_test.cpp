@@ -2,8 +2,7 @@
 #include "admin/search_pattern.hpp"
 
 #include "admin/body.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <chrono>
 #include <string>

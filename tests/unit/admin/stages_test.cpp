@@ -1,6 +1,6 @@
 #include "admin/stages.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 namespace zabd::server::admin {
 namespace {

@@ -1,8 +1,7 @@
 #include "backup/member_review.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/election_packets.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::backup {
 namespace {

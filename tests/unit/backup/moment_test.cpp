@@ -1,6 +1,6 @@
 #include "backup/moment.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <cstdlib>
 #include <ctime>

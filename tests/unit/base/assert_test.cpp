@@ -1,6 +1,7 @@
 #include "base/assert.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
+
 #include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>

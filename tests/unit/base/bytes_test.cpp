@@ -1,6 +1,6 @@
 #include "base/bytes.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,5 @@
 #include "base/text.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using zabd::printable;
 

@@ -1,6 +1,6 @@
 #include "base/properties.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace zabd;
 

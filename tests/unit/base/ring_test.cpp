@@ -1,6 +1,6 @@
 #include "base/ring.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <deque>
 #include <memory>

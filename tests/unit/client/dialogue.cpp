@@ -1,8 +1,7 @@
 #include "tests/unit/client/dialogue.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/requests.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "client/hosts.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using zabd::client::ConnectionString;
 using zabd::client::Host;

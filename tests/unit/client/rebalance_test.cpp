@@ -1,6 +1,6 @@
 #include "client/rebalance.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <map>
 
@@ -35,9 +35,9 @@ TEST_CASE("clients stay evenly spread, and no more of them move than that needs"
         if (next) moved += 1.0 / kClients;
     }
     for (const auto& host : new_hosts)
-        CHECK(shares[host.name] * static_cast<double>(after.size()) == Approx(1).margin(0.1));
+        CHECK(shares[host.name] * static_cast<double>(after.size()) == Catch::Approx(1).margin(0.1));
     CHECK(shares.size() == after.size());
-    CHECK(moved == Approx(share_moved).margin(0.02));
+    CHECK(moved == Catch::Approx(share_moved).margin(0.02));
 }
 
 TEST_CASE("the servers in /zookeeper/config", "[client][rebalance]") {

@@ -2,10 +2,10 @@
 #include "client/request_maker.hpp"
 
 #include "client/error.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/wire/hex.hpp"
 #include "wire/requests.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include <fstream>
@@ -74,19 +74,19 @@ TEST_CASE("requests are as other clients make them", "[client]") {
 TEST_CASE("paths that cannot be are refused before they are asked", "[client]") {
     const std::string path = GENERATE(as<std::string>{}, "", "a", "/a/", "//", std::string("/a\0b", 4));
     const RequestMaker make("");
-    CHECK(make.get(path, {}).error == Errc::kBadArguments);
-    CHECK(make.create(path, "", {}).error == Errc::kBadArguments);
-    CHECK(make.multi(Multi().check(path), {}).error == Errc::kBadArguments);
-    CHECK(make.multi_read(MultiRead().get(path), {}).error == Errc::kBadArguments);
+    CHECK(make.get(path, {}).error == client::Errc::kBadArguments);
+    CHECK(make.create(path, "", {}).error == client::Errc::kBadArguments);
+    CHECK(make.multi(Multi().check(path), {}).error == client::Errc::kBadArguments);
+    CHECK(make.multi_read(MultiRead().get(path), {}).error == client::Errc::kBadArguments);
 }
 
 TEST_CASE("only modes that have a time to live take one", "[client]") {
     const RequestMaker make("");
-    CHECK(make.create("/a", "", {.ttl = 1s}).error == Errc::kBadArguments);
+    CHECK(make.create("/a", "", {.ttl = 1s}).error == client::Errc::kBadArguments);
     const auto timed = make.create("/a", "", {.mode = CreateMode::kPersistentTtl, .ttl = 1s});
     CHECK(!timed.error);
     CHECK(timed.op == wire::OpCode::kCreateTtl);
-    CHECK(make.multi(Multi().create("/a", "", {.ttl = 1s}), {}).error == Errc::kBadArguments);
+    CHECK(make.multi(Multi().create("/a", "", {.ttl = 1s}), {}).error == client::Errc::kBadArguments);
 }
 
 TEST_CASE("every path goes below the chroot", "[client]") {

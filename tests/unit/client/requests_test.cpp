@@ -1,9 +1,8 @@
 // Requests and their answers, on connections that come and go.
 #include "wire/requests.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/client/dialogue.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::client;
@@ -21,11 +20,11 @@ TEST_CASE("answers go to requests in the order of asking", "[client]") {
     REQUIRE(ops_of(asked) == Ops{OpCode::kGetData, OpCode::kDelete});
     CHECK(asked[1].xid == asked[0].xid + 1);
     talk.answer(asked[0].xid, ErrorCode::kOk, "body");
-    CHECK(*first == Errc{});
+    CHECK(*first == client::Errc{});
     CHECK(first->body == "body");
     CHECK(second->waits());
     talk.answer(asked[1].xid, ErrorCode::kNoNode);
-    CHECK(*second == Errc::kNoNode);
+    CHECK(*second == client::Errc::kNoNode);
 }
 
 TEST_CASE("answers may come in any pieces", "[client]") {
@@ -38,7 +37,7 @@ TEST_CASE("answers may come in any pieces", "[client]") {
     for (const auto& asked : talk.hear()) bytes += reply_bytes(asked.xid, ErrorCode::kOk, "body");
     for (std::size_t at = 0; at < bytes.size(); at += piece) talk.send(bytes.substr(at, piece));
     for (const auto& outcome : outcomes) {
-        CHECK(*outcome == Errc{});
+        CHECK(*outcome == client::Errc{});
         CHECK(outcome->body == "body");
     }
 }
@@ -78,7 +77,7 @@ TEST_CASE("what a lost connection means for a request", "[client]") {
     talk.hear(c.sent_bytes);
     talk.disconnect();
     CHECK(outcome->waits() == c.asked_again);
-    if (!c.asked_again) CHECK(*outcome == Errc::kConnectionLoss);
+    if (!c.asked_again) CHECK(*outcome == client::Errc::kConnectionLoss);
     talk.connect();
     CHECK(talk.hear().size() == (c.asked_again ? 1 : 0));
 }
@@ -124,7 +123,7 @@ TEST_CASE("reads are not asked again where that is not wanted", "[client]") {
     talk.hear();
     const auto unsent = talk.ask(talk.make.get("/b", {}));
     talk.disconnect();
-    CHECK(*sent == Errc::kConnectionLoss);
+    CHECK(*sent == client::Errc::kConnectionLoss);
     CHECK(unsent->waits());
 }
 
@@ -151,8 +150,8 @@ TEST_CASE("a sync that fails fails the read behind it", "[client]") {
     REQUIRE(ops_of(asked) == Ops{OpCode::kSync, OpCode::kGetData, OpCode::kSync, OpCode::kGetData});
     talk.answer(asked[0].xid, ErrorCode::kSystemError);
     for (std::size_t i = 1; i < asked.size(); ++i) talk.answer(asked[i].xid, ErrorCode::kOk, "stale");
-    CHECK(*read == Errc::kSystemError);
-    CHECK(*next == Errc{});
+    CHECK(*read == client::Errc::kSystemError);
+    CHECK(*next == client::Errc{});
 }
 
 // --- deadlines and giving up -----------------------------------------------------------------------------------------
@@ -168,14 +167,14 @@ TEST_CASE("a deadline tells whether the request had left", "[client]") {
     talk.pass(999ms);
     CHECK(sent->waits());
     talk.pass(1ms);
-    CHECK(*sent == Errc::kOperationTimeout);
-    CHECK(*unsent == Errc::kNotSent);
+    CHECK(*sent == client::Errc::kOperationTimeout);
+    CHECK(*unsent == client::Errc::kNotSent);
     CHECK(later->waits());
 
     const auto asked = talk.hear();
     REQUIRE(ops_of(asked) == Ops{OpCode::kDelete, OpCode::kDelete});  // the first went on to its end
     for (const auto& each : asked) talk.answer(each.xid);
-    CHECK(*later == Errc{});
+    CHECK(*later == client::Errc{});
     CHECK(sent->times == 1);
 }
 
@@ -184,7 +183,7 @@ TEST_CASE("deadlines run while there is no connection", "[client]") {
     const auto by_default = talk.ask(talk.make.get("/a", {}));
     CHECK(talk.protocol.next_wakeup() == talk.now + 5s);
     talk.pass(5s);
-    CHECK(*by_default == Errc::kNotSent);
+    CHECK(*by_default == client::Errc::kNotSent);
     CHECK(talk.protocol.next_wakeup() == Instant::max());
     talk.connect();
     CHECK(talk.hear().empty());
@@ -205,9 +204,9 @@ TEST_CASE("a request that is given up does not leave, and its sync neither", "[c
     const auto given_up = talk.ask(talk.make.get("/b", {.linearizable = true}));
     const auto number = talk.last;
     const auto after = talk.ask(talk.make.remove("/c", {}));
-    talk.protocol.cancel(number, Errc::kClosed);
-    CHECK(*given_up == Errc::kClosed);
-    talk.protocol.cancel(number, Errc::kClosed);  // no more
+    talk.protocol.cancel(number, client::Errc::kClosed);
+    CHECK(*given_up == client::Errc::kClosed);
+    talk.protocol.cancel(number, client::Errc::kClosed);  // no more
     CHECK(given_up->times == 1);
     talk.connect();
     CHECK(ops_of(talk.hear()) == Ops{OpCode::kGetData, OpCode::kDelete});
@@ -221,11 +220,11 @@ TEST_CASE("an answer to what was given up is passed over", "[client]") {
     const auto number = talk.last;
     const auto asked = talk.hear();
     const auto next = talk.ask(talk.make.get("/b", {}));
-    talk.protocol.cancel(number, Errc::kOperationTimeout);
+    talk.protocol.cancel(number, client::Errc::kOperationTimeout);
     talk.answer(asked[0].xid, ErrorCode::kOk, "late");
     talk.answer_all();
-    CHECK(*given_up == Errc::kOperationTimeout);
-    CHECK(*next == Errc{});
+    CHECK(*given_up == client::Errc::kOperationTimeout);
+    CHECK(*next == client::Errc{});
 }
 
 TEST_CASE("a sync whose read was given up alone is not asked again", "[client]") {
@@ -233,7 +232,7 @@ TEST_CASE("a sync whose read was given up alone is not asked again", "[client]")
     talk.connect();
     talk.ask(talk.make.get("/a", {.linearizable = true}));
     talk.hear(3);  // of the sync
-    talk.protocol.cancel(talk.last, Errc::kOperationTimeout);
+    talk.protocol.cancel(talk.last, client::Errc::kOperationTimeout);
     CHECK(ops_of(talk.hear()) == Ops{OpCode::kSync});
     talk.disconnect();
     talk.connect();
@@ -245,19 +244,19 @@ TEST_CASE("a sync whose read was given up alone is not asked again", "[client]")
 TEST_CASE("what cannot be asked is refused", "[client]") {
     Dialogue talk({.request_bytes_max = 100, .requests_max = 2, .queued_bytes_max = 150});
     const auto large = talk.make.create("/a", std::string(100, 'x'), {});
-    CHECK(talk.protocol.refusal(large) == Errc::kRequestTooLarge);
-    CHECK(talk.protocol.refusal(talk.make.get("a", {})) == Errc::kBadArguments);
+    CHECK(talk.protocol.refusal(large) == client::Errc::kRequestTooLarge);
+    CHECK(talk.protocol.refusal(talk.make.get("a", {})) == client::Errc::kBadArguments);
     SECTION("too many") {
         talk.ask(talk.make.get("/a", {}));
         talk.ask(talk.make.get("/a", {}));
-        CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == Errc::kTooManyRequests);
+        CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kTooManyRequests);
         talk.connect();
         talk.answer_all();
         CHECK(!talk.protocol.refusal(talk.make.get("/a", {})));
     }
     SECTION("too many bytes") {
         talk.ask(talk.make.set("/a", std::string(60, 'x'), {}));
-        CHECK(talk.protocol.refusal(talk.make.set("/a", std::string(60, 'x'), {})) == Errc::kTooManyRequests);
+        CHECK(talk.protocol.refusal(talk.make.set("/a", std::string(60, 'x'), {})) == client::Errc::kTooManyRequests);
     }
 }
 
@@ -300,7 +299,7 @@ TEST_CASE("garbage from the server ends the connection, never the client", "[cli
     CHECK(outcome->waits());
     talk.connect();
     talk.answer_all();
-    CHECK(*outcome == Errc{});
+    CHECK(*outcome == client::Errc{});
 }
 
 TEST_CASE("answers that nobody waits for are passed over", "[client]") {

@@ -1,8 +1,7 @@
 // The session: greeting, taking up, loss and end; identities, pings, closing.
+#include "tests/catch.hpp"
 #include "tests/unit/client/dialogue.hpp"
 #include "wire/requests.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::client;
@@ -92,7 +91,7 @@ TEST_CASE("a refused session is lost, and a new one is asked for", "[client]") {
     talk.open();
     talk.greet(refused());
     CHECK(talk.protocol.fault() != nullptr);
-    CHECK(*unsent == Errc::kNotSent);
+    CHECK(*unsent == client::Errc::kNotSent);
     talk.disconnect();
     CHECK(!talk.protocol.over());
     CHECK(talk.open().session == SessionId::kNone);
@@ -111,7 +110,7 @@ TEST_CASE("reads that wait go over to the next session", "[client]") {
     const auto write = talk.ask(talk.make.set("/c", "", {}));
     talk.open();
     talk.greet(refused());
-    CHECK(*write == Errc::kNotSent);
+    CHECK(*write == client::Errc::kNotSent);
     talk.disconnect();
     talk.connect(SessionId{0x52});
     CHECK(ops_of(talk.hear()) == Ops{OpCode::kGetData, OpCode::kSync, OpCode::kGetData});
@@ -127,8 +126,8 @@ TEST_CASE("without renewal the client is over with its session", "[client]") {
     talk.open();
     talk.greet(refused());
     CHECK(talk.protocol.over());
-    CHECK(*identity == Errc::kSessionExpired);
-    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == Errc::kSessionExpired);
+    CHECK(*identity == client::Errc::kSessionExpired);
+    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kSessionExpired);
 }
 
 TEST_CASE("a read-only server's session is its own", "[client]") {
@@ -160,14 +159,14 @@ TEST_CASE("identities go in front of the requests of every connection", "[client
     const auto late = talk.ask(talk.make.add_auth("digest", "c:d", {}));
     CHECK(ops_of(talk.hear()) == Ops{OpCode::kAuth, OpCode::kGetData, OpCode::kAuth});
     talk.answer(-4);
-    CHECK(*early == Errc{});
+    CHECK(*early == client::Errc{});
     CHECK(late->waits());
     talk.disconnect();
     talk.connect();
     CHECK(ops_of(talk.hear()) == Ops{OpCode::kAuth, OpCode::kAuth, OpCode::kGetData});
     talk.answer(-4);
     talk.answer(-4);
-    CHECK(*late == Errc{});
+    CHECK(*late == client::Errc{});
     CHECK(early->times == 1);
 }
 
@@ -178,23 +177,23 @@ TEST_CASE("credentials that are refused end the client", "[client]") {
     const auto waiting = talk.ask(talk.make.get("/a", {}));
     talk.hear();
     talk.answer(-4, ErrorCode::kAuthFailed);
-    CHECK(*identity == Errc::kAuthFailed);
-    CHECK(*waiting == Errc::kAuthFailed);
+    CHECK(*identity == client::Errc::kAuthFailed);
+    CHECK(*waiting == client::Errc::kAuthFailed);
     CHECK(talk.protocol.state() == State::kAuthFailed);
     CHECK(talk.protocol.fault() != nullptr);
     CHECK(talk.protocol.over());
     talk.disconnect();
-    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == Errc::kAuthFailed);
+    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kAuthFailed);
 }
 
 TEST_CASE("waiting for an identity has a deadline and can be given up", "[client]") {
     Dialogue talk;
     const auto late = talk.ask(talk.make.add_auth("digest", "a:b", {.timeout = 1s}));
     const auto given_up = talk.ask(talk.make.add_auth("digest", "c:d", {}));
-    talk.protocol.cancel(talk.last, Errc::kClosed);
-    CHECK(*given_up == Errc::kClosed);
+    talk.protocol.cancel(talk.last, client::Errc::kClosed);
+    CHECK(*given_up == client::Errc::kClosed);
     talk.pass(1s);
-    CHECK(*late == Errc::kOperationTimeout);
+    CHECK(*late == client::Errc::kOperationTimeout);
     talk.connect();
     CHECK(talk.hear().size() == 2);  // they stay the client's
 }
@@ -260,17 +259,17 @@ TEST_CASE("closing ends the session at the server, and all that waits", "[client
     const auto unsent = talk.ask(talk.make.remove("/b", {}));
     const auto closed = std::make_shared<Outcome>();
     talk.protocol.close(talk.call(closed), talk.now);
-    CHECK(*sent == Errc::kClosed);
-    CHECK(*unsent == Errc::kClosed);
+    CHECK(*sent == client::Errc::kClosed);
+    CHECK(*unsent == client::Errc::kClosed);
     CHECK(closed->waits());
     CHECK(listener.heard() == Strings{"state closed"});
     const auto asked = talk.hear();
     REQUIRE(ops_of(asked) == Ops{OpCode::kDelete, OpCode::kCloseSession});
     for (const auto& each : asked) talk.answer(each.xid);
-    CHECK(*closed == Errc{});
+    CHECK(*closed == client::Errc{});
     talk.disconnect();
     CHECK(closed->times == 1);
-    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == Errc::kClosed);
+    CHECK(talk.protocol.refusal(talk.make.get("/a", {})) == client::Errc::kClosed);
     CHECK(talk.protocol.next_wakeup() == Instant::max());
 }
 
@@ -282,7 +281,7 @@ TEST_CASE("closing ends with the connection, or at once without one", "[client]"
     talk.protocol.close(talk.call(closed), talk.now);
     CHECK(closed->waits() == connected);
     talk.disconnect();
-    CHECK(*closed == Errc{});
+    CHECK(*closed == client::Errc{});
     CHECK(talk.protocol.over());
 }
 
@@ -302,7 +301,7 @@ TEST_CASE("a client closed before it is greeted closes the session that it gets"
     }
     SECTION("refused") { talk.greet(refused()); }
     talk.disconnect();
-    CHECK(*closed == Errc{});
+    CHECK(*closed == client::Errc{});
     CHECK(talk.protocol.state() == State::kClosed);
     CHECK(listener.heard() == Strings{"state closed"});
 }

@@ -1,9 +1,8 @@
 // Watches: which event is for whom, arming again, and removal.
 #include "client/watch_registry.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/client/dialogue.hpp"
 #include "wire/requests.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
 // What the core counts for those who watch a server from outside.
+#include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace std::chrono_literals;
 using namespace zabd;

@@ -238,4 +238,9 @@ private:
     bool running_ = false;
 };
 
+inline std::size_t children(Server& server, const Server::Session& session, std::string_view path) {
+    server.ask(session, 77, wire::OpCode::kGetChildren, wire::ReadRequest{path, false});
+    return server.next_reply(session).as<wire::NamesReply>().names.size();
+}
+
 }  // namespace zabd::core::test

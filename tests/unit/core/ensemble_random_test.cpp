@@ -1,7 +1,6 @@
 // Clients, links, disks and servers at random; then the faults end, and accounts are settled.
+#include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Servers that follow each other: whatever server a client asks, it is one service.
 #include "tests/unit/core/ensemble.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>
@@ -12,15 +12,6 @@ using namespace zabd::core::test;
 using wire::CreateMode;
 using wire::ErrorCode;
 using wire::OpCode;
-
-namespace {
-
-std::size_t children(Server& server, const Server::Session& session, std::string_view path) {
-    server.ask(session, 77, OpCode::kGetChildren, wire::ReadRequest{path, false});
-    return server.next_reply(session).as<wire::NamesReply>().names.size();
-}
-
-}  // namespace
 
 TEST_CASE("three servers elect one, and all serve", "[core][ensemble]") {
     Ensemble ensemble(3);

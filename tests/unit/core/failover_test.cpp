@@ -1,7 +1,6 @@
 // What clients see when the leader is lost: nothing, then answers; each write happens once or not at all.
+#include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 
@@ -18,11 +17,6 @@ core::Options patient_options() {
     auto options = default_options();
     options.hold_max = 30s;
     return options;
-}
-
-std::size_t children(Server& server, const Server::Session& session, std::string_view path) {
-    server.ask(session, 77, OpCode::kGetChildren, wire::ReadRequest{path, false});
-    return server.next_reply(session).as<wire::NamesReply>().names.size();
 }
 
 void ask_sequential(Server& server, const Server::Session& session, Xid xid) {

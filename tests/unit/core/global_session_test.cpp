@@ -1,7 +1,6 @@
 // Sessions belong to the ensemble: kept alive, moved and ended whatever server their client is with.
+#include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 

@@ -1,9 +1,8 @@
 #include "core/inspect.hpp"
 
 #include "core/path_loads.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <random>
 #include <set>

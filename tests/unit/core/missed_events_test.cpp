@@ -1,7 +1,6 @@
 // What clients with persistent watches get when they come back.
+#include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <tuple>

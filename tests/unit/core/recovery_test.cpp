@@ -1,7 +1,6 @@
+#include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 #include "wire/txns.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <random>
 

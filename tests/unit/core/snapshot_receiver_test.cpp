@@ -1,6 +1,6 @@
 #include "core/snapshot_receiver.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 

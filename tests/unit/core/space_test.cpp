@@ -1,7 +1,6 @@
 // A disk that is full: what is refused, what is not, and what follows when space returns.
+#include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace std::chrono_literals;
 using namespace zabd;

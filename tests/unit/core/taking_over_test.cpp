@@ -1,7 +1,6 @@
 // A core goes on with the clients of another one that had the same state.
+#include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::core::test {
 namespace {

@@ -1,6 +1,6 @@
 #include "net/admission.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using zabd::net::Admission;
 

@@ -1,9 +1,8 @@
 #include "net/connection.hpp"
 
 #include "net/socket_batch.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/net/loopback.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <array>
 #include <utility>

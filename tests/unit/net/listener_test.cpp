@@ -1,8 +1,9 @@
 #include "net/listener.hpp"
 
+#include "tests/catch.hpp"
+
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <catch2/catch.hpp>
 #include <sys/resource.h>
 #include <unistd.h>
 

@@ -2,11 +2,11 @@
 #pragma once
 
 #include "net/connection.hpp"
+#include "tests/catch.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
-#include <catch2/catch.hpp>
 #include <poll.h>
 
 #include <chrono>

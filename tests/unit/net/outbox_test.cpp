@@ -1,6 +1,6 @@
 #include "net/outbox.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <random>
 

@@ -1,8 +1,7 @@
 #include "net/peer_dial.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::net;

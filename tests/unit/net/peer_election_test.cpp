@@ -1,7 +1,6 @@
+#include "tests/catch.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
 #include "wire/election_packets.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::net;
@@ -295,7 +294,7 @@ TEST_CASE("a connection without a valid hello of a configured server is closed w
     REQUIRE(mesh.heard[2].warnings.size() == 2);
     CHECK(mesh.heard[2].warnings[0].kind == c.kind);
     CHECK(mesh.heard[2].warnings[0].about == "127.0.0.1");
-    CHECK_THAT(mesh.heard[2].warnings[0].text, Catch::Matchers::Contains(c.warning));
+    CHECK_THAT(mesh.heard[2].warnings[0].text, Catch::Matchers::ContainsSubstring(c.warning));
     CHECK(mesh.heard[2].ups.empty());
 }
 

@@ -1,6 +1,5 @@
+#include "tests/catch.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::net;
@@ -209,8 +208,7 @@ TEST_CASE("a stream goes behind what was sent and ahead of what is sent later", 
 TEST_CASE("no more of a stream is asked for than the peer takes", "[net][peers]") {
     Reluctant peer;
     Source source{.left = 10 * kMore};
-    peer.links.send_stream(
-        peer.link, [&](std::string& chunk) { return source.pull(chunk); }, [] {});
+    peer.links.send_stream(peer.link, [&](std::string& chunk) { return source.pull(chunk); }, [] {});
     std::size_t before = 1;
     REQUIRE(peer.mesh.until([&] {
         peer.mesh.run_for(20ms);

@@ -1,8 +1,8 @@
 #include "net/socket_batch.hpp"
 
 #include "net/descriptor.hpp"
+#include "tests/catch.hpp"
 
-#include <catch2/catch.hpp>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>

@@ -1,6 +1,5 @@
+#include "tests/catch.hpp"
 #include "tls/handshake_queue.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <vector>
 

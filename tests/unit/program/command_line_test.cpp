@@ -1,8 +1,7 @@
 #include "zabd/command_line.hpp"
 
 #include "server/version.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -90,8 +89,8 @@ TEST_CASE("the greeting says where it listens, where its data are and how to try
         CHECK(text.find(part) != std::string::npos);
     }
     config.client_address = "::1";
-    CHECK_THAT(greeting(config, 4711),
-               Catch::Contains("listens on [::1]:4711,") && Catch::Contains("Z(\"[::1]:4711\")"));
+    CHECK_THAT(greeting(config, 4711), Catch::Matchers::ContainsSubstring("listens on [::1]:4711,") &&
+                                           Catch::Matchers::ContainsSubstring("Z(\"[::1]:4711\")"));
     config.client_address = "127.0.0.1";
     config.file = "zoo.cfg";
     CHECK(greeting(config, 4711) ==
@@ -140,6 +139,6 @@ TEST_CASE("a command without its directories is refused, and says what it needs 
     const auto refused = parse({command.c_str(), "--from", "/a"});
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == ErrorKind::kBadConfig);
-    CHECK_THAT(refused.error().where, Catch::Contains("--to"));
-    CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Contains("--log-from"));
+    CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("--to"));
+    CHECK_THAT(parse({command.c_str(), "--help"})->answer, Catch::Matchers::ContainsSubstring("--log-from"));
 }

@@ -1,6 +1,6 @@
 #include "recipes/contenders.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <string>

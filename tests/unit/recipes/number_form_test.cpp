@@ -1,6 +1,6 @@
 #include "recipes/number_form.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <limits>
 

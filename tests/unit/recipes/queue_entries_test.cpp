@@ -1,6 +1,6 @@
 #include "recipes/queue_entries.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <limits>
 #include <string>

@@ -1,6 +1,6 @@
 #include "recipes/service_instance.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 

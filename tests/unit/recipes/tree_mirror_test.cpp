@@ -1,6 +1,6 @@
 #include "recipes/tree_mirror.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <set>
 #include <string>

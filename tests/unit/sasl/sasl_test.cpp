@@ -1,8 +1,7 @@
 #include "sasl/exchange.hpp"
 #include "sasl/jaas.hpp"
 #include "sasl/principal.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace zabd::sasl;
 

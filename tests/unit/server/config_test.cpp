@@ -2,8 +2,7 @@
 
 #include "server/config/config_file.hpp"
 #include "server/config/keys.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <filesystem>
 #include <fstream>
@@ -86,9 +85,7 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"nio.sessionlessCnxnTimeout=500", [](auto& got) { return got.first_frame_timeout == 500ms; }},
         {"clientTcpKeepAlive=true", [](auto& got) { return got.keep_alive; }},
         {"4lw.commands.whitelist=ruok, stat ,,mntr",
-         [](auto& got) {
-             return got.words == std::set<std::string>{"srvr", "ruok", "stat", "mntr"};
-         }},
+         [](auto& got) { return got.words == std::set<std::string>{"srvr", "ruok", "stat", "mntr"}; }},
         {"4lw.commands.whitelist=*", [](auto& got) { return got.words.contains("*"); }},
         {"dataDir=/elsewhere", [](auto& got) { return got.data_dir == "/elsewhere" && got.log_dir == "/elsewhere"; }},
         {"dataLogDir=/log", [](auto& got) { return got.data_dir == "/d" && got.log_dir == "/log"; }},

@@ -3,8 +3,7 @@
 #include "server/config/config.hpp"
 #include "server/config/effective_keys.hpp"
 #include "server/config/keys.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <fstream>
 #include <map>

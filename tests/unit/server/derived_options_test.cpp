@@ -1,6 +1,6 @@
 #include "server/config/derived_options.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace zabd;
 using namespace zabd::server;

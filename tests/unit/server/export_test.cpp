@@ -2,11 +2,10 @@
 
 #include "server/convert/import.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/txns.hpp"
 #include "zookeeper_data.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <functional>
 #include <future>
@@ -169,7 +168,7 @@ TEST_CASE("what has no history that is whole is not exported", "[server][export]
     const auto report = work.run();
     REQUIRE_FALSE(report);
     CHECK(report.error().code == ErrorKind::kBadConfig);
-    CHECK_THAT(report.error().where, Catch::Contains("no complete data"));
+    CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("no complete data"));
     CHECK(work.untouched());
 }
 

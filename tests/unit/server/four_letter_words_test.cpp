@@ -1,8 +1,7 @@
 #include "server/four_letter_words.hpp"
 
 #include "server/version.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace zabd;
 using namespace zabd::server;

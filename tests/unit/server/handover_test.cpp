@@ -1,6 +1,7 @@
 #include "server/handover.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
+
 #include <fcntl.h>
 
 #include <string>
@@ -69,7 +70,7 @@ TEST_CASE("a handover that is cut off, or of a later format, is an error", "[ser
     CHECK_FALSE(decode_handover(later, {}));
     const auto refused = decode_handover(std::string("\0\0\0\2\0\0\0\x11zabd 1.4 or later...", 28), {});
     REQUIRE_FALSE(refused);
-    CHECK_THAT(refused.error().where, Catch::Contains("does not know: use zabd 1.4 or later"));
+    CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("does not know: use zabd 1.4 or later"));
     CHECK_FALSE(decode_handover(whole, files(1)));
 }
 

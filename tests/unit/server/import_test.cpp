@@ -4,11 +4,10 @@
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/zookeeper_txn.hpp"
 #include "zookeeper_data.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <functional>
 #include <string>
@@ -27,12 +26,12 @@ std::string read(const fs::path& path) {
 void write(const fs::path& path, std::string_view content) { std::ofstream(path, std::ios::binary) << content; }
 
 /// A directory of ZooKeeper that a test may spoil, and the place for what is imported from it.
-struct Work {
+struct ImportWork {
     storage::TemporaryDirectory directory;
     fs::path from = directory.path() / "from";
     fs::path to = directory.path() / "to";
 
-    explicit Work(const std::string& name) { fs::copy(archived(name), from, fs::copy_options::recursive); }
+    explicit ImportWork(const std::string& name) { fs::copy(archived(name), from, fs::copy_options::recursive); }
 
     [[nodiscard]] fs::path file(const std::string& name) const { return from / "version-2" / name; }
     [[nodiscard]] Result<ImportReport> import(bool check_digests = true) const {
@@ -84,7 +83,7 @@ void check_tree(const fs::path& directory, const nlohmann::json& expected) {
 TEST_CASE("a directory of ZooKeeper's is imported node by node", "[server][import]") {
     const std::string name = GENERATE("standalone", "ensemble-reconfig", "ensemble-truncated");
     CAPTURE(name);
-    const Work work(name);
+    const ImportWork work(name);
     const auto& expected = archived_trees()[name];
     const auto report = work.import();
     REQUIRE(report);
@@ -108,7 +107,7 @@ TEST_CASE("a directory of ZooKeeper's is imported node by node", "[server][impor
 TEST_CASE("what was imported and exported is what was there", "[server][import][export]") {
     const std::string name = GENERATE("standalone", "ensemble-reconfig", "ensemble-truncated");
     CAPTURE(name);
-    const Work work(name);
+    const ImportWork work(name);
     REQUIRE(work.import());
     const auto back = work.directory.path() / "back";
     const auto exported = export_zookeeper({.from = work.to, .to = back});
@@ -124,7 +123,7 @@ TEST_CASE("what was imported and exported is what was there", "[server][import][
 }
 
 TEST_CASE("a log without its snapshot's place is imported from where it begins", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     fs::remove(work.file("snapshot.31"));
     const auto report = work.import();
     REQUIRE(report);
@@ -133,7 +132,7 @@ TEST_CASE("a log without its snapshot's place is imported from where it begins",
 }
 
 TEST_CASE("logs may be in a directory of their own", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     const auto log_from = work.directory.path() / "logs";
     fs::create_directories(log_from / "version-2");
     for (const auto* log : {"log.1", "log.32"}) fs::rename(work.file(log), log_from / "version-2" / log);
@@ -144,13 +143,13 @@ TEST_CASE("logs may be in a directory of their own", "[server][import]") {
 // --- what is not whole -----------------------------------------------------------------------------------------------
 
 TEST_CASE("a snapshot that was not written to its end is passed over, as ZooKeeper does it", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     const auto whole = read(work.file("snapshot.31"));
     write(work.file("snapshot.31"), whole.substr(0, whole.size() - 1));
     const auto report = work.import();
     REQUIRE(report);
     REQUIRE(report->notes.size() == 1);
-    CHECK_THAT(report->notes[0], Catch::Contains("snapshot.31"));
+    CHECK_THAT(report->notes[0], Catch::Matchers::ContainsSubstring("snapshot.31"));
     check_tree(work.to, archived_trees()["standalone"]);
 }
 
@@ -161,36 +160,39 @@ TEST_CASE("a damaged snapshot is replaced by an older one only if the log bridge
         write(path, bytes);
     };
     SECTION("it does") {
-        const Work work("standalone");
+        const ImportWork work("standalone");
         spoil(work.file("snapshot.31"));
         const auto report = work.import();
         REQUIRE(report);
         REQUIRE(report->notes.size() == 1);
-        CHECK_THAT(report->notes[0], Catch::Contains("snapshot.31") && Catch::Contains("at byte"));
+        CHECK_THAT(report->notes[0],
+                   Catch::Matchers::ContainsSubstring("snapshot.31") && Catch::Matchers::ContainsSubstring("at byte"));
         check_tree(work.to, archived_trees()["standalone"]);
     }
     SECTION("transactions are missing between") {
-        const Work work("ensemble-truncated");
+        const ImportWork work("ensemble-truncated");
         spoil(work.file("snapshot.400000003"));
         const auto report = work.import();
         REQUIRE_FALSE(report);
         CHECK(report.error().code == ErrorKind::kDamaged);
-        CHECK_THAT(report.error().where, Catch::Contains("log.400000004") && Catch::Contains("missing"));
+        CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("log.400000004") &&
+                                             Catch::Matchers::ContainsSubstring("missing"));
         CHECK(work.untouched());
     }
     SECTION("the log ends before it") {
-        const Work work("ensemble-truncated");
+        const ImportWork work("ensemble-truncated");
         spoil(work.file("snapshot.400000003"));
         fs::remove(work.file("log.400000004"));
         const auto report = work.import();
         REQUIRE_FALSE(report);
-        CHECK_THAT(report.error().where, Catch::Contains("snapshot.400000003") && Catch::Contains("0x300000003"));
+        CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("snapshot.400000003") &&
+                                             Catch::Matchers::ContainsSubstring("0x300000003"));
         CHECK(work.untouched());
     }
 }
 
 TEST_CASE("a torn end of the log is told, and ends the history", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     auto bytes = read(work.file("log.32"));
     const auto padding = bytes.find_last_not_of('\0') + 1;
     bytes.resize(padding - 1);  // the last record has lost its end
@@ -199,34 +201,37 @@ TEST_CASE("a torn end of the log is told, and ends the history", "[server][impor
     REQUIRE(report);
     CHECK(report->zxid == Zxid{0x39});
     REQUIRE(report->notes.size() == 1);
-    CHECK_THAT(report->notes[0], Catch::Contains("log.32") && Catch::Contains("ends at byte"));
+    CHECK_THAT(report->notes[0],
+               Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("ends at byte"));
 }
 
 TEST_CASE("a damaged record is refused with its place", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     auto bytes = read(work.file("log.32"));
     bytes[40] = static_cast<char>(bytes[40] ^ 1);
     write(work.file("log.32"), bytes);
     const auto report = work.import();
     REQUIRE_FALSE(report);
     CHECK(report.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(report.error().where, Catch::Contains("log.32") && Catch::Contains("at byte 16"));
+    CHECK_THAT(report.error().where,
+               Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("at byte 16"));
     CHECK(work.untouched());
 }
 
 TEST_CASE("transactions that are missing are noticed", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     fs::remove(work.file("snapshot.31"));
     SECTION("at the end of a log that is not the last") { work.shorten("log.1", 0x30); }
     SECTION("a log of its own") { fs::remove(work.file("log.1")); }
     const auto report = work.import();
     REQUIRE_FALSE(report);
     CHECK(report.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(report.error().where, Catch::Contains("log.32") && Catch::Contains("missing"));
+    CHECK_THAT(report.error().where,
+               Catch::Matchers::ContainsSubstring("log.32") && Catch::Matchers::ContainsSubstring("missing"));
 }
 
 TEST_CASE("an empty last log is passed over", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     write(work.file("log.3b"), "");
     const auto report = work.import();
     REQUIRE(report);
@@ -235,7 +240,7 @@ TEST_CASE("an empty last log is passed over", "[server][import]") {
 }
 
 TEST_CASE("a tree with another digest than was logged is refused, unless it is asked for", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     std::vector<std::string> payloads;
     REQUIRE(storage::read_zookeeper_log(work.file("log.32"), [&](std::string_view payload) {
         payloads.emplace_back(payload);
@@ -248,7 +253,7 @@ TEST_CASE("a tree with another digest than was logged is refused, unless it is a
     work.rewrite("log.32", payloads);
     const auto refused = work.import();
     REQUIRE_FALSE(refused);
-    CHECK_THAT(refused.error().where, Catch::Contains("digest at 0x34"));
+    CHECK_THAT(refused.error().where, Catch::Matchers::ContainsSubstring("digest at 0x34"));
     CHECK(work.untouched());
     const auto report = work.import(false);
     REQUIRE(report);
@@ -257,7 +262,7 @@ TEST_CASE("a tree with another digest than was logged is refused, unless it is a
 }
 
 TEST_CASE("whatever byte of a small log is wrong, it is refused, told, or makes no difference", "[server][import]") {
-    const Work work("ensemble-truncated");
+    const ImportWork work("ensemble-truncated");
     const auto whole = read(work.file("log.400000004"));
     const auto end = whole.find_last_not_of('\0') + 1;
     std::size_t refused = 0;
@@ -271,7 +276,7 @@ TEST_CASE("whatever byte of a small log is wrong, it is refused, told, or makes 
         const auto report = work.import();
         if (!report) {
             ++refused;
-            CHECK_THAT(report.error().where, Catch::Contains("log.400000004"));
+            CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("log.400000004"));
             REQUIRE(work.untouched());
         } else if (!report->notes.empty()) {
             ++told;
@@ -287,7 +292,7 @@ TEST_CASE("whatever byte of a small log is wrong, it is refused, told, or makes 
 // --- epochs, sessions, and the directories ---------------------------------------------------------------------------
 
 TEST_CASE("epochs that cannot be are refused", "[server][import]") {
-    const Work work("ensemble-truncated");
+    const ImportWork work("ensemble-truncated");
     const std::string what = GENERATE("older than the log", "above the accepted one", "no number");
     CAPTURE(what);
     if (what == "older than the log") write(work.file("currentEpoch"), "3");
@@ -296,12 +301,12 @@ TEST_CASE("epochs that cannot be are refused", "[server][import]") {
     const auto report = work.import();
     REQUIRE_FALSE(report);
     CHECK(report.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(report.error().where, Catch::Contains("Epoch"));
+    CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("Epoch"));
     CHECK(work.untouched());
 }
 
 TEST_CASE("an epoch that a crash kept from its place counts", "[server][import]") {
-    const Work work("ensemble-truncated");
+    const ImportWork work("ensemble-truncated");
     write(work.file("currentEpoch"), "3");
     write(work.file("currentEpoch.tmp"), "4");
     const auto report = work.import();
@@ -310,7 +315,7 @@ TEST_CASE("an epoch that a crash kept from its place counts", "[server][import]"
 }
 
 TEST_CASE("ephemerals whose session is over by the end of the log go", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     // The log ends before the last sessions are opened again or closed: only the tree knows of what they own.
     auto writer = storage::ZookeeperSnapshotWriter::create(work.file("snapshot.3a"));
     REQUIRE(writer);
@@ -336,18 +341,19 @@ TEST_CASE("ephemerals whose session is over by the end of the log go", "[server]
     REQUIRE(report);
     CHECK(report->nodes == 2);
     REQUIRE(report->notes.size() == 1);
-    CHECK_THAT(report->notes[0], Catch::Contains("1 ephemeral"));
+    CHECK_THAT(report->notes[0], Catch::Matchers::ContainsSubstring("1 ephemeral"));
 }
 
 TEST_CASE("neither a target that holds anything nor a source that is none is taken", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     SECTION("the target is not empty") {
         fs::create_directories(work.to);
         write(work.to / "a-file", "");
         const auto report = work.import();
         REQUIRE_FALSE(report);
         CHECK(report.error().code == ErrorKind::kBadConfig);
-        CHECK_THAT(report.error().where, Catch::Contains("not empty") && Catch::Contains("a-file"));
+        CHECK_THAT(report.error().where,
+                   Catch::Matchers::ContainsSubstring("not empty") && Catch::Matchers::ContainsSubstring("a-file"));
     }
     SECTION("there is a data directory of zabd already") {
         REQUIRE(work.import());
@@ -367,12 +373,12 @@ TEST_CASE("neither a target that holds anything nor a source that is none is tak
         fs::remove(work.file("snapshot.31"));
         const auto report = work.import();
         REQUIRE_FALSE(report);
-        CHECK_THAT(report.error().where, Catch::Contains("no complete snapshot"));
+        CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("no complete snapshot"));
     }
 }
 
 TEST_CASE("what an attempt left that was cut short is no data directory, and no hindrance", "[server][import]") {
-    const Work work("standalone");
+    const ImportWork work("standalone");
     fs::create_directories(work.to / "unfinished" / "zabd");
     write(work.to / "unfinished" / "zabd" / "format", "version 2\n");
     REQUIRE(work.import());
@@ -380,7 +386,7 @@ TEST_CASE("what an attempt left that was cut short is no data directory, and no 
 }
 
 TEST_CASE("the sessions of a directory keep the passwords that ZooKeeper gave them", "[server][import]") {
-    const Work work("ensemble-truncated");
+    const ImportWork work("ensemble-truncated");
     REQUIRE(work.import());
     const auto found = opened(work.to);
     REQUIRE(found);
@@ -390,7 +396,7 @@ TEST_CASE("the sessions of a directory keep the passwords that ZooKeeper gave th
 
 TEST_CASE("what a member has logged is provisional until its ensemble confirms it", "[server][import]") {
     const std::string name = GENERATE("standalone", "ensemble-truncated");
-    const Work work(name);
+    const ImportWork work(name);
     REQUIRE(work.import());
     CHECK(opened(work.to)->hard_state.provisional == (name == "ensemble-truncated"));
 }

@@ -1,8 +1,7 @@
 #include "server/config/jvm_flags.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <fstream>
 #include <map>

@@ -4,8 +4,8 @@
 #include "server/config/derived_options.hpp"
 #include "server/config/effective_keys.hpp"
 #include "server/config/keys.hpp"
+#include "tests/catch.hpp"
 
-#include <catch2/catch.hpp>
 #include <unistd.h>
 
 #include <filesystem>
@@ -19,15 +19,15 @@ using Strings = std::vector<std::string>;
 
 namespace {
 
-constexpr auto kLeast = "dataDir=/d\nclientPort=2181\n";  // two lines
+constexpr auto kLeastKeys = "dataDir=/d\nclientPort=2181\n";  // two lines
 constexpr auto kToken = "0123456789abcdef";
 const std::string kHash = "bjkZ9W+M82HUZ9xb8/Oy4cmJGfg=";  // 28 characters, as each SHA-1 has
 
 Result<Config> parse(const std::string& more, const Overrides& overrides = {}) {
-    return parse_config(kLeast + more, "zoo.cfg", overrides);
+    return parse_config(kLeastKeys + more, "zoo.cfg", overrides);
 }
 
-Config parsed(const std::string& more, const Overrides& overrides = {}) {
+Config parsed_keys(const std::string& more, const Overrides& overrides = {}) {
     const auto config = parse(more, overrides);
     INFO((config ? "" : config.error().where));
     REQUIRE(config);
@@ -61,7 +61,7 @@ private:
 }  // namespace
 
 TEST_CASE("the endpoint is on by itself, for this machine alone and for reading", "[server][config]") {
-    const auto config = parsed("");
+    const auto config = parsed_keys("");
     CHECK(config.admin.enabled);
     CHECK(config.admin.address == "127.0.0.1");
     CHECK(config.admin.port == 8080);
@@ -89,14 +89,10 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {std::string("zabd.admin.readerToken=") + kToken,
          [](auto& got) { return got.admin.reader_token == kToken && got.admin.has_credentials(); }},
         {"zabd.admin.operators=" + users,
-         [](auto& got) {
-             return got.admin.operators == Strings{"ann:" + kHash, "bob:" + kHash};
-         }},
+         [](auto& got) { return got.admin.operators == Strings{"ann:" + kHash, "bob:" + kHash}; }},
         {"zabd.admin.readers=ann:" + kHash, [](auto& got) { return got.admin.readers == Strings{"ann:" + kHash}; }},
         {"zabd.admin.hosts=Zk1.Example, zk2",
-         [](auto& got) {
-             return got.admin.hosts == Strings{"zk1.example", "zk2"};
-         }},
+         [](auto& got) { return got.admin.hosts == Strings{"zk1.example", "zk2"}; }},
         {"zabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\nadmin.portUnification=true",
          [](auto& got) { return got.admin.tls && !got.admin.plain_too; }},
         {"admin.needClientAuth=true\nssl.keyStore.location=/k\nssl.trustStore.location=/apps\n"
@@ -124,7 +120,7 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
          [](auto& got) { return got.metrics.enabled && got.metrics.port == 7000 && got.metrics.address.empty(); }},
     }));
     CAPTURE(c.lines);
-    const auto config = parsed(c.lines);
+    const auto config = parsed_keys(c.lines);
     CHECK(c.holds(config));
     CHECK(config.warnings.empty());
 }
@@ -192,12 +188,13 @@ TEST_CASE("what is only worth a warning", "[server][config]") {
          "cross the network unencrypted. Set zabd.admin.tlsCertificate and zabd.admin.tlsKey"},
     }));
     CAPTURE(c.lines);
-    CHECK(parsed(c.lines).warnings == Strings{c.warning});
+    CHECK(parsed_keys(c.lines).warnings == Strings{c.warning});
 }
 
 TEST_CASE("a superDigest lets nobody read from other machines, which is worth a warning", "[server][config]") {
-    const auto config = parsed("admin.serverAddress=0.0.0.0\nzabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\n" +
-                               ("DigestAuthenticationProvider.superDigest=super:" + kHash));
+    const auto config =
+        parsed_keys("admin.serverAddress=0.0.0.0\nzabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\n" +
+                    ("DigestAuthenticationProvider.superDigest=super:" + kHash));
     CHECK(config.admin.reading_is_closed());
     CHECK(config.warnings ==
           Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so reading needs "
@@ -205,13 +202,13 @@ TEST_CASE("a superDigest lets nobody read from other machines, which is worth a 
 }
 
 TEST_CASE("an endpoint that is off may say what it wants", "[server][config]") {
-    CHECK(parsed("admin.enableServer=false\nadmin.serverAddress=0.0.0.0\nzabd.admin.tlsKey=/k").warnings.empty());
+    CHECK(parsed_keys("admin.enableServer=false\nadmin.serverAddress=0.0.0.0\nzabd.admin.tlsKey=/k").warnings.empty());
 }
 
 TEST_CASE("a token can have a file of its own", "[server][config]") {
     const TokenFile file{std::string(kToken) + "\n"};
     const auto line = "zabd.admin.operatorTokenFile=" + file.path().string();
-    const auto config = parsed(line);
+    const auto config = parsed_keys(line);
     CHECK(config.admin.operator_token == kToken);
     CHECK(config.warnings.empty());
     CHECK(setting(config, "zabd.admin.operatorToken").value == "***");
@@ -223,15 +220,15 @@ TEST_CASE("a token can have a file of its own", "[server][config]") {
     CHECK(twice.error().where.find("zabd.admin.operatorToken=*** sets the token a second time") != std::string::npos);
 
     std::filesystem::permissions(file.path(), std::filesystem::perms::others_read, std::filesystem::perm_options::add);
-    const auto open = parsed(line);
+    const auto open = parsed_keys(line);
     REQUIRE(open.warnings.size() == 1);
     CHECK(open.warnings[0].find("can be read by other users") != std::string::npos);
     CHECK(open.warnings[0].find(kToken) == std::string::npos);
 }
 
 TEST_CASE("what is in force is told with its source", "[server][config]") {
-    const auto config = parsed("tickTime=500\nzookeeper.maxCnxns=7\nmaxCnxns=8\nserver.1=a:1:2\nskipACL=yes",
-                               {.client_port = 2200, .client_address = {}, .data_dir = {}});
+    const auto config = parsed_keys("tickTime=500\nzookeeper.maxCnxns=7\nmaxCnxns=8\nserver.1=a:1:2\nskipACL=yes",
+                                    {.client_port = 2200, .client_address = {}, .data_dir = {}});
     struct Case {
         std::string key, value, source;
     };
@@ -257,9 +254,9 @@ TEST_CASE("what is in force is told with its source", "[server][config]") {
 
 TEST_CASE("secrets are told by no setting, warning or error", "[server][config]") {
     const auto config =
-        parsed(std::string("zabd.admin.operatorToken=") + kToken + "-o\nzabd.admin.readerToken=" + kToken +
-               "-r\nzabd.admin.operators=ann:" + kHash + "\nzabd.admin.readers=bob:" + kHash +
-               "\nDigestAuthenticationProvider.superDigest=super:" + kHash);
+        parsed_keys(std::string("zabd.admin.operatorToken=") + kToken + "-o\nzabd.admin.readerToken=" + kToken +
+                    "-r\nzabd.admin.operators=ann:" + kHash + "\nzabd.admin.readers=bob:" + kHash +
+                    "\nDigestAuthenticationProvider.superDigest=super:" + kHash);
     for (const auto& one : config.settings) {
         CAPTURE(one.key);
         CHECK(one.value.find(kToken) == std::string::npos);
@@ -312,14 +309,14 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "standaloneEnabled",
                                              "zabd.admin.operatorTokenFile",
                                              "zabd.admin.readerTokenFile"};
-    const auto config = parsed("");
+    const auto config = parsed_keys("");
     for (const auto& key : config_keys()) {
         if (key.apply == nullptr || key.name.ends_with('*') || without.contains(key.name)) continue;
         CAPTURE(key.name);
         CHECK_FALSE(setting(config, std::string(key.name)).source.empty());
     }
-    const auto given =
-        parsed("peerType=participant\ninitLimit=5\nsyncLimit=2\nquorumListenOnAllIPs=true\nstandaloneEnabled=true");
+    const auto given = parsed_keys(
+        "peerType=participant\ninitLimit=5\nsyncLimit=2\nquorumListenOnAllIPs=true\nstandaloneEnabled=true");
     for (const auto& key : {"peerType", "initLimit", "syncLimit", "quorumListenOnAllIPs", "standaloneEnabled"}) {
         CHECK(setting(given, key).source.starts_with("zoo.cfg:"));
     }

@@ -1,6 +1,6 @@
 #include "server/line_limit.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace std::chrono_literals;
 using namespace zabd;

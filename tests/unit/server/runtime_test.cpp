@@ -1,5 +1,6 @@
 #include "server/runtime.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/connect.hpp"
 #include "wire/requests.hpp"
@@ -8,7 +9,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
-#include <catch2/catch.hpp>
 #include <spdlog/spdlog.h>
 
 #include <map>

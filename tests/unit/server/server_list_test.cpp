@@ -1,9 +1,8 @@
 #include "server/config/server_list.hpp"
 
 #include "server/config/config.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <filesystem>
 #include <fstream>

@@ -1,6 +1,7 @@
 #include "server/snapshot_reader.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
+
 #include <spdlog/spdlog.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "server/storage_progress.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using namespace zabd;
 using namespace zabd::server;

@@ -1,9 +1,9 @@
 #include "server/storage_shell.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
 #include <boost/asio/io_context.hpp>
-#include <catch2/catch.hpp>
 #include <spdlog/spdlog.h>
 
 #include <chrono>

@@ -3,9 +3,9 @@
 
 #include "server/restore.hpp"
 #include "storage/recovery.hpp"
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include <filesystem>

@@ -1,6 +1,6 @@
 #include "session/credentials.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <cstdint>
 #include <numeric>

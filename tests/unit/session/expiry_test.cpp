@@ -1,6 +1,6 @@
 #include "session/expiry.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,6 @@
 #include "session/table.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <map>
 

@@ -1,6 +1,5 @@
 #include "storage/checkpoint/format.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <cstdint>
 #include <string>

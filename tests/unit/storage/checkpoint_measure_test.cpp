@@ -3,9 +3,9 @@
 //     build/release/tests/unit/zabd_unit_storage '[measure]'
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <malloc.h>
 #include <pthread.h>
@@ -62,7 +62,7 @@ double written_mib() {
     return sectors * 512 / (1 << 20);
 }
 
-NodeImage image_of(std::uint64_t id, std::uint64_t zxid) {
+NodeImage measured_image(std::uint64_t id, std::uint64_t zxid) {
     NodeImage image;
     image.record.id = NodeId{id};
     image.record.parent = id == 1 ? NodeId::kNone : NodeId::kRoot;
@@ -90,7 +90,7 @@ public:
         for (std::size_t n = 0; n < ids.size();) {
             StateImages images;
             for (const auto end = std::min(ids.size(), n + kAtOnce); n < end; ++n) {
-                images.nodes.push_back(image_of(ids[n], ++zxid_));
+                images.nodes.push_back(measured_image(ids[n], ++zxid_));
                 if (created) images.nodes.push_back(root_);
                 next_node_ = std::max(next_node_, ids[n] + 1);
             }
@@ -144,7 +144,7 @@ private:
     std::unique_ptr<LmdbStore> store_;
     PendingImages pending_{Zxid{}};
     NodeImage root_ = [] {
-        auto image = image_of(1, 1);
+        auto image = measured_image(1, 1);
         image.data_changed = false;
         return image;
     }();

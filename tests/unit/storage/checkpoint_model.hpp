@@ -4,8 +4,7 @@
 
 #include "base/state_images.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,11 +1,10 @@
 #include "storage/checkpoint/checkpoint.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <atomic>
@@ -23,7 +22,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 using namespace std::chrono_literals;
 
 namespace {
@@ -265,7 +264,7 @@ TEST_CASE("S-12: the checkpoint of another data directory is refused", "[storage
     options.identity = 2;
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, Contains("belongs to another data directory"));
+    CHECK_THAT(loaded.error.where, ContainsSubstring("belongs to another data directory"));
 }
 
 TEST_CASE("S-22: a flipped bit in a record is told by its checksum", "[storage][checkpoint]") {
@@ -280,8 +279,9 @@ TEST_CASE("S-22: a flipped bit in a record is told by its checksum", "[storage][
     write_file(file, content);
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, Contains(file.string()) && Contains("at byte ") &&
-                                       Contains("id 2 fails its checksum") && Contains("restore a backup"));
+    CHECK_THAT(loaded.error.where, ContainsSubstring(file.string()) && ContainsSubstring("at byte ") &&
+                                       ContainsSubstring("id 2 fails its checksum") &&
+                                       ContainsSubstring("restore a backup"));
 }
 
 TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[storage][checkpoint]") {
@@ -295,7 +295,7 @@ TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[stor
     SECTION("cut short") { std::filesystem::resize_file(file, std::filesystem::file_size(file) / 2); }
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, Contains(file.string()));
+    CHECK_THAT(loaded.error.where, ContainsSubstring(file.string()));
 }
 
 TEST_CASE("S-11 S-22: a page that rots is refused or means nothing, and is never read as something else",
@@ -337,7 +337,7 @@ TEST_CASE("S-11 S-22: a page that rots is refused or means nothing, and is never
             ::_exit(!loaded.checkpoint ? 1 : loaded.model == models[loaded.summary.zxid] ? 0 : 2);
         });
         CAPTURE(round, kind, page, ending.exit_code, ending.signal, ending.said);
-        if (ending.signal == SIGABRT) CHECK_THAT(ending.said, Contains("checkpoint"));
+        if (ending.signal == SIGABRT) CHECK_THAT(ending.said, ContainsSubstring("checkpoint"));
         CHECK((ending.signal == SIGABRT || ending.exit_code == 0 || ending.exit_code == 1));
         refused += ending.exit_code != 0;
     }
@@ -422,7 +422,8 @@ TEST_CASE("S-25: a commit that fails stops the server, and the batch before it i
         loaded.checkpoint->stop();
     });
     CHECK(ending.signal == SIGABRT);
-    CHECK_THAT(ending.said, Contains("checkpoint: " + directory.path().string()) && Contains("this server stops"));
+    CHECK_THAT(ending.said,
+               ContainsSubstring("checkpoint: " + directory.path().string()) && ContainsSubstring("this server stops"));
     const auto loaded = load(options);
     INFO(loaded.error.where);
     CHECK(loaded.summary.zxid == Zxid::of(0, 1));
@@ -443,7 +444,7 @@ TEST_CASE("S-22: a checkpoint without its head, or with another's, is refused", 
     SECTION("another file") { write_file(head, "something else"); }
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, Contains("its file head") && Contains("restore a backup"));
+    CHECK_THAT(loaded.error.where, ContainsSubstring("its file head") && ContainsSubstring("restore a backup"));
 }
 
 TEST_CASE("S-22: what LMDB's first pages say does not count", "[storage][checkpoint]") {

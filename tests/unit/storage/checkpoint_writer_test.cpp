@@ -1,6 +1,5 @@
 #include "storage/checkpoint/writer.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <functional>
 #include <optional>

@@ -2,10 +2,10 @@
 
 #include "storage/disk/file.hpp"
 #include "storage/hard_state.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
 #include <sys/stat.h>
 
 #include <fstream>
@@ -13,12 +13,12 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 namespace fs = std::filesystem;
 
 namespace {
 
-void write_file(const fs::path& path, const std::string& content) {
+void put_file(const fs::path& path, const std::string& content) {
     fs::create_directories(path.parent_path());
     std::ofstream(path) << content;
 }
@@ -67,7 +67,7 @@ TEST_CASE("two data directories have nothing in common", "[storage][data_dir]") 
 TEST_CASE("the secret is for the owner alone", "[storage][data_dir]") {
     const TemporaryDirectory directory;
     REQUIRE(DataDir::open(directory.path(), directory.path()));
-    struct stat status {};
+    struct stat status{};
     REQUIRE(::stat((directory.path() / "zabd" / "hard-state").c_str(), &status) == 0);
     CHECK((status.st_mode & 0777) == 0600);
 }
@@ -80,7 +80,7 @@ TEST_CASE("S-27: a second process is refused, and told who holds the directory",
         const auto second = DataDir::open(directory.path(), directory.path());
         REQUIRE_FALSE(second);
         CHECK(second.error().code == ErrorKind::kInUse);
-        CHECK_THAT(second.error().where, Contains("in use by process " + std::to_string(::getpid())));
+        CHECK_THAT(second.error().where, ContainsSubstring("in use by process " + std::to_string(::getpid())));
         const auto ending = run_forked([&] {
             const auto other = DataDir::open(directory.path(), directory.path());
             ::_exit(!other && other.error().code == ErrorKind::kInUse ? 5 : 6);
@@ -93,15 +93,16 @@ TEST_CASE("S-27: a second process is refused, and told who holds the directory",
 TEST_CASE("a directory with ZooKeeper's own files is refused and left as it is", "[storage][data_dir]") {
     const TemporaryDirectory directory;
     const TemporaryDirectory other;
-    write_file(directory.path() / "version-2" / "snapshot.0", "ZKSN");
+    put_file(directory.path() / "version-2" / "snapshot.0", "ZKSN");
     const bool as_log = GENERATE(false, true);
     CAPTURE(as_log);
     const auto opened =
         as_log ? DataDir::open(other.path(), directory.path()) : DataDir::open(directory.path(), directory.path());
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == ErrorKind::kUnsupported);
-    CHECK_THAT(opened.error().where, Contains(directory.path().string()) && Contains("Apache ZooKeeper") &&
-                                         Contains("choose another dataDir"));
+    CHECK_THAT(opened.error().where, ContainsSubstring(directory.path().string()) &&
+                                         ContainsSubstring("Apache ZooKeeper") &&
+                                         ContainsSubstring("choose another dataDir"));
     CHECK_FALSE(fs::exists(directory.path() / "zabd"));
     CHECK_FALSE(fs::exists(other.path() / "zabd"));
 }
@@ -123,11 +124,12 @@ TEST_CASE("a format that is not ours is refused", "[storage][data_dir]") {
     }));
     CAPTURE(c.name);
     const TemporaryDirectory directory;
-    write_file(directory.path() / "zabd" / "format", c.format);
+    put_file(directory.path() / "zabd" / "format", c.format);
     const auto opened = DataDir::open(directory.path(), directory.path());
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == c.code);
-    CHECK_THAT(opened.error().where, Contains((directory.path() / "zabd" / "format").string()) && Contains(c.says));
+    CHECK_THAT(opened.error().where,
+               ContainsSubstring((directory.path() / "zabd" / "format").string()) && ContainsSubstring(c.says));
 }
 
 TEST_CASE("S-12: directories that do not belong together are told", "[storage][data_dir]") {
@@ -142,28 +144,30 @@ TEST_CASE("S-12: directories that do not belong together are told", "[storage][d
     }
     REQUIRE(DataDir::open(state, log));
 
-    SECTION("swapped") { CHECK_THAT(DataDir::open(log, state).error().where, Contains("swapped?")); }
+    SECTION("swapped") { CHECK_THAT(DataDir::open(log, state).error().where, ContainsSubstring("swapped?")); }
     SECTION("the log's disk is not mounted") {
         fs::remove_all(log);
         const auto opened = DataDir::open(state, log);
         CHECK(opened.error().code == ErrorKind::kDamaged);
-        CHECK_THAT(opened.error().where, Contains("Is its disk mounted?"));
+        CHECK_THAT(opened.error().where, ContainsSubstring("Is its disk mounted?"));
     }
     SECTION("dataLogDir was dropped from the configuration") {
-        CHECK_THAT(DataDir::open(state, state).error().where, Contains("its log is in another directory"));
+        CHECK_THAT(DataDir::open(state, state).error().where, ContainsSubstring("its log is in another directory"));
     }
     SECTION("dataLogDir was added to the configuration") {
         REQUIRE(DataDir::open(top.path() / "one", top.path() / "one"));
         CHECK_THAT(DataDir::open(top.path() / "one", top.path() / "new").error().where,
-                   Contains("holds its log itself"));
+                   ContainsSubstring("holds its log itself"));
     }
     SECTION("the log of another server") {
         REQUIRE(DataDir::open(top.path() / "state2", top.path() / "log2"));
-        CHECK_THAT(DataDir::open(state, top.path() / "log2").error().where, Contains("belongs to another server"));
+        CHECK_THAT(DataDir::open(state, top.path() / "log2").error().where,
+                   ContainsSubstring("belongs to another server"));
     }
     SECTION("a fresh data directory beside a log that is in use") {
-        write_file(log / "zabd" / "log" / "0000000000000001.log", "");
-        CHECK_THAT(DataDir::open(top.path() / "fresh", log).error().where, Contains("log of another directory"));
+        put_file(log / "zabd" / "log" / "0000000000000001.log", "");
+        CHECK_THAT(DataDir::open(top.path() / "fresh", log).error().where,
+                   ContainsSubstring("log of another directory"));
     }
     SECTION("a crash left the log directory's format alone") {
         fs::remove_all(state);
@@ -184,10 +188,10 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
     REQUIRE((*directory)->make_generation(12));
     CHECK(fs::is_directory(log / "zabd" / "log.12"));
     CHECK(fs::is_directory(state / "zabd" / "checkpoint.12"));
-    write_file(state / "zabd" / "log.old" / "kept", "");
-    write_file(state / "zabd" / "checkpoint.012" / "kept", "");
-    write_file(state / "zabd" / "quarantine-1" / "kept", "");
-    write_file(log / "zabd" / "log" / "0000000000000001.log", "");
+    put_file(state / "zabd" / "log.old" / "kept", "");
+    put_file(state / "zabd" / "checkpoint.012" / "kept", "");
+    put_file(state / "zabd" / "quarantine-1" / "kept", "");
+    put_file(log / "zabd" / "log" / "0000000000000001.log", "");
 
     REQUIRE((*directory)->remove_other_generations(12));
     CHECK_FALSE(fs::exists(log / "zabd" / "log"));
@@ -208,9 +212,9 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
 
 TEST_CASE("a directory that cannot be made is an error with its name", "[storage][data_dir]") {
     const TemporaryDirectory directory;
-    write_file(directory.path() / "file", "");
+    put_file(directory.path() / "file", "");
     const auto root = directory.path() / "file" / "below";
     const auto opened = DataDir::open(root, root);
     REQUIRE_FALSE(opened);
-    CHECK_THAT(opened.error().where, Contains("file"));
+    CHECK_THAT(opened.error().where, ContainsSubstring("file"));
 }

@@ -1,8 +1,8 @@
 #include "storage/disk/file.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -10,7 +10,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 TEST_CASE("S-16: writes and reads are whole, at any offset", "[storage][file]") {
     const TemporaryDirectory directory;
@@ -47,7 +47,7 @@ TEST_CASE("a secret file is for its owner alone", "[storage][file]") {
     const TemporaryDirectory directory;
     const auto path = directory.path() / "file";
     REQUIRE(replace_file(real_file_system(), path, "secret", true));
-    struct stat status {};
+    struct stat status{};
     REQUIRE(::stat(path.c_str(), &status) == 0);
     CHECK((status.st_mode & 0777) == 0600);
 }
@@ -58,10 +58,10 @@ TEST_CASE("errors name the file, the call and the reason", "[storage][file]") {
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == ErrorKind::kIo);
     CHECK(opened.error().where == "/nowhere/file: cannot open: No such file or directory");
-    CHECK_THAT(files.list("/nowhere").error().where, Contains("/nowhere: cannot list"));
-    CHECK_THAT(files.remove("/nowhere/file").error().where, Contains("cannot remove"));
-    CHECK_THAT(files.rename("/nowhere/a", "/nowhere/b").error().where, Contains("/nowhere/a: cannot rename"));
-    CHECK_THAT(files.sync_directory("/nowhere").error().where, Contains("/nowhere"));
+    CHECK_THAT(files.list("/nowhere").error().where, ContainsSubstring("/nowhere: cannot list"));
+    CHECK_THAT(files.remove("/nowhere/file").error().where, ContainsSubstring("cannot remove"));
+    CHECK_THAT(files.rename("/nowhere/a", "/nowhere/b").error().where, ContainsSubstring("/nowhere/a: cannot rename"));
+    CHECK_THAT(files.sync_directory("/nowhere").error().where, ContainsSubstring("/nowhere"));
 }
 
 TEST_CASE("S-14: a full disk and a full quota are told apart from other errors", "[storage][file]") {

@@ -1,10 +1,9 @@
 #include "storage/hard_state.hpp"
 
 #include "storage/hard_state_writer.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <csignal>
 #include <future>
@@ -13,7 +12,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 using namespace std::chrono_literals;
 
 namespace {
@@ -115,7 +114,7 @@ TEST_CASE("Z-16: with one slot damaged the other counts, with both it is an erro
     const auto opened = HardStateFile::open(files, kPath, state_of(0));
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(opened.error().where, Contains(kPath.string()) && Contains("Restore"));
+    CHECK_THAT(opened.error().where, ContainsSubstring(kPath.string()) && ContainsSubstring("Restore"));
 }
 
 TEST_CASE("Z-15: a hard state that should be there is not made anew", "[storage][hard_state]") {
@@ -203,5 +202,5 @@ TEST_CASE("S-01: a hard state that is not saved stops the server", "[storage][ha
         saved.get_future().wait();
     });
     CHECK(ending.signal == SIGABRT);
-    CHECK_THAT(ending.said, Contains("hard state: the disk failed") && Contains("this server stops"));
+    CHECK_THAT(ending.said, ContainsSubstring("hard state: the disk failed") && ContainsSubstring("this server stops"));
 }

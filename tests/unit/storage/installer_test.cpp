@@ -1,11 +1,10 @@
 #include "storage/installer.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/stored_server.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <cerrno>
 #include <future>
@@ -20,7 +19,7 @@ namespace {
 constexpr auto kSnapshotZxid = Zxid::of(2, 50);
 constexpr std::uint64_t kSnapshotNodes = 20;
 
-StorageOptions options_for(const fs::path& root) {
+StorageOptions installer_options(const fs::path& root) {
     return {.data_root = root, .log_root = {}, .segment_bytes = 64 << 10, .retain_bytes = 0};
 }
 
@@ -53,7 +52,7 @@ std::set<std::string> names_in(const fs::path& directory) {
 
 TEST_CASE("a snapshot takes the place of log and checkpoint", "[storage][install]") {
     const TemporaryDirectory directory;
-    const auto options = options_for(directory.path());
+    const auto options = installer_options(directory.path());
     make_server(options, 9, 5);
     {
         StoredServer server(options);
@@ -80,7 +79,7 @@ TEST_CASE("a snapshot takes the place of log and checkpoint", "[storage][install
 
 TEST_CASE("one snapshot after the other can be installed, also in one life", "[storage][install]") {
     const TemporaryDirectory directory;
-    const auto options = options_for(directory.path());
+    const auto options = installer_options(directory.path());
     make_server(options, 9, 5);
     for (std::uint64_t life = 0; life < 2; ++life) {
         StoredServer server(options);
@@ -98,7 +97,7 @@ TEST_CASE("one snapshot after the other can be installed, also in one life", "[s
 
 TEST_CASE("Z-12: a snapshot that broke off leaves nothing behind", "[storage][install]") {
     const TemporaryDirectory directory;
-    const auto options = options_for(directory.path());
+    const auto options = installer_options(directory.path());
     make_server(options, 9, 5);
     const bool dropped = GENERATE(false, true);
     CAPTURE(dropped);
@@ -124,7 +123,7 @@ TEST_CASE("Z-12: a snapshot that broke off leaves nothing behind", "[storage][in
 
 TEST_CASE("S-14: a snapshot waits for a full disk, or is given up", "[storage][install]") {
     const TemporaryDirectory directory;
-    const auto options = options_for(directory.path());
+    const auto options = installer_options(directory.path());
     make_server(options, 9, 5);
     StoredServer server(options);
     server.start();
@@ -142,13 +141,13 @@ TEST_CASE("S-14: a snapshot waits for a full disk, or is given up", "[storage][i
 TEST_CASE("Z-12 Z-16: killed at any call of the disk, an install leaves the old state or the new one",
           "[storage][install]") {
     const TemporaryDirectory top;
-    make_server(options_for(top.path() / "made"), 9, 5);
+    make_server(installer_options(top.path() / "made"), 9, 5);
     std::uint64_t call = 1;
     bool old_seen = false;
     bool new_seen = false;
     for (int exit_code = DiskCalls::kKilled; exit_code == DiskCalls::kKilled; ++call) {
         CAPTURE(call);
-        const auto options = options_for(top.path() / "copy");
+        const auto options = installer_options(top.path() / "copy");
         fs::remove_all(options.data_root);
         fs::copy(top.path() / "made", options.data_root, fs::copy_options::recursive);
         const auto ending = run_forked([&] {

@@ -6,11 +6,11 @@
 //           in one step.
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <unistd.h>
 

@@ -3,12 +3,12 @@
 #include "storage/checkpoint/lmdb_environment.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
 #include <fcntl.h>
 #include <lmdb.h>
 #include <sys/stat.h>
@@ -24,7 +24,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
@@ -93,7 +93,7 @@ struct FileSize {
     std::uint64_t allocated = 0;
 };
 FileSize size_of(const std::filesystem::path& file) {
-    struct stat status {};
+    struct stat status{};
     REQUIRE(::stat(file.c_str(), &status) == 0);
     return {static_cast<std::uint64_t>(status.st_size), static_cast<std::uint64_t>(status.st_blocks) * 512};
 }
@@ -166,7 +166,7 @@ TEST_CASE("S-14 S-25: a disk that fills while the file is extended changes nothi
             const auto committed = tried.set(1, 2000, 1000);
             REQUIRE_FALSE(committed);
             CHECK(committed.error().code == ErrorKind::kNoSpace);
-            CHECK_THAT(committed.error().where, Contains("data.mdb") && Contains("extend"));
+            CHECK_THAT(committed.error().where, ContainsSubstring("data.mdb") && ContainsSubstring("extend"));
         }
         CHECK(size_of(directory.path() / "data.mdb").bytes == before.bytes);
         // What fits needs no more room.
@@ -334,7 +334,7 @@ TEST_CASE("S-21: a child process cannot write, and its end changes nothing", "[s
     REQUIRE(tried.set(1, 10, 100));
     const auto ending = run_forked([&] { (void)tried.set(1, 10, 200); });
     CHECK(ending.signal == SIGABRT);
-    CHECK_THAT(ending.said, Contains("used after a fork"));
+    CHECK_THAT(ending.said, ContainsSubstring("used after a fork"));
     CHECK(run_forked([&] { tried.store.reset(); }).exit_code == 0);
     REQUIRE(tried.set(1, 10, 300));
     tried.store.reset();
@@ -358,9 +358,7 @@ TEST_CASE("S-21: no descriptor of it goes to another program", "[storage][lmdb]"
 }
 
 template <class Take>
-concept CanBeRead = requires(const LmdbScan& scan, Take take) {
-    scan.read(take);
-};
+concept CanBeRead = requires(const LmdbScan& scan, Take take) { scan.read(take); };
 
 TEST_CASE("S-24: what points into the map cannot be kept", "[storage][lmdb]") {
     using View = std::string_view;

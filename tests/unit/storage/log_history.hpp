@@ -3,9 +3,8 @@
 #pragma once
 
 #include "storage/log/segments.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <memory>
@@ -72,9 +71,7 @@ inline OpenedLog open_segments(const LogOptions& options, Zxid after = {}) {
     OpenedLog opened;
     auto log = LogSegments::open(
         options, after,
-        [&](const LogRecord& record) {
-            opened.seen.push_back({record.zxid, std::string(record.txn.view())});
-        },
+        [&](const LogRecord& record) { opened.seen.push_back({record.zxid, std::string(record.txn.view())}); },
         opened.scan);
     if (log) {
         opened.log = std::move(*log);

@@ -1,10 +1,9 @@
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
 #include "storage/log/segments.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/log_history.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <condition_variable>
 #include <future>
@@ -14,7 +13,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
@@ -49,8 +48,7 @@ private:
 
 std::unique_ptr<Log> open_log(const LogOptions& options) {
     LogScan scan;
-    auto log = Log::open(
-        options, {}, [](const LogRecord&) {}, scan);
+    auto log = Log::open(options, {}, [](const LogRecord&) {}, scan);
     REQUIRE(log);
     return std::move(*log);
 }
@@ -152,7 +150,7 @@ TEST_CASE("S-15: damage that a read meets is told with file and offset", "[stora
     files.put("/log/0000000000000001.log", content);
     CHECK(read(*log, {}).empty());
     CHECK(log->figures().reads_failed == 1);
-    CHECK_THAT(log->figures().read_error, Contains("/log/0000000000000001.log: damaged at byte 4160"));
+    CHECK_THAT(log->figures().read_error, ContainsSubstring("/log/0000000000000001.log: damaged at byte 4160"));
 }
 
 TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was read is let go", "[storage][log]") {

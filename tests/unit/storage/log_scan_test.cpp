@@ -1,17 +1,16 @@
 #include "storage/log/scan.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
-constexpr std::uint64_t kIdentity = 0x1122'3344'5566'7788;
+constexpr std::uint64_t kScannedIdentity = 0x1122'3344'5566'7788;
 constexpr std::uint64_t kSegmentBytes = 64 << 10;
 
 struct Batch {
@@ -22,7 +21,7 @@ struct Batch {
 /// A segment as the writer leaves it: each batch is durable before the next one begins.
 class SegmentBuilder {
 public:
-    explicit SegmentBuilder(SegmentId id = {kIdentity, 1}, bool recycled = false) : id_(id) {
+    explicit SegmentBuilder(SegmentId id = {kScannedIdentity, 1}, bool recycled = false) : id_(id) {
         content_ = encode_segment_header({.id = id, .recycled = recycled});
         content_.resize(kSegmentBytes);
     }
@@ -46,7 +45,7 @@ public:
     std::string content_;
     std::vector<std::uint64_t> offsets_;  // of the batches
     std::uint64_t offset_ = kBlockBytes;
-    LogPosition position_ = log_origin(kIdentity);
+    LogPosition position_ = log_origin(kScannedIdentity);
 
 private:
     SegmentId id_;
@@ -75,7 +74,7 @@ struct Scanned {
     Result<SegmentScan> result;
 };
 
-Scanned scan(std::string_view content, SegmentId id = {kIdentity, 1}) {
+Scanned scan(std::string_view content, SegmentId id = {kScannedIdentity, 1}) {
     Scanned scanned{.txns = {}, .zxids = {}, .result = {}};
     scanned.result = scan_segment(content, id, std::nullopt, "FILE", [&](const RecordView& record) {
         scanned.txns.emplace_back(record.txn);
@@ -94,7 +93,7 @@ TEST_CASE("a segment's records come back as they were written", "[storage][log]"
           std::vector<std::string>{"first", "second", std::string(5000, 'x'), "fourth", "fifth", "sixth", ""});
     CHECK(scanned.zxids.front() == Zxid::of(0, 1));
     CHECK(scanned.zxids.back() == Zxid::of(0, 7));
-    CHECK(scanned.result->begin == log_origin(kIdentity));
+    CHECK(scanned.result->begin == log_origin(kScannedIdentity));
     CHECK(scanned.result->end == segment.position_);
     CHECK(scanned.result->end_offset == segment.offset_);
     CHECK(scanned.result->torn_bytes == 0);
@@ -218,7 +217,8 @@ TEST_CASE("S-06 S-07: a byte flipped in a batch that a later one names durable i
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
     CHECK(scanned.result.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(scanned.result.error().where, Contains("FILE: damaged at byte " + std::to_string(c.reported) + ":"));
+    CHECK_THAT(scanned.result.error().where,
+               ContainsSubstring("FILE: damaged at byte " + std::to_string(c.reported) + ":"));
 }
 
 TEST_CASE("S-06: zeros in the middle are damage, not the end", "[storage][log]") {
@@ -227,7 +227,7 @@ TEST_CASE("S-06: zeros in the middle are damage, not the end", "[storage][log]")
     content.replace(second, 4096, 4096, '\0');
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, Contains("damaged at byte " + std::to_string(second)));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte " + std::to_string(second)));
 }
 
 TEST_CASE("S-07: an empty batch at the end makes a flip in the one before it damage", "[storage][log]") {
@@ -247,7 +247,7 @@ TEST_CASE("S-07: an empty batch that rots is damage, not the end of what follows
     segment.content_[empty + 30] ^= 1;
     const auto scanned = scan(segment.content_);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, Contains("damaged at byte " + std::to_string(empty)));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte " + std::to_string(empty)));
 }
 
 TEST_CASE("S-10: a batch at another place, of another segment or another log is not read", "[storage][log]") {
@@ -262,12 +262,12 @@ TEST_CASE("S-10: a batch at another place, of another segment or another log is 
         CHECK(scanned.result->end_offset == last);
     }
     SECTION("of another segment") {
-        const auto scanned = scan(segment.content_, {kIdentity, 2});
+        const auto scanned = scan(segment.content_, {kScannedIdentity, 2});
         CHECK_FALSE(scanned.result);
     }
     SECTION("of another log") {
-        const auto scanned = scan(segment.content_, {kIdentity + 1, 1});
-        CHECK_THAT(scanned.result.error().where, Contains("belongs to another data directory"));
+        const auto scanned = scan(segment.content_, {kScannedIdentity + 1, 1});
+        CHECK_THAT(scanned.result.error().where, ContainsSubstring("belongs to another data directory"));
     }
 }
 
@@ -278,16 +278,16 @@ TEST_CASE("S-10: a stale batch with the right place and the wrong history is dam
     content.replace(kBlockBytes, 4096, stale.content_, kBlockBytes, 4096);
     const auto scanned = scan(content);
     REQUIRE_FALSE(scanned.result);
-    CHECK_THAT(scanned.result.error().where, Contains("damaged at byte 8192"));
+    CHECK_THAT(scanned.result.error().where, ContainsSubstring("damaged at byte 8192"));
 }
 
 TEST_CASE("S-07: what a recycled segment has left of its earlier life is no history", "[storage][log]") {
     const auto earlier = three_batches();
-    SegmentBuilder segment({kIdentity, 4}, true);
+    SegmentBuilder segment({kScannedIdentity, 4}, true);
     segment.add({Zxid::of(0, 1), {"new"}});
     auto content = earlier.content_;
     content.replace(0, 2 * kBlockBytes, segment.content_, 0, 2 * kBlockBytes);
-    const auto scanned = scan(content, {kIdentity, 4});
+    const auto scanned = scan(content, {kScannedIdentity, 4});
     REQUIRE(scanned.result);
     CHECK(scanned.txns == std::vector<std::string>{"new"});
     CHECK(scanned.result->torn_bytes == 0);

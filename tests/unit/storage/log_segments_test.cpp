@@ -1,7 +1,6 @@
 #include "storage/log/segments.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <limits>
 #include <random>
@@ -10,17 +9,17 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
 const std::filesystem::path kDirectory = "/log";
-constexpr std::uint64_t kIdentity = 42;
+constexpr std::uint64_t kSegmentsIdentity = 42;
 
-LogOptions options_for(MemoryFileSystem& files, std::size_t segment_bytes = 32 << 10) {
+LogOptions segment_options(MemoryFileSystem& files, std::size_t segment_bytes = 32 << 10) {
     return {.directory = kDirectory,
             .segment_bytes = segment_bytes,
-            .identity = kIdentity,
+            .identity = kSegmentsIdentity,
             .retain_bytes = 0,
             .files = &files};
 }
@@ -43,10 +42,9 @@ struct Opened {
     Error error;
 };
 
-Opened open_log(const LogOptions& options, Zxid after = {}) {
+Opened open_and_replay(const LogOptions& options, Zxid after = {}) {
     Opened opened;
-    auto log = LogSegments::open(
-        options, after, [&](LogRecord record) { opened.seen.push_back(record); }, opened.scan);
+    auto log = LogSegments::open(options, after, [&](LogRecord record) { opened.seen.push_back(record); }, opened.scan);
     if (log) {
         opened.log = std::move(*log);
     } else {
@@ -83,66 +81,66 @@ void fill(LogSegments& log, MemoryFileSystem& files, Counter first, Counter last
 
 TEST_CASE("a log goes on where it ended, across segments", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    fill(*open_log(options).log, files, 1, 140);
+    const auto options = segment_options(files);
+    fill(*open_and_replay(options).log, files, 1, 140);
     CHECK(files.paths().size() > 2);
-    auto again = open_log(options);
+    auto again = open_and_replay(options);
     REQUIRE(again.log);
     check_records(again.seen, 1, 140);
     CHECK(again.scan.zxid_last == Zxid::of(0, 140));
     fill(*again.log, files, 141, 200);
-    check_records(open_log(options).seen, 1, 200);
-    check_records(open_log(options, Zxid::of(0, 160)).seen, 161, 200);
+    check_records(open_and_replay(options).seen, 1, 200);
+    check_records(open_and_replay(options, Zxid::of(0, 160)).seen, 161, 200);
 }
 
 TEST_CASE("an epoch's first zxid follows the last of the epoch before", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = segment_options(files);
     {
-        const auto opened = open_log(options);
+        const auto opened = open_and_replay(options);
         REQUIRE(opened.log->append(records(1, 3)));
         REQUIRE(append(*opened.log, files, records(1, 2, 5)));
     }
-    const auto again = open_log(options, Zxid::of(0, 2));
+    const auto again = open_and_replay(options, Zxid::of(0, 2));
     REQUIRE(again.seen.size() == 3);
     CHECK(again.seen.back().zxid == Zxid::of(5, 2));
 }
 
 TEST_CASE("a record longer than a segment is kept whole", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files, 16 << 10);
+    const auto options = segment_options(files, 16 << 10);
     const std::string big(200'000, 'b');
-    const auto opened = open_log(options);
+    const auto opened = open_and_replay(options);
     REQUIRE(opened.log->append(records(1, 1)));
     REQUIRE(append(*opened.log, files, {{Zxid::of(0, 2), Bytes::copy_of(big)}}));
     REQUIRE(append(*opened.log, files, records(3, 3)));
-    const auto again = open_log(options);
+    const auto again = open_and_replay(options);
     REQUIRE(again.seen.size() == 3);
     CHECK(again.seen[1].txn.view() == big);
 }
 
 TEST_CASE("a torn tail is cut durably", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    fill(*open_log(options).log, files, 1, 7);
+    const auto options = segment_options(files);
+    fill(*open_and_replay(options).log, files, 1, 7);
     const auto path = kDirectory / segment_name(1);
     const auto whole = files.content(path);
-    REQUIRE(open_log(options).log->append(records(8, 20)));
+    REQUIRE(open_and_replay(options).log->append(records(8, 20)));
     auto torn = files.content(path);
     torn[torn.find_last_not_of('\0')] ^= 1;
     files.put(path, torn);
 
-    const auto cut = open_log(options);
+    const auto cut = open_and_replay(options);
     check_records(cut.seen, 1, 7);
     CHECK(cut.scan.torn_bytes > 0);
     CHECK(files.content(path) == whole);
-    CHECK(open_log(options).scan.torn_bytes == 0);
+    CHECK(open_and_replay(options).scan.torn_bytes == 0);
 }
 
 TEST_CASE("S-06: damage in an older segment is told with file and offset, and nothing is changed", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    fill(*open_log(options).log, files, 1, 140);
+    const auto options = segment_options(files);
+    fill(*open_and_replay(options).log, files, 1, 140);
     const auto path = kDirectory / segment_name(1);
     auto content = files.content(path);
 
@@ -150,60 +148,61 @@ TEST_CASE("S-06: damage in an older segment is told with file and offset, and no
         content[kBlockBytes + 100] ^= 1;  // in the batch's second record
         files.put(path, content);
         const auto calls = files.calls;
-        const auto opened = open_log(options);
+        const auto opened = open_and_replay(options);
         CHECK(opened.error.code == ErrorKind::kDamaged);
         CHECK_THAT(opened.error.where,
-                   Contains(path.string() + ": damaged at byte " + std::to_string(kBlockBytes + 82)));
+                   ContainsSubstring(path.string() + ": damaged at byte " + std::to_string(kBlockBytes + 82)));
         CHECK(files.calls == calls);
     }
     SECTION("its last batch is gone, and only the next segment knows") {
         std::uint64_t last = 0;
         for (auto offset = kBlockBytes; offset < content.size(); offset += kBlockBytes) {
-            if (decode_batch_header(content, {kIdentity, 1}, offset)) last = offset;
+            if (decode_batch_header(content, {kSegmentsIdentity, 1}, offset)) last = offset;
         }
         content.replace(last, content.size() - last, content.size() - last, '\0');
         files.put(path, content);
-        const auto opened = open_log(options);
-        CHECK_THAT(opened.error.where, Contains(path.string() + ": damaged at byte " + std::to_string(last)));
+        const auto opened = open_and_replay(options);
+        CHECK_THAT(opened.error.where, ContainsSubstring(path.string() + ": damaged at byte " + std::to_string(last)));
     }
     SECTION("the whole file is gone") {
         REQUIRE(files.paths().size() > 2);
         REQUIRE(files.remove(kDirectory / segment_name(2)));
-        CHECK_THAT(open_log(options).error.where, Contains(segment_name(2) + " is missing"));
+        CHECK_THAT(open_and_replay(options).error.where, ContainsSubstring(segment_name(2) + " is missing"));
     }
 }
 
 TEST_CASE("S-12: a log that does not reach the checkpoint is damage", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = segment_options(files);
     SECTION("it is gone") {
-        CHECK(open_log(options, Zxid::of(0, 3)).error.code == ErrorKind::kDamaged);
+        CHECK(open_and_replay(options, Zxid::of(0, 3)).error.code == ErrorKind::kDamaged);
         CHECK(files.paths().empty());
     }
     SECTION("it ends before") {
-        fill(*open_log(options).log, files, 1, 7);
-        const auto opened = open_log(options, Zxid::of(0, 8));
+        fill(*open_and_replay(options).log, files, 1, 7);
+        const auto opened = open_and_replay(options, Zxid::of(0, 8));
         CHECK(opened.error.code == ErrorKind::kDamaged);
-        CHECK_THAT(opened.error.where, Contains("ends at zxid=0x7,") && Contains("checkpoint is at zxid=0x8:"));
+        CHECK_THAT(opened.error.where,
+                   ContainsSubstring("ends at zxid=0x7,") && ContainsSubstring("checkpoint is at zxid=0x8:"));
     }
     SECTION("it begins behind") {
-        const auto log = std::move(open_log(options).log);
+        const auto log = std::move(open_and_replay(options).log);
         fill(*log, files, 1, 70);
         for (const auto& path : log->release_through(Zxid::of(0, 70))) REQUIRE(files.remove(path));
         const auto spares = files.paths();
         for (std::size_t n = 0; n + 1 < spares.size(); ++n) REQUIRE(files.remove(spares[n]));
         for (const auto after : {Zxid::of(0, 3), Zxid{}}) {
-            const auto opened = open_log(options, after);
-            CHECK_THAT(opened.error.where, Contains("begins after zxid="));
+            const auto opened = open_and_replay(options, after);
+            CHECK_THAT(opened.error.where, ContainsSubstring("begins after zxid="));
             CHECK(opened.seen.empty());
         }
-        CHECK(open_log(options, Zxid::of(0, 70)).log);
+        CHECK(open_and_replay(options, Zxid::of(0, 70)).log);
     }
     SECTION("it skips it") {
-        fill(*open_log(options).log, files, 1, 7);
-        REQUIRE(open_log(options).log->append(records(1, 1, 2)));
-        const auto opened = open_log(options, Zxid::of(1, 1));
-        CHECK_THAT(opened.error.where, Contains("at zxid=0x100000001, but the log has no such record"));
+        fill(*open_and_replay(options).log, files, 1, 7);
+        REQUIRE(open_and_replay(options).log->append(records(1, 1, 2)));
+        const auto opened = open_and_replay(options, Zxid::of(1, 1));
+        CHECK_THAT(opened.error.where, ContainsSubstring("at zxid=0x100000001, but the log has no such record"));
         CHECK(opened.seen.empty());
     }
 }
@@ -213,9 +212,9 @@ TEST_CASE("S-12: a log that does not reach the checkpoint is damage", "[storage]
 // taken for proof that a batch before it was durable.
 TEST_CASE("S-07: a batch torn at the begin of a segment says nothing of what comes before it later", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = segment_options(files);
     {
-        const auto opened = open_log(options);
+        const auto opened = open_and_replay(options);
         fill(*opened.log, files, 1, 7);
         REQUIRE(append(*opened.log, files, records(8, 8)));
         REQUIRE(append(*opened.log, files, {{Zxid::of(0, 9), Bytes::copy_of(std::string(24 << 10, 'x'))}}));
@@ -228,12 +227,12 @@ TEST_CASE("S-07: a batch torn at the begin of a segment says nothing of what com
 
     Counter next = 9;
     {
-        const auto again = open_log(options);
+        const auto again = open_and_replay(options);
         REQUIRE(again.scan.zxid_last == Zxid::of(0, 8));
         REQUIRE_FALSE(again.log->rolls_for(records(next, next)));
         REQUIRE(again.log->append(records(next, next)));
     }
-    const auto opened = open_log(options);
+    const auto opened = open_and_replay(options);
     INFO(opened.error.where);
     REQUIRE(opened.log);
     check_records(opened.seen, 1, next);
@@ -241,20 +240,20 @@ TEST_CASE("S-07: a batch torn at the begin of a segment says nothing of what com
 
 TEST_CASE("S-15: a log that cannot be read is an error, and nothing is changed", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    fill(*open_log(options).log, files, 1, 140);
+    const auto options = segment_options(files);
+    fill(*open_and_replay(options).log, files, 1, 140);
     const auto calls = files.calls;
     files.reads_fail = true;
-    CHECK(open_log(options).error.code == ErrorKind::kIo);
+    CHECK(open_and_replay(options).error.code == ErrorKind::kIo);
     CHECK(files.calls == calls);
     files.reads_fail = false;
-    check_records(open_log(options).seen, 1, 140);
+    check_records(open_and_replay(options).seen, 1, 140);
 }
 
 TEST_CASE("S-13: released segments go oldest first, and the last record always stays", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    const auto log = std::move(open_log(options).log);
+    const auto options = segment_options(files);
+    const auto log = std::move(open_and_replay(options).log);
     fill(*log, files, 1, 350);
     const auto before = files.paths().size();
     REQUIRE(before == 8);
@@ -263,10 +262,10 @@ TEST_CASE("S-13: released segments go oldest first, and the last record always s
     REQUIRE(drop_segments(files, dropped));
     REQUIRE(dropped.size() == 2);  // and four are kept to be recycled
     CHECK(std::is_sorted(dropped.begin(), dropped.end()));
-    CHECK(open_log(options, Zxid::of(0, 300)).seen.size() == 50);
+    CHECK(open_and_replay(options, Zxid::of(0, 300)).seen.size() == 50);
 
     REQUIRE(drop_segments(files, log->release_through(Zxid::of(0, 350))));
-    const auto all_covered = open_log(options, Zxid::of(0, 350));
+    const auto all_covered = open_and_replay(options, Zxid::of(0, 350));
     REQUIRE(all_covered.log);
     CHECK(all_covered.seen.empty());
     CHECK(all_covered.scan.zxid_last == Zxid::of(0, 350));
@@ -274,14 +273,14 @@ TEST_CASE("S-13: released segments go oldest first, and the last record always s
 
 TEST_CASE("released segments are recycled under new numbers", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    const auto log = std::move(open_log(options).log);
+    const auto options = segment_options(files);
+    const auto log = std::move(open_and_replay(options).log);
     for (Counter first = 1; first < 7'000; first += 70) {
         fill(*log, files, first, first + 69);
         REQUIRE(drop_segments(files, log->release_through(Zxid::of(0, first + 60))));
         CHECK(files.paths().size() < 10);
         if (first % 490 == 1) {
-            const auto seen = open_log(options, Zxid::of(0, first + 60)).seen;
+            const auto seen = open_and_replay(options, Zxid::of(0, first + 60)).seen;
             check_records(seen, first + 61, first + 69);
         }
     }
@@ -292,8 +291,8 @@ TEST_CASE("released segments are recycled under new numbers", "[storage][log]") 
 
 TEST_CASE("the next segment is wanted when the current one is half full, and used when it is full", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    const auto log = std::move(open_log(options).log);
+    const auto options = segment_options(files);
+    const auto log = std::move(open_and_replay(options).log);
     CHECK_FALSE(log->wants_next());
     Counter next = 1;
     for (; !log->wants_next(); ++next) REQUIRE(log->append(records(next, next)));
@@ -302,21 +301,21 @@ TEST_CASE("the next segment is wanted when the current one is half full, and use
     REQUIRE(built);
     log->adopt(std::move(*built));
     CHECK_FALSE(log->wants_next());
-    CHECK(open_log(options).seen.size() == next - 1);  // an empty segment behind the last is no damage
+    CHECK(open_and_replay(options).seen.size() == next - 1);  // an empty segment behind the last is no damage
     const auto calls = files.calls;
     for (; !log->rolls_for(records(next, next)); ++next) REQUIRE(log->append(records(next, next)));
     REQUIRE(log->append(records(next, next)));
     CHECK(files.paths().size() == 2);
     CHECK(files.calls - calls < 40);  // no file was built on the way
-    check_records(open_log(options).seen, 1, next);
+    check_records(open_and_replay(options).seen, 1, next);
 }
 
 TEST_CASE("S-17: a segment that was not finished is dropped", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
-    fill(*open_log(options).log, files, 1, 7);
+    const auto options = segment_options(files);
+    fill(*open_and_replay(options).log, files, 1, 7);
     files.put(kDirectory / (segment_name(2) + ".tmp"), "half a segment");
-    check_records(open_log(options).seen, 1, 7);
+    check_records(open_and_replay(options).seen, 1, 7);
     CHECK(files.paths().size() == 1);
 }
 
@@ -328,10 +327,10 @@ struct Lives {
     Zxid acknowledged;
     Zxid covered;
 
-    [[nodiscard]] LogOptions options() { return options_for(files, 12 << 10); }
+    [[nodiscard]] LogOptions options() { return segment_options(files, 12 << 10); }
 
     void live() {
-        const auto opened = open_log(options());
+        const auto opened = open_and_replay(options());
         if (!opened.log) return;
         for (Counter next = 1; next <= 60; next += 4) {
             if (!append(*opened.log, files, records(next, next + 3))) return;
@@ -344,7 +343,7 @@ struct Lives {
 
     /// Everything acknowledged is there, and nothing is out of order; the log goes on.
     Zxid check_and_append() {
-        const auto again = open_log(options(), covered);
+        const auto again = open_and_replay(options(), covered);
         INFO(again.error.where);
         REQUIRE(again.log);
         REQUIRE(again.scan.zxid_last >= acknowledged);
@@ -391,7 +390,7 @@ TEST_CASE("S-01: what a start finds after a kill is durable before it counts", "
             lives.live();
             lives.files.fails_at = std::numeric_limits<std::uint64_t>::max();  // killed: the disk goes on
             if (seed % 2 == 0) {
-                lives.acknowledged = open_log(lives.options(), lives.covered).scan.zxid_last;
+                lives.acknowledged = open_and_replay(lives.options(), lives.covered).scan.zxid_last;
             } else {
                 lives.check_and_append();
             }
@@ -404,8 +403,8 @@ TEST_CASE("S-01: what a start finds after a kill is durable before it counts", "
 
 TEST_CASE("segments are not filled with zeros while batches are large", "[storage][log_segments]") {
     MemoryFileSystem files;
-    const auto options = options_for(files, 256 << 10);
-    auto log = open_log(options).log;
+    const auto options = segment_options(files, 256 << 10);
+    auto log = open_and_replay(options).log;
     Counter last = 0;
     const auto write = [&](int batches, Counter each) {
         for (; batches > 0; --batches, last += each) REQUIRE(append(*log, files, records(last + 1, last + each)));
@@ -417,5 +416,5 @@ TEST_CASE("segments are not filled with zeros while batches are large", "[storag
     write(30, 1);
     CHECK(log->next_plan().zeros);
     log.reset();
-    check_records(open_log(options).seen, 1, last);
+    check_records(open_and_replay(options).seen, 1, last);
 }

@@ -2,11 +2,10 @@
 
 #include "storage/disk/file.hpp"
 #include "storage/log/format.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <chrono>
 #include <condition_variable>
@@ -18,7 +17,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
@@ -52,16 +51,15 @@ private:
 std::vector<std::string> read_back(const LogOptions& options, Zxid after = {}) {
     std::vector<std::string> txns;
     LogScan scan;
-    const auto log = Log::open(
-        options, after, [&](const LogRecord& record) { txns.emplace_back(record.txn.view()); }, scan);
+    const auto log =
+        Log::open(options, after, [&](const LogRecord& record) { txns.emplace_back(record.txn.view()); }, scan);
     REQUIRE(log);
     return txns;
 }
 
-std::unique_ptr<Log> open_log(const LogOptions& options, Zxid after = {}) {
+std::unique_ptr<Log> started_log(const LogOptions& options, Zxid after = {}) {
     LogScan scan;
-    auto log = Log::open(
-        options, after, [](const LogRecord&) {}, scan);
+    auto log = Log::open(options, after, [](const LogRecord&) {}, scan);
     REQUIRE(log);
     return std::move(*log);
 }
@@ -76,7 +74,7 @@ TEST_CASE("records become durable in order, many by one sync", "[storage][log]")
     constexpr Counter kRecords = 20'000;
     Durable durable;
     {
-        const auto log = open_log(options);
+        const auto log = started_log(options);
         log->start(durable.callback());
         for (Counter n = 1; n <= kRecords; ++n) {
             log->append(Zxid::of(0, n), Bytes::copy_of(std::to_string(n)));
@@ -101,7 +99,7 @@ TEST_CASE("stop writes what is queued", "[storage][log]") {
     const TemporaryDirectory directory;
     const LogOptions options{.directory = directory.path()};
     for (Counter n = 1; n <= 5; ++n) {
-        const auto log = open_log(options);
+        const auto log = started_log(options);
         log->start([](const LogProgress&) {});
         log->append(Zxid::of(0, n), Bytes::copy_of("txn"));
         log->stop();
@@ -112,7 +110,7 @@ TEST_CASE("stop writes what is queued", "[storage][log]") {
 TEST_CASE("a log that never started leaves nothing behind but its first segment", "[storage][log]") {
     const TemporaryDirectory directory;
     const LogOptions options{.directory = directory.path()};
-    open_log(options);
+    started_log(options);
     CHECK(file_count(directory.path()) == 1);
     CHECK(read_back(options).empty());
 }
@@ -121,7 +119,7 @@ TEST_CASE("what the checkpoint covers is discarded while writing goes on", "[sto
     const TemporaryDirectory directory;
     const LogOptions options{.directory = directory.path(), .segment_bytes = 64 << 10, .retain_bytes = 0};
     Durable durable;
-    const auto log = open_log(options);
+    const auto log = started_log(options);
     log->start(durable.callback());
     Counter next = 1;
     for (int round = 0; round < 40; ++round) {
@@ -141,7 +139,7 @@ TEST_CASE("a stop leaves no discarded segment for the next start to read", "[sto
     const LogOptions options{.directory = directory.path(), .segment_bytes = 64 << 10, .retain_bytes = 0};
     Durable durable;
     Zxid begin;
-    const auto log = open_log(options);
+    const auto log = started_log(options);
     log->start([&, report = durable.callback()](const LogProgress& progress) {
         begin = progress.zxid_begin;
         report(progress);
@@ -167,7 +165,7 @@ TEST_CASE("S-01: a failed write or sync stops the server and nothing more is ack
     const auto ending = run_forked([fails_at] {
         MemoryFileSystem files;
         Durable durable;
-        const auto log = open_log({.directory = "/log", .files = &files});
+        const auto log = started_log({.directory = "/log", .files = &files});
         files.fails_at = files.calls + fails_at;
         log->start(durable.callback());
         for (Counter n = 1; n <= 3; ++n) {
@@ -178,7 +176,7 @@ TEST_CASE("S-01: a failed write or sync stops the server and nothing more is ack
         }
     });
     CHECK(ending.signal == SIGABRT);
-    CHECK_THAT(ending.said, Contains("the disk failed") && Contains("this server stops"));
+    CHECK_THAT(ending.said, ContainsSubstring("the disk failed") && ContainsSubstring("this server stops"));
 }
 
 TEST_CASE("a lone record may be durable when it is handed over, and others go on behind it", "[storage][log]") {
@@ -186,7 +184,7 @@ TEST_CASE("a lone record may be durable when it is handed over, and others go on
     const LogOptions options{.directory = "/log", .segment_bytes = 64 << 10, .files = &files};
     constexpr Counter kRecords = 2000;
     Durable durable;
-    const auto log = open_log(options);
+    const auto log = started_log(options);
     log->start(durable.callback());
     Counter at_once = 0;
     for (Counter n = 1; n <= kRecords; ++n) {
@@ -212,7 +210,7 @@ TEST_CASE("a lone record may be durable when it is handed over, and others go on
 TEST_CASE("a zxid out of order stops the server", "[storage][log]") {
     const TemporaryDirectory directory;
     const auto ending = run_forked([&] {
-        const auto log = open_log({.directory = directory.path()});
+        const auto log = started_log({.directory = directory.path()});
         log->append(Zxid::of(0, 2), Bytes::copy_of("txn"));
     });
     CHECK(ending.signal == SIGABRT);

@@ -1,10 +1,9 @@
 #include "storage/log/format.hpp"
 #include "storage/log/segments.hpp"
 #include "storage/log/writer.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/log_history.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <csignal>
 #include <limits>
@@ -13,11 +12,11 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
-LogOptions options_for(MemoryFileSystem& files, std::size_t segment_bytes = 24 << 10) {
+LogOptions truncation_options(MemoryFileSystem& files, std::size_t segment_bytes = 24 << 10) {
     return {.directory = "/log", .segment_bytes = segment_bytes, .identity = 42, .retain_bytes = 0, .files = &files};
 }
 
@@ -36,7 +35,7 @@ TEST_CASE("Z-10: a log that is truncated anywhere ends there, and goes on from t
     for (Counter at = 0; at <= 70; ++at) {
         CAPTURE(at);
         MemoryFileSystem files;
-        const auto options = options_for(files);
+        const auto options = truncation_options(files);
         const auto zxid = Zxid::of(0, at);
         auto expected = up_to(all, zxid);
         {
@@ -66,7 +65,7 @@ TEST_CASE("Z-10: a log that is truncated anywhere ends there, and goes on from t
 
 TEST_CASE("a truncation to where the log ends changes nothing on the disk", "[storage][log]") {
     MemoryFileSystem files;
-    const auto log = std::move(open_segments(options_for(files)).log);
+    const auto log = std::move(open_segments(truncation_options(files)).log);
     CHECK_FALSE(log->rolls_for_truncate(Zxid{}));
     REQUIRE(log->truncate(Zxid{}));
     fill(*log, files, entries(0, 1, 5));
@@ -77,14 +76,14 @@ TEST_CASE("a truncation to where the log ends changes nothing on the disk", "[st
 
 TEST_CASE("a log is not truncated to what it does not have", "[storage][log]") {
     MemoryFileSystem files;
-    const auto log = std::move(open_segments(options_for(files)).log);
+    const auto log = std::move(open_segments(truncation_options(files)).log);
     fill(*log, files, entries(0, 1, 5));
     fill(*log, files, entries(2, 1, 5));
     for (const auto zxid : {Zxid::of(0, 6), Zxid::of(1, 1), Zxid::of(2, 6), Zxid::of(3, 1)}) {
         const auto truncated = truncate(*log, files, zxid);
         REQUIRE_FALSE(truncated);
         CHECK(truncated.error().code == ErrorKind::kDamaged);
-        CHECK_THAT(truncated.error().where, Contains("/log: cannot truncate the log to zxid="));
+        CHECK_THAT(truncated.error().where, ContainsSubstring("/log: cannot truncate the log to zxid="));
     }
     CHECK(log->zxid_last() == Zxid::of(2, 5));
 }
@@ -92,7 +91,7 @@ TEST_CASE("a log is not truncated to what it does not have", "[storage][log]") {
 TEST_CASE("Z-09: a truncation below what a checkpoint covers stops the server, and its traces are refused",
           "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = truncation_options(files);
     const auto log = std::move(open_segments(options).log);
     fill(*log, files, entries(0, 1, 20));
     const auto ending = run_forked([&] {
@@ -104,19 +103,19 @@ TEST_CASE("Z-09: a truncation below what a checkpoint covers stops the server, a
     REQUIRE(truncate(*log, files, Zxid::of(0, 9)));
     const auto opened = open_segments(options, Zxid::of(0, 10));
     CHECK(opened.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(opened.error.where, Contains("it ends at zxid=0x9, but the checkpoint is at zxid=0xa"));
+    CHECK_THAT(opened.error.where, ContainsSubstring("it ends at zxid=0x9, but the checkpoint is at zxid=0xa"));
 }
 
 namespace {
 
 /// A member whose leaders change: appends in batches, truncations, and a checkpoint that follows.
-struct Lives {
+struct TruncatedLives {
     MemoryFileSystem files;
     History acknowledged;
     std::optional<History> in_flight;  // may be there instead
     Zxid covered;
 
-    [[nodiscard]] LogOptions options() { return options_for(files, 12 << 10); }
+    [[nodiscard]] LogOptions options() { return truncation_options(files, 12 << 10); }
 
     bool append_all(LogSegments& log, const History& history) {
         for (std::size_t n = 0; n < history.size(); n += 4) {
@@ -175,7 +174,7 @@ TEST_CASE("Z-10: a power cut at any call of the disk leaves the old end or the c
           "[storage][log]") {
     std::uint64_t calls = 0;
     {
-        Lives lives;
+        TruncatedLives lives;
         lives.live();
         REQUIRE(lives.acknowledged.back().zxid == Zxid::of(3, 60));
         calls = lives.files.calls;
@@ -183,7 +182,7 @@ TEST_CASE("Z-10: a power cut at any call of the disk leaves the old end or the c
     for (std::uint64_t fails_at = 1; fails_at <= calls; ++fails_at) {
         for (std::uint32_t seed = 0; seed < 8; ++seed) {
             CAPTURE(fails_at, seed);
-            Lives lives;
+            TruncatedLives lives;
             lives.files.fails_at = fails_at;
             lives.live();
             std::mt19937 random(seed);
@@ -202,7 +201,7 @@ TEST_CASE("Z-10: a power cut at any call of the disk leaves the old end or the c
 
 TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = truncation_options(files);
     {
         const auto log = std::move(open_segments(options).log);
         fill(*log, files, entries(0, 1, 30));
@@ -218,7 +217,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         files.put(last, content);
         const auto opened = open_segments(options);
         CHECK(opened.error.code == ErrorKind::kDamaged);
-        CHECK_THAT(opened.error.where, Contains(last.string() + ": damaged at byte 4096"));
+        CHECK_THAT(opened.error.where, ContainsSubstring(last.string() + ": damaged at byte 4096"));
     }
     SECTION("it continues another history") {
         std::string batch;
@@ -231,7 +230,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
         files.put(last, content);
         const auto opened = open_segments(options);
         CHECK(opened.error.code == ErrorKind::kDamaged);
-        CHECK_THAT(opened.error.where, Contains("continues zxid=0xc of another history"));
+        CHECK_THAT(opened.error.where, ContainsSubstring("continues zxid=0xc of another history"));
     }
     SECTION("it has records, and so is no cut") {
         std::string batch;
@@ -250,7 +249,7 @@ TEST_CASE("S-06: a later segment does not cut without proof", "[storage][log]") 
 
 TEST_CASE("segments that were cut wholly go in their turn, and a log may begin in their midst", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files, 12 << 10);
+    const auto options = truncation_options(files, 12 << 10);
     const auto log = std::move(open_segments(options).log);
     fill(*log, files, entries(1, 1, 100));
     REQUIRE(truncate(*log, files, Zxid::of(1, 5)));
@@ -274,7 +273,7 @@ TEST_CASE("segments that were cut wholly go in their turn, and a log may begin i
 
 TEST_CASE("a scan tells where the log begins and where its epochs end", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = truncation_options(files);
     {
         const auto log = std::move(open_segments(options).log);
         fill(*log, files, entries(1, 1, 5));
@@ -301,7 +300,7 @@ TEST_CASE("a scan tells where the log begins and where its epochs end", "[storag
 
 TEST_CASE("a log that is created behind a zxid begins there", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = truncation_options(files);
     const auto begin = Zxid::of(5, 77);
     {
         const auto created = LogSegments::create(options, begin);
@@ -323,14 +322,14 @@ TEST_CASE("a log that is created behind a zxid begins there", "[storage][log]") 
     const auto again = open_segments(options, begin);
     CHECK(again.seen == entries(5, 78, 90) + entries(6, 1, 3));
     CHECK(again.scan.epoch_ends == std::vector<Zxid>{Zxid::of(5, 90)});
-    CHECK_THAT(open_segments(options).error.where, Contains("begins after zxid=0x50000004d,"));
+    CHECK_THAT(open_segments(options).error.where, ContainsSubstring("begins after zxid=0x50000004d,"));
     REQUIRE(truncate(*again.log, files, begin));
     CHECK(open_segments(options, begin).seen.empty());
 }
 
 TEST_CASE("a writer truncates in order with what is added, and waits for a segment to do so", "[storage][log]") {
     MemoryFileSystem files;
-    const auto options = options_for(files);
+    const auto options = truncation_options(files);
     LogWriter writer(std::move(open_segments(options).log));
     const auto add = [&](const History& history) {
         for (auto& record : records_of(history)) writer.add(std::move(record));

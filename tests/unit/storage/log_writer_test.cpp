@@ -1,8 +1,7 @@
 #include "storage/log/format.hpp"
 #include "storage/log/writer.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <utility>
@@ -13,20 +12,24 @@ using namespace zabd::storage;
 
 namespace {
 
-constexpr std::size_t kSegmentBytes = 64 << 10;
-constexpr Instant kStart{1000s};
+constexpr std::size_t kWriterSegmentBytes = 64 << 10;
+constexpr Instant kWriterStart{1000s};
 
 /// A writer on a disk in memory, which does its segment jobs at once.
 struct Written {
     MemoryFileSystem files;
     std::unique_ptr<LogWriter> writer = open();
-    Instant now = kStart;
+    Instant now = kWriterStart;
     Counter next = 1;
 
     std::unique_ptr<LogWriter> open() {
         LogScan scan;
         auto segments = LogSegments::open(
-            {.directory = "/log", .segment_bytes = kSegmentBytes, .identity = 42, .retain_bytes = 0, .files = &files},
+            {.directory = "/log",
+             .segment_bytes = kWriterSegmentBytes,
+             .identity = 42,
+             .retain_bytes = 0,
+             .files = &files},
             Zxid{}, [](const LogRecord&) {}, scan);
         REQUIRE(segments);
         return std::make_unique<LogWriter>(std::move(*segments));
@@ -147,7 +150,7 @@ TEST_CASE("a writer that is never idle keeps no record it has written", "[storag
 TEST_CASE("a record longer than a segment gets one", "[storage][log]") {
     Written log;
     log.add();
-    log.add(3 * kSegmentBytes);
+    log.add(3 * kWriterSegmentBytes);
     log.add();
     log.work();
     CHECK(log.writer->progress().zxid_durable == log.last_added());

@@ -1,12 +1,11 @@
 #include "storage/new_directory.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/stored_server.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/ensemble_key.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::storage {
 

@@ -1,6 +1,6 @@
 #include "storage/checkpoint/pending_images.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <map>
@@ -14,7 +14,7 @@ using namespace zabd::storage;
 
 namespace {
 
-NodeImage node(std::uint64_t id, std::string name, std::optional<std::string> data, bool data_changed = true) {
+NodeImage pending_node(std::uint64_t id, std::string name, std::optional<std::string> data, bool data_changed = true) {
     NodeImage image;
     image.record.id = NodeId{id};
     image.record.name = std::move(name);
@@ -23,7 +23,7 @@ NodeImage node(std::uint64_t id, std::string name, std::optional<std::string> da
     return image;
 }
 
-NodeImage deleted(std::uint64_t id) {
+NodeImage pending_deletion(std::uint64_t id) {
     NodeImage image;
     image.record.id = NodeId{id};
     image.deleted = true;
@@ -63,12 +63,16 @@ TEST_CASE("of each node the last image is kept, in the order of ids", "[storage]
         std::vector<std::string> kept;
     };
     const auto c = GENERATE(values<Case>({
-        {"in any order", {node(9, "i", "x"), node(2, "b", "y"), node(5, "e", {})}, {"2 b 'y'", "5 e null", "9 i 'x'"}},
-        {"a stat alone keeps the data", {node(2, "b", "old"), node(2, "c", {}, false)}, {"2 c 'old'"}},
-        {"null data are data", {node(2, "b", "old"), node(2, "b", {}), node(2, "b", {}, false)}, {"2 b null"}},
-        {"data that nobody changed are not told", {node(2, "b", {}, false)}, {"2 b"}},
-        {"new data replace old ones", {node(2, "b", "old"), node(2, "b", "new")}, {"2 b 'new'"}},
-        {"a deleted node has nothing else", {node(2, "b", "old"), deleted(2)}, {"2 deleted"}},
+        {"in any order",
+         {pending_node(9, "i", "x"), pending_node(2, "b", "y"), pending_node(5, "e", {})},
+         {"2 b 'y'", "5 e null", "9 i 'x'"}},
+        {"a stat alone keeps the data", {pending_node(2, "b", "old"), pending_node(2, "c", {}, false)}, {"2 c 'old'"}},
+        {"null data are data",
+         {pending_node(2, "b", "old"), pending_node(2, "b", {}), pending_node(2, "b", {}, false)},
+         {"2 b null"}},
+        {"data that nobody changed are not told", {pending_node(2, "b", {}, false)}, {"2 b"}},
+        {"new data replace old ones", {pending_node(2, "b", "old"), pending_node(2, "b", "new")}, {"2 b 'new'"}},
+        {"a deleted node has nothing else", {pending_node(2, "b", "old"), pending_deletion(2)}, {"2 deleted"}},
     }));
     CAPTURE(c.name);
     PendingImages pending(Zxid::of(1, 0));
@@ -79,7 +83,7 @@ TEST_CASE("of each node the last image is kept, in the order of ids", "[storage]
 TEST_CASE("a batch says what it is complete up to", "[storage][pending_images]") {
     PendingImages pending(Zxid::of(1, 0));
     CHECK(pending.empty());
-    pending.add(images_at(Zxid::of(1, 4), {node(2, "b", "x")}));
+    pending.add(images_at(Zxid::of(1, 4), {pending_node(2, "b", "x")}));
     pending.add(images_at(Zxid::of(1, 7)));
     CHECK_FALSE(pending.empty());
     CHECK(pending.transactions() == 7);
@@ -130,16 +134,17 @@ TEST_CASE("sessions and ACL lists are folded too, sessions ordered as unsigned",
 TEST_CASE("a node made and deleted between two batches leaves nothing behind", "[storage][pending_images]") {
     PendingImages pending(Zxid{});
     SECTION("but before the first one nobody knows what is stored") {
-        pending.add(images_at(Zxid{1}, {node(100, "n", "x"), deleted(100)}));
+        pending.add(images_at(Zxid{1}, {pending_node(100, "n", "x"), pending_deletion(100)}));
         CHECK(printed(pending.batch()) == std::vector<std::string>{"100 deleted"});
     }
     SECTION("and nothing of it is kept") {
         pending.add(images_at(Zxid{1}));
         (void)pending.split();
-        auto images = images_at(Zxid{2}, {node(100, "n", "x"), deleted(100), node(101, "n", "x"), deleted(99)});
+        auto images = images_at(Zxid{2}, {pending_node(100, "n", "x"), pending_deletion(100),
+                                          pending_node(101, "n", "x"), pending_deletion(99)});
         images.next_node = NodeId{102};
         pending.add(images);
-        images = images_at(Zxid{3}, {deleted(101)});
+        images = images_at(Zxid{3}, {pending_deletion(101)});
         images.next_node = NodeId{102};
         pending.add(images);
         CHECK(printed(pending.batch()) == std::vector<std::string>{"99 deleted"});
@@ -172,7 +177,7 @@ TEST_CASE("however many images come, memory is kept for those that count", "[sto
     }));
     CAPTURE(name);
     for (std::uint64_t n = 1; n <= 400'000; ++n) {
-        auto images = images_at(Zxid{n}, {node(1 + random() % nodes, "n", std::string(20, 'd'))});
+        auto images = images_at(Zxid{n}, {pending_node(1 + random() % nodes, "n", std::string(20, 'd'))});
         images.next_node = NodeId{nodes + 1};
         pending.add(std::move(images));
     }
@@ -194,7 +199,7 @@ TEST_CASE("random images fold as a map would fold them", "[storage][pending_imag
         const auto id = 1 + random() % ids;
         auto& last = expected[id];
         const bool gone = last.deleted || random() % 8 == 0;
-        const auto image = gone ? deleted(id) : node(id, "n", std::to_string(n), random() % 2);
+        const auto image = gone ? pending_deletion(id) : pending_node(id, "n", std::to_string(n), random() % 2);
         if (image.deleted || image.data_changed || !last.data_changed) {
             last = image;
         } else {
@@ -214,9 +219,9 @@ TEST_CASE("random images fold as a map would fold them", "[storage][pending_imag
 
 TEST_CASE("a split leaves what waits in one, and takes what comes in the other", "[storage][pending_images]") {
     PendingImages pending(Zxid::of(1, 0));
-    pending.add(images_at(Zxid::of(1, 3), {node(2, "b", "x")}));
+    pending.add(images_at(Zxid::of(1, 3), {pending_node(2, "b", "x")}));
     auto before = pending.split();
-    pending.add(images_at(Zxid::of(1, 4), {node(2, "c", {}, false)}));
+    pending.add(images_at(Zxid::of(1, 4), {pending_node(2, "c", {}, false)}));
     CHECK(printed(before.batch()) == std::vector<std::string>{"2 b 'x'"});
     CHECK(before.zxid() == Zxid::of(1, 3));
     CHECK(printed(pending.batch()) == std::vector<std::string>{"2 c"});

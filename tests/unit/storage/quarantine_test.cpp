@@ -1,16 +1,15 @@
 #include "storage/recovery.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
 #include "tests/unit/storage/stored_server.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
-#include <catch2/catch.hpp>
-
 #include <fstream>
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 namespace fs = std::filesystem;
 
 namespace {
@@ -78,7 +77,7 @@ TEST_CASE("Z-15 S-07 S-08: a member whose disk is damaged starts empty, and says
         CHECK(server.quarantines == 1);
         REQUIRE(server.storage.quarantine);
         CHECK(server.storage.quarantine->directory == zabd / "quarantine-1");
-        CHECK_THAT(server.storage.quarantine->reason, Contains(damage.told));
+        CHECK_THAT(server.storage.quarantine->reason, ContainsSubstring(damage.told));
         check_empty(server);
         server.start();
         server.append(Zxid::of(3, 1), 2);
@@ -181,7 +180,7 @@ TEST_CASE("Z-15: a fresh directory has no history, and a lost hard state is dama
     fs::remove(directory.path() / "zabd" / "hard-state");
     const StoredServer server(options);
     CHECK(server.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(server.error.where, Contains("hard-state: is missing"));
+    CHECK_THAT(server.error.where, ContainsSubstring("hard-state: is missing"));
 }
 
 TEST_CASE("what a crash left of other generations is removed", "[storage][recovery]") {

@@ -1,6 +1,6 @@
 #include "storage/checkpoint/read_ahead.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 using zabd::storage::ReadAhead;
 

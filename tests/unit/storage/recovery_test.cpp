@@ -1,9 +1,8 @@
 #include "storage/recovery.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/ensemble_key.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <filesystem>
 #include <fstream>
@@ -143,7 +142,8 @@ TEST_CASE("S-12: a log that has lost what the checkpoint holds is refused", "[st
     const auto log = directory.path() / "zabd" / "log";
     for (const auto& entry : std::filesystem::directory_iterator(log)) std::filesystem::remove(entry);
     const Server server(options);
-    CHECK_THAT(server.error, Catch::Matchers::Contains(log.string()) && Catch::Matchers::Contains("zxid=0x5"));
+    CHECK_THAT(server.error,
+               Catch::Matchers::ContainsSubstring(log.string()) && Catch::Matchers::ContainsSubstring("zxid=0x5"));
     CHECK(std::filesystem::is_empty(log));
 }
 

@@ -1,12 +1,11 @@
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "wire/acl.hpp"
 #include "wire/snapshot_stream.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <chrono>
 #include <future>
@@ -18,7 +17,7 @@
 
 using namespace zabd;
 using namespace zabd::storage;
-using Catch::Matchers::Contains;
+using Catch::Matchers::ContainsSubstring;
 
 namespace {
 
@@ -231,7 +230,7 @@ TEST_CASE("S-20: a snapshot of which nothing is taken lets go of its pages, and 
     const auto next = source->next(bytes, 1000);
     REQUIRE_FALSE(next);
     CHECK(next.error().code == ErrorKind::kIo);
-    CHECK_THAT(next.error().where, Contains("nothing was read from it for 600 s"));
+    CHECK_THAT(next.error().where, ContainsSubstring("nothing was read from it for 600 s"));
 }
 
 TEST_CASE("a snapshot outlives the checkpoint that it was taken of", "[storage][snapshot]") {

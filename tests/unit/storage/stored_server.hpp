@@ -2,8 +2,7 @@
 #pragma once
 
 #include "storage/recovery.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <condition_variable>
 #include <filesystem>

@@ -1,6 +1,6 @@
 #include "storage/log/sync_pacer.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 

@@ -4,10 +4,10 @@
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "temporary_directory.hpp"
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "wire/zookeeper_txn.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 #include <snappy-c.h>
 #include <zlib.h>
@@ -201,7 +201,8 @@ TEST_CASE("a snapshot in which any byte is wrong is refused with file and place"
             CHECK(name != "snapshot.31");
         } else {
             CHECK(found.error().code == ErrorKind::kDamaged);
-            CHECK_THAT(found.error().where, Catch::Contains(name) && Catch::Contains("byte"));
+            CHECK_THAT(found.error().where,
+                       Catch::Matchers::ContainsSubstring(name) && Catch::Matchers::ContainsSubstring("byte"));
         }
     }
 }
@@ -261,7 +262,7 @@ TEST_CASE("a visitor that refuses an element ends the reading", "[storage][zooke
         [](wire::SnapshotElement&&) -> Result<void> { return failure(ErrorKind::kUnsupported, "not wanted"); });
     REQUIRE_FALSE(read);
     CHECK(read.error().code == ErrorKind::kUnsupported);
-    CHECK_THAT(read.error().where, Catch::Contains("snapshot.0: not wanted"));
+    CHECK_THAT(read.error().where, Catch::Matchers::ContainsSubstring("snapshot.0: not wanted"));
 }
 
 TEST_CASE("a snapshot is written as ZooKeeper writes it, byte by byte", "[storage][zookeeper]") {
@@ -371,7 +372,8 @@ TEST_CASE("a record's length that cannot be is damage", "[storage][zookeeper]") 
         const auto path = scratch.put("log.1", header + std::string(8, '\1') + big_endian(length) + "rest");
         const auto tail = read_zookeeper_log(path, [](std::string_view) { return Result<void>(); });
         REQUIRE_FALSE(tail);
-        CHECK_THAT(tail.error().where, Catch::Contains("log.1") && Catch::Contains("at byte 16"));
+        CHECK_THAT(tail.error().where,
+                   Catch::Matchers::ContainsSubstring("log.1") && Catch::Matchers::ContainsSubstring("at byte 16"));
     }
 }
 

@@ -1,6 +1,6 @@
 #include "wire/connect.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <string>

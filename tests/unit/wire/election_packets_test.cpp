@@ -1,8 +1,7 @@
 #include "wire/election_packets.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/wire/hex.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <string_view>

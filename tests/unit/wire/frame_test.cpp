@@ -1,8 +1,7 @@
 #include "wire/frame.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <string_view>

@@ -1,10 +1,9 @@
 #include "wire/jute.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/acl.hpp"
 #include "wire/stat.hpp"
 #include "wire/txns.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <limits>
 #include <optional>

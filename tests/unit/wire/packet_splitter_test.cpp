@@ -1,8 +1,7 @@
 #include "wire/packet_splitter.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/wire/hex.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <string>
@@ -12,7 +11,7 @@
 namespace zabd::wire {
 namespace {
 
-constexpr std::size_t kLimit = 64;
+constexpr std::size_t kPacketLimit = 64;
 
 std::string bytes_of(const QuorumPacket& packet) {
     std::string out;
@@ -28,7 +27,7 @@ std::vector<std::string> some_packets() {
     return {
         bytes_of({.type = PacketType::kRequest, .zxid = kZxidUnknown, .data = {}}),
         bytes_of(proposal(1, "")),
-        bytes_of(proposal(2, std::string(kLimit, 'x'))),
+        bytes_of(proposal(2, std::string(kPacketLimit, 'x'))),
         bytes_of({.type = PacketType::kRequest,
                   .zxid = kZxidUnknown,
                   .data = Bytes::copy_of("request"),
@@ -57,7 +56,7 @@ TEST_CASE("packets come out as they went in, however the bytes are cut", "[wire]
     const auto stream = joined(some_packets());
     const auto piece = GENERATE(std::size_t{1}, std::size_t{3}, std::size_t{19}, std::size_t{64}, std::size_t{100'000});
     CAPTURE(piece);
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     std::vector<std::string> packets;
     for (std::size_t at = 0; at < stream.size(); at += piece) {
         splitter.feed(std::string(stream.substr(at, piece)));
@@ -68,7 +67,7 @@ TEST_CASE("packets come out as they went in, however the bytes are cut", "[wire]
 }
 
 TEST_CASE("the fields of a packet are told", "[wire][packet_splitter]") {
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(some_packets()[3]);
     const auto packet = splitter.next();
     REQUIRE(packet);
@@ -81,7 +80,7 @@ TEST_CASE("the fields of a packet are told", "[wire][packet_splitter]") {
 TEST_CASE("no packet comes before its last byte", "[wire][packet_splitter]") {
     for (const auto& packet : some_packets()) {
         for (std::size_t size = 0; size < packet.size(); ++size) {
-            PacketSplitter splitter(kLimit);
+            PacketSplitter splitter(kPacketLimit);
             splitter.feed(std::string_view(packet).substr(0, size));
             CHECK_FALSE(splitter.next());
             CHECK_FALSE(splitter.failed());
@@ -110,7 +109,7 @@ TEST_CASE("bytes that are no packet fail the stream as soon as they show", "[wir
         {"an id of negative length", "00000001 0000000000000000 ffffffff 00000001 00000000 fffffffe", true},
     }));
     CAPTURE(c.name);
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(unhex(c.hex));
     CHECK_FALSE(splitter.next());
     CHECK(splitter.failed() == c.failed);
@@ -120,7 +119,7 @@ TEST_CASE("identities are bounded together", "[wire][packet_splitter]") {
     const std::string id(12, 'x');  // 20 bytes, with the two lengths
     QuorumPacket packet{
         .type = PacketType::kRequest, .zxid = {}, .data = {}, .identities = {{{"", id}, {"", id}, {"", id}}}};
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(bytes_of(packet));
     CHECK(splitter.next());
     packet.identities->push_back({"", id});
@@ -130,13 +129,13 @@ TEST_CASE("identities are bounded together", "[wire][packet_splitter]") {
 }
 
 TEST_CASE("null strings of an identity are empty ones", "[wire][packet_splitter]") {
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(unhex("00000001 0000000000000000 ffffffff 00000001 ffffffff ffffffff"));
     CHECK(splitter.next()->identities == std::vector<Id>{{"", ""}});
 }
 
 TEST_CASE("what came before a failure is still told, and nothing after it", "[wire][packet_splitter]") {
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(some_packets()[0] + unhex("7fffffff") + some_packets()[0]);
     CHECK(take(splitter) == std::vector{some_packets()[0]});
     CHECK(splitter.failed());
@@ -146,7 +145,7 @@ TEST_CASE("what came before a failure is still told, and nothing after it", "[wi
 
 TEST_CASE("a snapshot's bytes are taken out of the stream", "[wire][packet_splitter]") {
     const auto snap = bytes_of({.type = PacketType::kSnap, .zxid = Zxid::of(1, 5), .data = {}});
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(some_packets()[0] + snap + "raw bytes" + some_packets()[1]);
     CHECK(splitter.next()->type == PacketType::kRequest);
     CHECK(splitter.next()->type == PacketType::kSnap);
@@ -159,11 +158,11 @@ TEST_CASE("a snapshot's bytes are taken out of the stream", "[wire][packet_split
 }
 
 TEST_CASE("many packets in one piece cost no more than in many", "[wire][packet_splitter]") {
-    const auto packet = bytes_of(proposal(1, std::string(kLimit, 'x')));
+    const auto packet = bytes_of(proposal(1, std::string(kPacketLimit, 'x')));
     std::string stream;
     constexpr std::size_t kPackets = 200'000;  // would take minutes if each moved all that follow it
     for (std::size_t i = 0; i < kPackets; ++i) stream += packet;
-    PacketSplitter splitter(kLimit);
+    PacketSplitter splitter(kPacketLimit);
     splitter.feed(stream);
     std::size_t count = 0;
     while (splitter.next()) ++count;

@@ -1,10 +1,9 @@
 #include "wire/quorum.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/wire/hex.hpp"
 #include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <string_view>
@@ -14,7 +13,7 @@ namespace {
 
 using namespace std::string_literals;
 
-std::string bytes_of(const QuorumPacket& packet) {
+std::string packet_bytes(const QuorumPacket& packet) {
     std::string out;
     encode(out, packet);
     return out;
@@ -30,14 +29,14 @@ const std::string kSecretHex = "e0e1e2e3e4e5e6e7e8e9eaebecedeeeff0f1f2f3f4f5f6f7
 
 TEST_CASE("a bare packet is twenty bytes", "[wire][quorum]") {
     const QuorumPacket ping{.type = PacketType::kPing, .zxid = Zxid::of(1, 0), .data = {}};
-    CHECK(hex(bytes_of(ping)) == "00000005 0000000100000000 ffffffff ffffffff"_packed);
+    CHECK(hex(packet_bytes(ping)) == "00000005 0000000100000000 ffffffff ffffffff"_packed);
 }
 
 TEST_CASE("null and empty data are told apart", "[wire][quorum]") {
     QuorumPacket ping{.type = PacketType::kPing, .zxid = kZxidUnknown, .data = Bytes::copy_of("")};
-    CHECK(hex(bytes_of(ping)) == "00000005 ffffffffffffffff 00000000 ffffffff"_packed);
+    CHECK(hex(packet_bytes(ping)) == "00000005 ffffffffffffffff 00000000 ffffffff"_packed);
     ping.data = {};
-    CHECK(hex(bytes_of(ping)) == "00000005 ffffffffffffffff ffffffff ffffffff"_packed);
+    CHECK(hex(packet_bytes(ping)) == "00000005 ffffffffffffffff ffffffff ffffffff"_packed);
 }
 
 TEST_CASE("a packet is appended to what is there", "[wire][quorum]") {
@@ -60,8 +59,8 @@ TEST_CASE("a forwarded create has the client's body behind its session", "[wire]
                               .zxid = kZxidUnknown,
                               .data = data,
                               .identities = {{{.scheme = "ip", .id = "127.0.0.1"}}}};
-    CHECK(hex(bytes_of(packet)) == "00000001 ffffffffffffffff 0000003c"_packed + hex(data.view()) +
-                                       "00000001 00000002 6970 00000009 3132372e302e302e31"_packed);
+    CHECK(hex(packet_bytes(packet)) == "00000001 ffffffffffffffff 0000003c"_packed + hex(data.view()) +
+                                           "00000001 00000002 6970 00000009 3132372e302e302e31"_packed);
 }
 
 TEST_CASE("a request's head and body are told apart", "[wire][quorum]") {

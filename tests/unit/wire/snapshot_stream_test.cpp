@@ -1,9 +1,8 @@
 #include "wire/snapshot_stream.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/wire/hex.hpp"
 #include "wire/jute.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <fstream>
@@ -16,7 +15,7 @@
 namespace zabd::wire {
 namespace {
 
-constexpr std::size_t kLimit = 1 << 20;
+constexpr std::size_t kStreamLimit = 1 << 20;
 constexpr std::size_t kFileHeaderBytes = 16;
 constexpr std::size_t kSealsBytes = 13 + 33;  // behind the nodes of a file: two checksums, and a digest
 
@@ -56,7 +55,7 @@ std::string encoded_stream(const Elements& elements) {
 }
 
 Elements decoded_whole(std::string_view stream) {
-    SnapshotDecoder decoder(kLimit);
+    SnapshotDecoder decoder(kStreamLimit);
     Elements elements;
     CHECK(decoder.feed(stream, elements) == stream.size());
     REQUIRE(decoder.finished());
@@ -137,7 +136,7 @@ TEST_CASE("a snapshot may be cut anywhere, and what follows it is not its own", 
     const auto followed = stream + "the packets behind it";
     const auto piece = GENERATE(std::size_t{1}, std::size_t{7}, std::size_t{100}, std::size_t{4096});
     CAPTURE(piece);
-    SnapshotDecoder decoder(kLimit);
+    SnapshotDecoder decoder(kStreamLimit);
     Elements elements;
     std::size_t taken = 0;
     for (std::size_t at = 0; at < followed.size(); at += piece) {
@@ -152,7 +151,7 @@ TEST_CASE("a snapshot may be cut anywhere, and what follows it is not its own", 
 TEST_CASE("a snapshot that is cut off has neither finished nor failed", "[wire][snapshot_stream]") {
     const auto stream = real_stream();
     for (std::size_t size = 0; size < stream.size(); ++size) {
-        SnapshotDecoder decoder(kLimit);
+        SnapshotDecoder decoder(kStreamLimit);
         Elements elements;
         CHECK(decoder.feed(std::string_view(stream).substr(0, size), elements) == size);
         CHECK_FALSE(decoder.finished());
@@ -213,7 +212,7 @@ TEST_CASE("an element over the limit fails the snapshot, whole or cut", "[wire][
 TEST_CASE("a file's nodes end without a signature, and what is behind them is left", "[wire][snapshot_stream]") {
     const auto stream = real_stream();
     const auto nodes = stream.substr(0, stream.size() - kEnd.size() + 5);
-    SnapshotDecoder decoder(kLimit, SnapshotEnd::kNodes);
+    SnapshotDecoder decoder(kStreamLimit, SnapshotEnd::kNodes);
     Elements elements;
     CHECK(decoder.feed(nodes.substr(0, 1000), elements) == 1000);
     CHECK(decoder.position() <= 1000);
@@ -226,12 +225,12 @@ TEST_CASE("a file's nodes end without a signature, and what is behind them is le
 
 TEST_CASE("the place of what fails a snapshot is known", "[wire][snapshot_stream]") {
     auto stream = real_stream();
-    SnapshotDecoder before(kLimit);
+    SnapshotDecoder before(kStreamLimit);
     Elements elements;
     before.feed(stream.substr(0, 2000), elements);
     const auto place = before.position();
     stream.replace(place, 4, "\xff\xff\xff\xfe");  // the length of a path
-    SnapshotDecoder decoder(kLimit);
+    SnapshotDecoder decoder(kStreamLimit);
     decoder.feed(stream, elements);
     CHECK(decoder.failed());
     CHECK(decoder.position() == place);

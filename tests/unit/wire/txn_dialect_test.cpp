@@ -1,9 +1,8 @@
 #include "wire/txn_dialect.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <utility>

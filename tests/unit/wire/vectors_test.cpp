@@ -1,9 +1,9 @@
 // Recorded conversations with Apache ZooKeeper (tests/vectors/client-vectors.json, which describes its form in its
 // first element): every frame decodes to the recorded fields and encodes to the recorded bytes again.
+#include "tests/catch.hpp"
 #include "wire/connect.hpp"
 #include "wire/requests.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include <fstream>

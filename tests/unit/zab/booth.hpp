@@ -10,7 +10,7 @@
 
 namespace zabd::zab {
 
-inline constexpr ServerId kOne{1}, kTwo{2}, kThree{3};
+inline constexpr ServerId kOne{1}, kTwo{2}, kThree{3}, kFour{4};
 
 /// Server 1 of three voters, and what it is told by hand.
 class Booth {

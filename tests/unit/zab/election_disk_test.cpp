@@ -1,7 +1,6 @@
 // Voters whose disks hang or are full.
+#include "tests/catch.hpp"
 #include "tests/unit/zab/booth.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::zab {
 namespace {

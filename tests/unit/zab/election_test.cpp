@@ -1,6 +1,5 @@
+#include "tests/catch.hpp"
 #include "tests/unit/zab/booth.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <string>
@@ -11,8 +10,6 @@ namespace {
 
 using wire::Notification;
 using wire::PeerState;
-
-constexpr ServerId kFour{4};
 
 TEST_CASE("it votes for itself, and tells all voters", "[zab][election]") {
     Booth booth;

@@ -1,6 +1,6 @@
 #include "tests/unit/zab/ensemble.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <iterator>

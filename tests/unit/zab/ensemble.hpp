@@ -8,6 +8,7 @@
 
 #include "zab/participant.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -121,5 +122,12 @@ private:
     std::map<Zxid, std::string> acknowledged_;  // delivered anywhere
     std::map<Epoch, ServerId> established_;
 };
+
+inline bool all_have(Ensemble& ensemble, Zxid zxid) {
+    return std::ranges::all_of(ensemble.servers(), [&](auto& entry) {
+        auto& server = entry.second;
+        return !server.up() || (server.role.serving && !server.state.empty() && server.state.back().zxid >= zxid);
+    });
+}
 
 }  // namespace zabd::zab

@@ -1,6 +1,6 @@
 #include "zab/ensemble_health.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 
@@ -29,13 +29,13 @@ std::set<ServerId> servers(std::uint32_t first, std::uint32_t last) {
     return servers;
 }
 
-struct Case {
+struct HealthCase {
     std::string members;
     Level level;
     std::string text;
 };
 
-void check(const Membership& membership, const Case& c) {
+void check(const Membership& membership, const HealthCase& c) {
     CAPTURE(c.members);
     const auto health = ensemble_health(membership, members(c.members));
     CHECK(health.level == c.level);
@@ -43,7 +43,7 @@ void check(const Membership& membership, const Case& c) {
 }
 
 TEST_CASE("the health of an ensemble says who is missing and what the next loss does", "[zab][health]") {
-    const auto c = GENERATE(values<Case>({
+    const auto c = GENERATE(values<HealthCase>({
         {"s", Level::kOk, "the only server of the ensemble serves"},
         {"ss", Level::kOk, "all 2 servers serve: one loss stops writes"},
         {"sss", Level::kOk, "all 3 servers serve"},
@@ -58,7 +58,7 @@ TEST_CASE("the health of an ensemble says who is missing and what the next loss 
 }
 
 TEST_CASE("without a quorum the health says whether an election can help", "[zab][health]") {
-    const auto c = GENERATE(values<Case>({
+    const auto c = GENERATE(values<HealthCase>({
         {"nuu", Level::kCritical, "no quorum: writes are refused, servers 2 and 3 are unreachable"},
         {"nnu", Level::kCritical, "no leader yet: writes wait for an election, server 3 is unreachable"},
         {"nnn", Level::kCritical, "no leader yet: writes wait for an election"},
@@ -68,7 +68,7 @@ TEST_CASE("without a quorum the health says whether an election can help", "[zab
 }
 
 TEST_CASE("a server that serves has a quorum, whatever can be asked", "[zab][health]") {
-    const auto c = GENERATE(values<Case>({
+    const auto c = GENERATE(values<HealthCase>({
         {"s--", Level::kWarning, "the state of servers 2 and 3 is unknown: writes continue"},
         {"s-u", Level::kWarning,
          "server 3 is unreachable, the state of server 2 is unknown: one more loss stops writes"},

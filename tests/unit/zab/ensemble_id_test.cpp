@@ -1,8 +1,7 @@
 #include "zab/ensemble_id.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/ensemble_key.hpp"
-
-#include <catch2/catch.hpp>
 
 using namespace zabd;
 using namespace zabd::zab;

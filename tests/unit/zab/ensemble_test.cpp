@@ -1,6 +1,6 @@
 #include "tests/unit/zab/ensemble.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -8,13 +8,6 @@
 
 namespace zabd::zab {
 namespace {
-
-bool all_have(Ensemble& ensemble, Zxid zxid) {
-    return std::ranges::all_of(ensemble.servers(), [&](auto& entry) {
-        auto& server = entry.second;
-        return !server.up() || (server.role.serving && !server.state.empty() && server.state.back().zxid >= zxid);
-    });
-}
 
 TEST_CASE("a fresh ensemble forms by itself and broadcasts", "[zab][ensemble]") {
     for (const int voters : {3, 5, 7}) {

@@ -1,8 +1,7 @@
 #include "zab/history.hpp"
 
+#include "tests/catch.hpp"
 #include "zab/sync_plan.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <initializer_list>
 #include <string>
@@ -67,7 +66,7 @@ TEST_CASE("the window gives the next record, as far as it reaches back", "[zab][
     CHECK(history.holds(Zxid::of(3, 1)));
 }
 
-struct Case {
+struct SyncCase {
     const char* name;
     Zxid learner;
     SyncPlan plan;
@@ -78,7 +77,7 @@ struct Case {
 TEST_CASE("a learner is brought to our history", "[zab][sync_plan]") {
     using enum SyncPlan::Kind;
     const auto end = Zxid::of(4, 1);
-    const std::vector<Case> cases{
+    const std::vector<SyncCase> cases{
         {"in sync", end, {kDiff, end, end}},
         {"behind", Zxid::of(3, 1), {kDiff, end, Zxid::of(3, 1)}},
         {"where the log begins", Zxid::of(1, 3), {kDiff, end, Zxid::of(1, 3)}},

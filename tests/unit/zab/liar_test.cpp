@@ -1,8 +1,7 @@
 // Peers whose packets cannot be: they lose their link, and we go on.
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "zab/participant.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <cstdint>
@@ -141,7 +140,8 @@ TEST_CASE("a learner does not drive the ensemble out of epochs", "[zab][liar]") 
     victim.win();
     SECTION("while the next epoch is looked for") {
         victim.come(kOther, 3, accepted);
-        CHECK_THAT(victim.closed(), Catch::Contains("has accepted epoch") && Catch::EndsWith("out of range"));
+        CHECK_THAT(victim.closed(), Catch::Matchers::ContainsSubstring("has accepted epoch") &&
+                                        Catch::Matchers::EndsWith("out of range"));
         victim.come(kLink, 2, 1);
         CHECK(victim.sent().type == PacketType::kLeaderInfo);
         CHECK(victim.sent().zxid == Zxid::of(2, 0));
@@ -151,7 +151,8 @@ TEST_CASE("a learner does not drive the ensemble out of epochs", "[zab][liar]") 
         victim.come(kLink, 2, 1);
         victim.bring_up();
         victim.come(kOther, 3, accepted);
-        CHECK_THAT(victim.closed(), Catch::Contains("has accepted epoch") && Catch::EndsWith("out of range"));
+        CHECK_THAT(victim.closed(), Catch::Matchers::ContainsSubstring("has accepted epoch") &&
+                                        Catch::Matchers::EndsWith("out of range"));
     }
     CHECK(victim.participant().serving());
     CHECK(victim.participant().hard_state().accepted_epoch == 2);
@@ -172,7 +173,8 @@ TEST_CASE("a leader whose epoch cannot be is promised nothing", "[zab][liar]") {
     Victim victim;
     victim.dial();
     victim.hear(PacketType::kLeaderInfo, Zxid::of(epoch, 0), encoded_info(wire::LeaderInfo{}));
-    CHECK_THAT(victim.closed(), Catch::Contains("leads in epoch") && Catch::EndsWith("out of range"));
+    CHECK_THAT(victim.closed(),
+               Catch::Matchers::ContainsSubstring("leads in epoch") && Catch::Matchers::EndsWith("out of range"));
     CHECK(victim.participant().hard_state().accepted_epoch == 1);
     victim.follow();
     victim.catch_up();
@@ -211,11 +213,13 @@ TEST_CASE("a proposal or a snapshot of an epoch that has not begun is not taken"
     SECTION("a proposal") {
         victim.catch_up();
         victim.hear(PacketType::kProposal, Zxid::of(epoch, 1), Bytes::copy_of("theirs"));
-        CHECK_THAT(victim.closed(), Catch::Contains("proposed") && Catch::EndsWith("above its epoch 2"));
+        CHECK_THAT(victim.closed(),
+                   Catch::Matchers::ContainsSubstring("proposed") && Catch::Matchers::EndsWith("above its epoch 2"));
     }
     SECTION("a snapshot") {
         victim.hear(PacketType::kSnap, Zxid::of(epoch, 1));
-        CHECK_THAT(victim.closed(), Catch::Contains("snapshot") && Catch::EndsWith("above its epoch 2"));
+        CHECK_THAT(victim.closed(),
+                   Catch::Matchers::ContainsSubstring("snapshot") && Catch::Matchers::EndsWith("above its epoch 2"));
     }
     CHECK(victim.participant().zxid_proposed() == kLast);
 }

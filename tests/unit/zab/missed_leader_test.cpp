@@ -1,13 +1,14 @@
 #include "zab/missed_leader.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
+#include "tests/unit/zab/booth.hpp"
 
 namespace zabd::zab {
 namespace {
 
 using wire::PeerState;
 
-constexpr ServerId kOne{1}, kTwo{2}, kLeader{3}, kFour{4}, kFive{5}, kObserver{6};
+constexpr ServerId kLeader{3}, kFive{5}, kObserver{6};
 
 ElectionMessage says(ServerId from, PeerState state, ServerId leader, bool misses, bool zabd = true) {
     wire::Notification said{.state = state, .leader = static_cast<std::int64_t>(leader)};

@@ -1,6 +1,6 @@
 #include "zab/participant.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <random>
 #include <string>

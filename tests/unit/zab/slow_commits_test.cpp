@@ -1,6 +1,6 @@
 #include "zab/slow_commits.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 namespace zabd::zab {
 namespace {

@@ -1,8 +1,8 @@
 // A leader that is asked to leave its place to a follower.
+#include "tests/catch.hpp"
+#include "tests/unit/zab/booth.hpp"
 #include "tests/unit/zab/ensemble.hpp"
 #include "zab/election.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <random>
@@ -13,15 +13,6 @@ namespace {
 
 using wire::Notification;
 using wire::PeerState;
-
-constexpr ServerId kOne{1}, kTwo{2}, kThree{3};
-
-bool all_have(Ensemble& ensemble, Zxid zxid) {
-    return std::ranges::all_of(ensemble.servers(), [&](auto& entry) {
-        auto& server = entry.second;
-        return !server.up() || (server.role.serving && !server.state.empty() && server.state.back().zxid >= zxid);
-    });
-}
 
 /// The leader, once `followers` follow it.
 Ensemble::Server& leader_of(Ensemble& ensemble, std::size_t followers) {
@@ -133,7 +124,7 @@ TEST_CASE("a successor that is dead by then is not waited for", "[zab][stepdown]
 }
 
 /// Leaders are asked again and again while servers crash and links break.
-void run_history(std::uint64_t seed) {
+void run_history_of_handovers(std::uint64_t seed) {
     INFO("seed " << seed);
     std::mt19937_64 random(seed);
     const int voters = 3 + 2 * static_cast<int>(random() % 2);
@@ -178,7 +169,7 @@ void run_history(std::uint64_t seed) {
 }
 
 TEST_CASE("histories agree when leaders step down, whatever else goes wrong", "[zab][stepdown][random]") {
-    for (std::uint64_t seed = 1; seed <= 500; ++seed) run_history(seed);
+    for (std::uint64_t seed = 1; seed <= 500; ++seed) run_history_of_handovers(seed);
 }
 
 TEST_CASE("a leader tells how far its learners are", "[zab][stepdown]") {

@@ -1,6 +1,6 @@
 #include "znode/acl_rules.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <string>
 #include <vector>

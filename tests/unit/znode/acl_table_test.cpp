@@ -1,8 +1,7 @@
 #include "znode/acl_table.hpp"
 
 #include "replica.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 namespace zabd::znode {
 

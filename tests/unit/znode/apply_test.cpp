@@ -1,9 +1,8 @@
 #include "znode/apply.hpp"
 
 #include "replica.hpp"
+#include "tests/catch.hpp"
 #include "znode/owner.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <map>
 #include <random>

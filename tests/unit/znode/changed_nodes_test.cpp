@@ -1,8 +1,7 @@
 #include "znode/changed_nodes.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/znode/replica.hpp"
-
-#include <catch2/catch.hpp>
 
 namespace zabd::znode {
 

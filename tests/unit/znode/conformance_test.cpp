@@ -2,10 +2,9 @@
 // connection or a session table are elsewhere.
 
 #include "leader.hpp"
+#include "tests/catch.hpp"
 #include "znode/owner.hpp"
 #include "znode/watches.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <map>
 #include <string>

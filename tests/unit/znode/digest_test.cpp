@@ -1,7 +1,7 @@
 // The running digest against ZooKeeper's own: a log that a 3.8 server wrote carries its digest behind each transaction.
 #include "replica.hpp"
+#include "tests/catch.hpp"
 
-#include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
 #include <fstream>

@@ -1,10 +1,9 @@
 // Replay on a tree that was written while transactions went on: whatever it had seen of them, it ends as the exact one.
 #include "replica.hpp"
+#include "tests/catch.hpp"
 #include "znode/apply.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <algorithm>
 #include <map>

@@ -1,13 +1,12 @@
 // A leader without a network: requests become transactions, and these are applied at once or later.
 #pragma once
 
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 #include "znode/apply.hpp"
 #include "znode/prepare.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <deque>
 #include <string>

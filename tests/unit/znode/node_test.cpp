@@ -1,8 +1,7 @@
 #include "znode/node.hpp"
 
+#include "tests/catch.hpp"
 #include "tests/unit/znode/replica.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <vector>

@@ -1,9 +1,8 @@
 #include "znode/overlay.hpp"
 
+#include "tests/catch.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <vector>
@@ -13,14 +12,14 @@ using namespace zabd::znode;
 
 namespace {
 
-constexpr SessionId kSession{7};
+constexpr SessionId kOverlaySession{7};
 
 /// A state with some nodes, and an overlay on it.
 struct Fixture {
     Fixture() {
         create("/a", 0);
         create("/a/b", 0);
-        create("/mine", static_cast<std::int64_t>(kSession));
+        create("/mine", static_cast<std::int64_t>(kOverlaySession));
     }
     void create(std::string_view path, std::int64_t owner) {
         const auto parent = path.substr(0, path.rfind('/'));
@@ -51,7 +50,7 @@ PendingNode fresh(std::int64_t owner = kPersistentOwner) {
     return node;
 }
 
-constexpr auto kOwner = static_cast<std::int64_t>(kSession);
+constexpr auto kOwner = static_cast<std::int64_t>(kOverlaySession);
 
 }  // namespace
 
@@ -129,7 +128,7 @@ TEST_CASE("a transaction that is rolled back leaves no trace", "[znode][overlay]
     CHECK_FALSE(f.overlay.find("/a/d"));
     CHECK(f.overlay.find("/a")->creations == 2);
     CHECK(f.overlay.find("/a")->child_count == 2);
-    CHECK(f.overlay.ephemerals_of(kSession) == std::vector<std::string>{"/a/c", "/mine"});
+    CHECK(f.overlay.ephemerals_of(kOverlaySession) == std::vector<std::string>{"/a/c", "/mine"});
     f.overlay.applied(Zxid{10});
     CHECK(f.overlay.size() == 0);
 }
@@ -157,7 +156,7 @@ TEST_CASE("a session's ephemerals are those of the tree and those in flight, by 
     f.overlay.remove("/mine", *f.overlay.find("/mine"));
     f.overlay.change("/z", *f.overlay.find("/z"));
     f.overlay.commit();
-    CHECK(f.overlay.ephemerals_of(kSession) == std::vector<std::string>{"/a/c", "/z"});
+    CHECK(f.overlay.ephemerals_of(kOverlaySession) == std::vector<std::string>{"/a/c", "/z"});
     CHECK(f.overlay.ephemerals_of(SessionId{8}) == std::vector<std::string>{"/other"});
     CHECK(f.overlay.ephemerals_of(SessionId{9}).empty());
 }
@@ -166,21 +165,21 @@ TEST_CASE("the bytes of a session's ephemerals follow creations, deletions and r
     Fixture f;
     const bool asked_before = GENERATE(true, false);
     CAPTURE(asked_before);
-    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kSession) == 5);
+    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 5);
 
     f.overlay.begin(Zxid{10});
     f.add("/a/c", fresh(kOwner));
     f.overlay.commit();
-    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kSession) == 9);
+    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 9);
 
     f.overlay.begin(Zxid{11});
     f.overlay.remove("/a/c", *f.overlay.find("/a/c"));
     f.overlay.remove("/mine", *f.overlay.find("/mine"));
-    CHECK(f.overlay.ephemeral_bytes_of(kSession) == 0);
+    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 0);
     f.add("/e", fresh(kOwner));
-    CHECK(f.overlay.ephemeral_bytes_of(kSession) == 2);
+    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 2);
     f.overlay.rollback();
-    CHECK(f.overlay.ephemeral_bytes_of(kSession) == 9);
+    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 9);
 }
 
 TEST_CASE("a cleared overlay shows the tree again", "[znode][overlay]") {
@@ -190,7 +189,7 @@ TEST_CASE("a cleared overlay shows the tree again", "[znode][overlay]") {
     f.overlay.commit();
     f.overlay.clear();
     CHECK_FALSE(f.overlay.find("/e"));
-    CHECK(f.overlay.ephemerals_of(kSession) == std::vector<std::string>{"/mine"});
+    CHECK(f.overlay.ephemerals_of(kOverlaySession) == std::vector<std::string>{"/mine"});
     f.overlay.begin(Zxid{5});  // a new leader's epoch may begin anywhere
     f.add("/e", fresh());
     f.overlay.commit();

@@ -1,6 +1,6 @@
 #include "znode/path_index.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <map>
 #include <random>

@@ -1,6 +1,6 @@
 #include "znode/path.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <limits>
 #include <string>

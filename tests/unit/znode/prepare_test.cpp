@@ -1,9 +1,8 @@
 #include "znode/prepare.hpp"
 
 #include "leader.hpp"
+#include "tests/catch.hpp"
 #include "znode/owner.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <random>
 #include <string>
@@ -22,7 +21,7 @@ using wire::VersionedRequest;
 namespace {
 
 constexpr CreateMode kUnknownMode{7};
-const wire::Id kBob{"digest", "bob:hash"};
+const wire::Id kBobsId{"digest", "bob:hash"};
 const wire::AclList kNobody{{wire::kAllPermissions, {"digest", "nobody:hash"}}};
 
 template <class Txn>
@@ -91,7 +90,7 @@ TEST_CASE("a transaction is appended to what is there", "[znode][prepare]") {
 
 TEST_CASE("a create says the node, its list as fixed up and the parent's new counter", "[znode][prepare]") {
     Leader leader;
-    leader.who = {{"ip", "1.2.3.4"}, kBob};
+    leader.who = {{"ip", "1.2.3.4"}, kBobsId};
     leader.create("/first");
     struct Case {
         const char* name;
@@ -113,7 +112,7 @@ TEST_CASE("a create says the node, its list as fixed up and the parent's new cou
     const auto txn = body_of<wire::CreateTxn>(proposal);
     CHECK(txn.path == c.path);
     CHECK_FALSE(txn.data.has_value());
-    CHECK(txn.acl == wire::AclList{{5, kBob}});
+    CHECK(txn.acl == wire::AclList{{5, kBobsId}});
     CHECK(txn.ephemeral == c.ephemeral);
     CHECK(txn.parent_creations == 2);
 }
@@ -653,13 +652,13 @@ TEST_CASE("a multi that asks a long list thousands of times takes no quadratic t
     Leader leader;
     wire::AclList list;
     for (int i = 0; i < 20'000; ++i) list.push_back({i * 2, kWorldId});  // all but READ
-    list.push_back({wire::kRead, kBob});
+    list.push_back({wire::kRead, kBobsId});
     leader.write(OpCode::kCreate, CreateRequest{"/a", "", list, CreateMode::kPersistent});
     MultiBody multi;
     multi.add(OpCode::kCreate, CreateRequest{"/b", "", list, CreateMode::kPersistent});
     for (int i = 0; i < 5'000; ++i)
         for (const auto path : {"/a", "/b"}) multi.add(OpCode::kCheck, VersionedRequest{path, -1});
-    leader.who = {kBob};
+    leader.who = {kBobsId};
     CHECK(errors_of_multi(leader.propose(OpCode::kMulti, multi.text())) == std::vector(10'001, ErrorCode::kOk));
     leader.who = {};
     const auto one = MultiBody().add(OpCode::kCheck, VersionedRequest{"/b", -1}).text();
@@ -726,7 +725,7 @@ public:
     Request next() {
         Request request;
         request.session = SessionId{0x100 + pick(3)};
-        if (pick(2)) request.who.push_back(kBob);
+        if (pick(2)) request.who.push_back(kBobsId);
         const auto kind = pick(30);
         if (kind == 0) return request;
         if (kind < 7) {

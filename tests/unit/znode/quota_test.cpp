@@ -1,8 +1,7 @@
 #include "znode/quota.hpp"
 
 #include "replica.hpp"
-
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 #include <random>
 

@@ -1,11 +1,10 @@
 // A state and the transactions that tests apply to it, each with the next zxid.
 #pragma once
 
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
 #include "znode/apply.hpp"
-
-#include <catch2/catch.hpp>
 
 #include <string>
 #include <string_view>

@@ -1,6 +1,6 @@
 #include "znode/stable_array.hpp"
 
-#include <catch2/catch.hpp>
+#include "tests/catch.hpp"
 
 TEST_CASE("elements stay in their places over several pages, and end with the array", "[znode][stable_array]") {
     const auto shared = std::make_shared<int>();

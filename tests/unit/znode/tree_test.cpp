@@ -1,10 +1,10 @@
 #include "znode/tree.hpp"
 
+#include "tests/catch.hpp"
 #include "wire/jute.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
-#include <catch2/catch.hpp>
 #include <zlib.h>
 
 #include <climits>

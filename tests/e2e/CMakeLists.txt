@@ -1,0 +1,61 @@
+# End to end: pytest with the programs just built. Each file is an entry of ctest.
+
+# zabd_e2e_test(<name> <file> <label> <timeout> <arguments of pytest>...)
+function(zabd_e2e_test name file label timeout)
+    add_test(NAME e2e/${name} COMMAND ${zabd_pytest} ${CMAKE_CURRENT_SOURCE_DIR}/${file} --server zabd ${ARGN}
+        WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set_tests_properties(e2e/${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout}
+        ENVIRONMENT "${zabd_pytest_environment}")
+endfunction()
+
+if(ZABD_SANITIZE)       # the client, the recipes and zabctl, which show little without a server
+    list(APPEND zabd_pytest_environment TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.suppressions)
+    foreach(name client recipes zabctl zabctl_top)
+        zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
+    endforeach()
+    set_tests_properties(e2e/recipes e2e/zabctl PROPERTIES COST 100)
+    return()
+endif()
+
+foreach(shim slow_disk_shim full_disk_shim)
+    add_library(zabd_${shim} MODULE ${shim}.cpp)
+    target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
+    string(TOUPPER zabd_${shim} variable)
+    list(APPEND zabd_pytest_environment ${variable}=$<TARGET_FILE:zabd_${shim}>)
+endforeach()
+
+# The mark `full` (pytest.ini) on a whole file moves its entry to scripts/test --full. On some tests, it makes two entries.
+set(mark "(needs_java|mark\\.full)")
+file(GLOB files RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS test_*.py */test_*.py)
+foreach(file ${files})
+    string(REGEX REPLACE "test_(.*)\\.py$" "\\1" name ${file})
+    file(READ ${file} text)
+    if(text MATCHES "\npytestmark = [^\n]*${mark}")
+        zabd_e2e_test(${name} ${file} e2e-full 900)
+    elseif(text MATCHES ${mark})
+        zabd_e2e_test(${name} ${file} e2e 900 -m "not full")
+        zabd_e2e_test(${name}-full ${file} e2e-full 900 -m full)
+    else()
+        zabd_e2e_test(${name} ${file} e2e 900)
+    endif()
+endforeach()
+set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy PROPERTIES LABELS e2e-long)
+
+zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
+zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
+zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
+zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
+zabd_e2e_test(mixed_random-long test_mixed_random.py e2e-long 7200 --rounds 100)
+
+# The clients' suites on an ensemble whose leader is killed again and again.
+zabd_e2e_test(clients/kazoo-restless clients e2e 600 --server zabd-ensemble --kill-every 4 -k kazoo)
+zabd_e2e_test(clients/all-restless clients e2e-long 3600 --server zabd-ensemble)
+
+# The Debian packages and the image. They are built once for all these tests.
+add_test(NAME install COMMAND ${zabd_pytest} --durations=5 ${PROJECT_SOURCE_DIR}/tests/install -m "not long")
+set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT "${zabd_pytest_environment}")
+
+# ctest begins with these, which take longest, so that none of them runs alone at the end.
+set_tests_properties(install e2e/mixed_failures e2e/mixed e2e/migrate e2e/page e2e/recipes e2e/kill9 PROPERTIES COST 200)
+set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/ensemble_rollover e2e/reconfig_mixed
+    e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig PROPERTIES COST 100)
