@@ -13,6 +13,7 @@ import sys
 import pytest
 
 import harness
+from compiling import cache_environment
 from realm import Realm
 from secured import Certificates
 
@@ -64,13 +65,11 @@ def prefix(tmp_path_factory):
 @pytest.fixture(scope="session")
 def build_project(prefix, tmp_path_factory):
     """A function that builds a user's CMake project with the installed library; gives the folder with its programs."""
-    # ccache knows again what an earlier run compiled, in another temporary folder.
-    environment = {**os.environ, "CCACHE_BASEDIR": str(tmp_path_factory.getbasetemp()), "CCACHE_NOHASHDIR": "1"}
+    environment = cache_environment(tmp_path_factory.getbasetemp())
 
     def build(source):
         directory = tmp_path_factory.mktemp(source.name)
-        harness.run("cmake", "-G", "Ninja", "-S", source, "-B", directory, f"-DCMAKE_PREFIX_PATH={prefix}",
-                    "-DCMAKE_CXX_COMPILER_LAUNCHER=ccache", env=environment)
+        harness.run("cmake", "-G", "Ninja", "-S", source, "-B", directory, f"-DCMAKE_PREFIX_PATH={prefix}", env=environment)
         harness.run("cmake", "--build", directory, env=environment)
         return directory
 

@@ -9,9 +9,7 @@
 Both kinds get the same zoo.cfg. Whoever is to lead has the highest number: between equal histories it wins.
 """
 
-import pathlib
 import re
-import shutil
 
 import pytest
 
@@ -34,12 +32,10 @@ SETTINGS = {
 # Its text is the same on all, but each server wrote it down itself, and at another time.
 OWN_NODES = ("/zookeeper/config",)
 READ_AT_ONCE = 50
-JAR = pathlib.Path("/usr/share/java/zookeeper.jar")
 SYNC_NOTE = {ZABD: re.compile(r"server=\d+ .*: sending (DIFF|TRUNC|SNAP)\b"),
              ZOOKEEPER: re.compile(r"Sending (DIFF|TRUNC|snapshot)\b")}
 
-needs_java = pytest.mark.skipif(not (JAR.exists() and shutil.which("java")),
-                                reason="needs Debian's packages zookeeper and default-jdk-headless")
+needs_java = pytest.mark.full
 # A member that runs ZooKeeper 3.8.0 can fail a test by itself: when its leader goes, it may drop transactions from its log
 # that it has applied, and lack them after its next start (docs/migration.md). Tests of zabd alone get no second try.
 second_try = pytest.mark.flaky(reruns=1)

@@ -16,7 +16,7 @@ import wire
 from ensemble import Ensemble
 from wire import Mode, Op, WatchMode
 
-pytestmark = pytest.mark.usefixtures("only_zabd")
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
 # Debian's AdminServer is in zookeeper.jar, and needs these.
 JARS = ("jetty9-server", "jetty9-servlet", "jetty9-util", "jetty9-util-ajax", "jetty9-http", "jetty9-io",

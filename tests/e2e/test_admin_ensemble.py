@@ -74,6 +74,7 @@ def test_every_member_shows_all_members(tmp_path):
             assert shown["elections"][0]["leader"] == leader and shown["elections"][0]["epoch"] == shown["epoch"]
 
 
+@pytest.mark.full
 def test_a_zookeeper_member_is_shown_like_the_others(tmp_path):
     with AdminEnsemble(tmp_path / "ensemble", voters=3, kinds={2: "zookeeper"}) as ensemble:
         number = 1 if ensemble.leader() != 1 else 3
@@ -211,7 +212,7 @@ class WithWrongPort(AdminEnsemble):
         return super()._server_lines(seen_by, ports)
 
 
-@pytest.mark.parametrize("kind", ("zabd", "zookeeper"))
+@pytest.mark.parametrize("kind", ("zabd", pytest.param("zookeeper", marks=pytest.mark.full)))
 def test_another_server_at_a_members_client_port_is_recognised(tmp_path, kind):
     with WithWrongPort(tmp_path / "ensemble", kinds={2: kind}) as ensemble:
         shown = ensemble.await_overview(1, lambda o: rows(o)[3]["problem"] == "another server answers there")

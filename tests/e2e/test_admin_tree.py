@@ -244,6 +244,7 @@ def shell(server, command):
     return done.stdout
 
 
+@pytest.mark.full
 def test_the_api_zkcli_and_kazoo_show_the_same_tree(server, zk, tree, base):
     for name in ("a", "a/b", "a/b/c", "d"):
         zk.create(f"{base}/{name}", name.encode())

@@ -21,6 +21,7 @@ def files_of_zookeeper(directory: pathlib.Path) -> dict[pathlib.Path, bytes]:
     return {path: path.read_bytes() for path in directory.rglob("version-2/*")}
 
 
+@pytest.mark.full
 def test_there_and_back_and_there_again(tmp_path: pathlib.Path) -> None:
     keys: dict[str, object] = {**SETTINGS, "dataDir": tmp_path / "data", "dataLogDir": tmp_path / "log"}
     java, ours = harness.zookeeper(tmp_path / "java", keys), harness.zabd(tmp_path / "ours", keys)
@@ -85,6 +86,7 @@ def test_zookeepers_old_files_never_replace_later_writes(tmp_path: pathlib.Path)
     assert "has data of both" in zabd(server.config_file, code=3).stderr
 
 
+@pytest.mark.full
 def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
     with Ensemble(tmp_path, "zookeeper") as ensemble:
         for number in (*ensemble.followers(), ensemble.leader()):

@@ -149,6 +149,7 @@ def post_restore(server: WithAdmin, file: pathlib.Path) -> int:
                            "--data-binary", f"@{file}"))["last_zxid"]
 
 
+@pytest.mark.full
 def test_snapshot_and_restore_work_as_in_zookeepers_guide(server: WithAdmin, tmp_path: pathlib.Path) -> None:
     create(server, "/a", "/b", "/c", data=bytes(900_000))
     nodes, file = tree_of(server.server), tmp_path / "snapshot"

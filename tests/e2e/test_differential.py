@@ -9,6 +9,8 @@ import harness
 import workload
 from differential import Pair
 
+pytestmark = pytest.mark.full
+
 
 @pytest.fixture
 def servers(make_server, tmp_path):

@@ -17,7 +17,10 @@ from typing import NamedTuple
 import pytest
 
 import namespaces
+from compiling import build_program
 from realm import Realm
+
+pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
@@ -114,9 +117,7 @@ def run_python(text: str, directory: pathlib.Path) -> None:
 def run_cpp(text: str, directory: pathlib.Path) -> None:
     run("cmake", "--install", BUILD, "--prefix", directory / "installed", directory=directory)
     (directory / "program.cpp").write_text(text)
-    config = f"{directory}/installed/lib/pkgconfig:{directory}/installed/lib/x86_64-linux-gnu/pkgconfig"
-    flags = f"$(PKG_CONFIG_PATH={config} pkg-config --cflags --libs zabd)"
-    run("bash", "-c", f"g++ -std=c++23 program.cpp -o program {flags}", directory=directory)
+    build_program(directory / "program.cpp", directory / "program", directory / "installed")
     run("./program", directory=directory)
 
 

@@ -21,6 +21,8 @@ from streams import Stream
 from wire import Err, Mode, Op
 from writers import Writer, lost
 
+pytestmark = pytest.mark.full
+
 LIMIT = 2000                        # transactions of an epoch: long enough for members to come in again before it ends
 HAND_OVERS = 20
 SECONDS = 60

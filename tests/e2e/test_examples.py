@@ -5,7 +5,10 @@ import pathlib
 
 import pytest
 
+from compiling import build_program, pkg_config
 from harness import run
+
+pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PRINTED = {
@@ -39,25 +42,18 @@ def test_each_example_prints_what_it_should(examples, server, prefix, monkeypatc
     assert printed == PRINTED
 
 
-@pytest.fixture(scope="module")
-def flags(prefix):
-    environment = {**os.environ, "PKG_CONFIG_PATH": f"{prefix}/lib/pkgconfig:{prefix}/lib/x86_64-linux-gnu/pkgconfig"}
-    return run("pkg-config", "--cflags", "--libs", "zabd", env=environment).split()
-
-
-def test_pkg_config_tells_what_is_needed(flags, server, tmp_path):
-    run("g++", ROOT / "examples" / "without_asio.cpp", "-o", tmp_path / "program", *flags)
+def test_pkg_config_tells_what_is_needed(prefix, server, tmp_path):
+    build_program(ROOT / "examples" / "without_asio.cpp", tmp_path / "program", prefix)
     assert run(tmp_path / "program", server.address) == PRINTED["without_asio"]
 
 
 @pytest.mark.parametrize("compiler", ["g++ -std=c++20", "clang++-19 -std=c++20", "clang++-19 -std=c++23"])
-def test_other_compilers_and_standards_take_the_headers(compiler, flags, server, tmp_path):
-    words = [flag for flag in flags if not flag.startswith("-std=")]
-    run(*compiler.split(), ROOT / "examples" / "without_asio.cpp", "-o", tmp_path / "program", *words)
+def test_other_compilers_and_standards_take_the_headers(compiler, prefix, server, tmp_path):
+    build_program(ROOT / "examples" / "without_asio.cpp", tmp_path / "program", prefix, *compiler.split())
     assert run(tmp_path / "program", server.address) == PRINTED["without_asio"]
 
 
-def test_a_program_may_have_files_of_the_same_names(flags, tmp_path):
+def test_a_program_may_have_files_of_the_same_names(prefix, tmp_path):
     """And what it has of Asio may be deprecated there."""
     (tmp_path / "client").mkdir()
     (tmp_path / "client" / "types.hpp").write_text("#error the program's own\n")
@@ -65,16 +61,16 @@ def test_a_program_may_have_files_of_the_same_names(flags, tmp_path):
     source.write_text("#include <zabd/recipes/blocking.hpp>\n"
                       "#include <boost/asio.hpp>\n"
                       "void run(boost::asio::io_context& context) { context.post([] {}); }\n")
-    run("g++", "-fsyntax-only", source, f"-I{tmp_path}", *flags)
+    run("g++", "-fsyntax-only", source, f"-I{tmp_path}", *pkg_config(prefix, "--cflags"))
 
 
-def test_a_plugin_has_the_client_in_it(flags, tmp_path):
+def test_a_plugin_has_the_client_in_it(prefix, tmp_path):
     source = tmp_path / "plugin.cpp"
     source.write_text("#include <zabd/client/blocking.hpp>\n"
                       'extern "C" bool there(const char* servers, const char* path) {\n'
                       "    return zabd::client::BlockingClient(servers).exists(path).has_value();\n"
                       "}\n")
-    run("g++", "-shared", "-fPIC", "-Wl,--no-undefined", source, "-o", tmp_path / "plugin.so", *flags)
+    build_program(source, tmp_path / "plugin.so", prefix, "g++", "-shared", "-fPIC", "-Wl,--no-undefined")
 
 
 def test_the_headers_need_neither_beast_nor_lmdb(prefix):

@@ -12,6 +12,8 @@ import harness
 import pods
 from control_plane import CHART, PROGRAMS, need
 
+pytestmark = pytest.mark.full
+
 REPOSITORY = pods.REPOSITORY
 
 

@@ -14,7 +14,7 @@ import namespaces
 import pods
 from pods import Member, Network, Pod, clients_at_work
 
-pytestmark = pytest.mark.usefixtures("only_zabd")
+pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
 READY_SECONDS = 60
 NAME_SECONDS = 1            # from the start of a pod until the name server knows its name

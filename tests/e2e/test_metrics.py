@@ -109,6 +109,7 @@ def test_the_text_is_well_formed(server):
         assert name in found._helped
 
 
+@pytest.mark.full
 @pytest.mark.skipif(not shutil.which("promtool"), reason="Debian's package prometheus is not installed")
 def test_promtool_is_content(server):
     text = server.http("GET", "/metrics").body
@@ -289,6 +290,7 @@ def test_zookeepers_counters_move_with_what_they_count(server: admin.WithAdmin) 
     server.await_answer("/commands/monitor", lambda told: told["cnt_snapshottime"] > before["snapshottime_count"])
 
 
+@pytest.mark.full
 def test_prometheus_scrapes_the_provider_as_docs_offer(tmp_path: pathlib.Path) -> None:
     """The file of docs/monitoring with other host names, against the provider's default address and port; with our
     alert rules, and ZooKeeper's own."""
@@ -378,6 +380,7 @@ def test_members_tell_of_the_ensemble(tmp_path):
 # --- what docs/monitoring offers to copy ---
 
 
+@pytest.mark.full
 @pytest.mark.skipif(not shutil.which("promtool"), reason="Debian's package prometheus is not installed")
 def test_promtool_takes_the_alert_rules_and_the_configuration():
     for kind, file in (("rules", "alerts.yml"), ("config", "prometheus.yml")):

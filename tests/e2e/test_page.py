@@ -10,10 +10,14 @@ import shutil
 import subprocess
 import sys
 
+import pytest
+
 PAGE = pathlib.Path(__file__).resolve().parents[1] / "page"
 sys.path.insert(0, str(PAGE))
 
 from stage import Stage  # noqa: E402
+
+pytestmark = pytest.mark.full
 
 INSTALL_SECONDS = 300
 RUN_SECONDS = 400

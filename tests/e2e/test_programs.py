@@ -12,6 +12,8 @@ from kazoo.client import KazooClient
 
 import harness
 
+pytestmark = pytest.mark.full
+
 ROUNDS = 3
 STOPPED_SECONDS = 3.0  # the programs' sessions live for two
 AWAY_SECONDS = 1.0  # the server

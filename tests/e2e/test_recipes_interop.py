@@ -118,6 +118,7 @@ def test_with_kazoo(server, contender, connect, base, recipe):
     check([ours(contender, server, base, "kazoo", kind, limit) for kind in kinds * 2], threads)
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("recipe", WITH_CURATOR)
 def test_with_curator(server, contender, curator, base, recipe):
     kinds, limit = WITH_CURATOR[recipe]

@@ -71,6 +71,7 @@ def assert_prints(expected: pathlib.Path, found: str, server: harness.Server) ->
     assert not wrong and len(wanted) == len(lines), f"{expected}: " + "\n".join(wrong[:5])
 
 
+@pytest.mark.full
 @folders_with("CMakeLists.txt")
 def test_programs_compile_and_run(release: pathlib.Path, build_project: Callable[[pathlib.Path], pathlib.Path],
                                   server: harness.Server) -> None:

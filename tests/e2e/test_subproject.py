@@ -5,7 +5,10 @@ import re
 
 import pytest
 
+from compiling import cache_environment
 from harness import run
+
+pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("base", "wire", "client", "recipes", "testing")
@@ -46,7 +49,7 @@ def parent(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
         for header in (ROOT / folder).glob("*.hpp"):
             (parent / folder / header.name).write_text("#error of the parent\n")
     (parent / "client" / "types.hpp").write_text("using own_type = int;\n")
-    output = run("cmake", "-G", "Ninja", "-S", parent, "-B", parent / "build")
+    output = run("cmake", "-G", "Ninja", "-S", parent, "-B", parent / "build", env=cache_environment(parent))
     (parent / "build" / "output").write_text(output)
     return parent / "build"
 
@@ -68,7 +71,8 @@ def test_only_the_parent_s_own_things_are_built_tested_and_installed(parent: pat
 
 
 def test_headers_of_the_same_names_and_warnings_as_errors_do_no_harm(parent: pathlib.Path) -> None:
-    """Of the library just one group of files, because a test of the package builds all of it."""
+    """Of the library just one group of files, because a long test of the package builds all of it."""
     groups = parent.glob("zabd/CMakeFiles/zabd_client.dir/Unity/*.cxx")
     [group] = [one for one in groups if "wire/jute.cpp" in one.read_text()]
-    run("ninja", "-C", parent, "CMakeFiles/program.dir/program.cpp.o", f"{group.relative_to(parent)}.o")
+    run("ninja", "-C", parent, "CMakeFiles/program.dir/program.cpp.o", f"{group.relative_to(parent)}.o",
+        env=cache_environment(parent.parent))

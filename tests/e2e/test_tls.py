@@ -158,6 +158,7 @@ def test_settings_that_cannot_work(only_zabd: None, certificates: Certificates, 
     assert check.returncode == 2 and error in check.stdout + check.stderr
 
 
+@pytest.mark.full
 @pytest.mark.skipif(not shutil.which("keytool"), reason="needs Java's keytool")
 @pytest.mark.parametrize("legacy", [False, True], ids=["today", "java-8"])
 def test_stores_of_javas_keytool(only_zabd: None, certificates: Certificates, tmp_path: pathlib.Path,
@@ -177,6 +178,7 @@ def test_stores_of_javas_keytool(only_zabd: None, certificates: Certificates, tm
         secure_session(server, context(certificates, certificates.app)).close()
 
 
+@pytest.mark.full
 @pytest.mark.skipif(not pathlib.Path("/usr/share/java/netty-all.jar").exists(), reason="needs Debian's libnetty-java")
 def test_zookeepers_own_shell(server: harness.Server, certificates: Certificates) -> None:
     properties = {"zookeeper.clientCnxnSocket": "org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -205,3 +207,9 @@ def test_resuming_a_session_does_not_prolong_a_certificate(server: harness.Serve
         link.socket = tls.wrap_socket(link.socket, server_hostname="localhost", session=ticket)
         assert link.socket.session_reused
         server.await_in_log("CN=brief is refused: certificate has expired")
+
+
+def test_strict_clients_accept_the_certificates_of_our_script(tmp_path: pathlib.Path) -> None:
+    harness.run(pathlib.Path(__file__).resolve().parents[2] / "scripts/certificates", tmp_path, "localhost")
+    verdict = harness.run("openssl", "verify", "-x509_strict", "-CAfile", "ca.pem", "localhost.pem", cwd=tmp_path)
+    assert verdict == "localhost.pem: OK\n"

@@ -10,6 +10,8 @@ import harness
 from histories import finish, playing
 from split import SplitEnsemble
 
+pytestmark = pytest.mark.full
+
 PACKAGES = sorted((pathlib.Path(__file__).resolve().parents[1] / "releases").glob("*/zabd_*.deb"))
 assert PACKAGES
 

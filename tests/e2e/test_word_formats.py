@@ -12,6 +12,8 @@ import harness
 import wire
 from wire import Mode, Op, WatchMode
 
+pytestmark = pytest.mark.full
+
 SETTINGS = {"4lw.commands.whitelist": "*", "maxSessionTimeout": 30000}
 
 MASKS = (

@@ -4,10 +4,14 @@ docs/client.md names."""
 import pathlib
 import re
 import subprocess
+from collections.abc import Iterator
+
+import pytest
 
 from debian_tree import REPOSITORY, DebianTree, packages
 
 SECONDS = 1200
+PROJECTS = "/srv/zabd/examples/projects"
 CMAKE = "cmake -B build {} && cmake --build build --parallel $(nproc) && ln -s build/my_program my_program"
 STRICT = "-D CMAKE_CXX_FLAGS='-Wall -Wextra -Wpedantic -Werror'"
 
@@ -31,31 +35,41 @@ def commit_all(repository: pathlib.Path) -> None:
         """, "bash", repository], check=True, cwd=REPOSITORY)
 
 
-def test_a_program_is_built_and_runs_in_all_four_ways() -> None:
+@pytest.fixture
+def tree() -> Iterator[DebianTree]:
     cache = subprocess.run(["ccache", "--get-config", "cache_dir"], check=True, capture_output=True, text=True).stdout
     with DebianTree(f"--bind={cache.strip()}:/root/.cache/ccache") as tree:
-
-        def build(way: str, command: str) -> None:
-            launcher = "export CMAKE_CXX_COMPILER_LAUNCHER=ccache"      # saves time, and does nothing else
-            tree.run(f"{launcher}; cd /srv/zabd/examples/projects/{way} && {command}", timeout=SECONDS)
-
         tree.install(*named_packages(), "ccache")
         commit_all(tree.root / "srv/zabd")
-        build("add_subdirectory", "git clone --quiet /srv/zabd zabd && " + CMAKE.format(STRICT))
+        yield tree
 
-        tree.install(*packages().values())      # and with them the libraries for TLS and SASL
-        build("fetch_content", CMAKE.format("-D ZABD_REPOSITORY=file:///srv/zabd -D zabd_SECURITY=ON"))
-        build("find_package", CMAKE.format(""))
-        build("pkg_config", "make")
-        build("pkg_config", "g++ ../main.cpp $(pkg-config --cflags zabd) -lzabd -o /srv/shared")
 
-        printed = tree.run("""
-            zabd --port 2181 --data-dir /tmp/data >/tmp/log 2>&1 &
-            until grep -q 'listens on' /tmp/log; do kill -0 $! || exit; sleep 0.1; done
-            for way in add_subdirectory fetch_content find_package pkg_config; do
-                echo "$way: $(/srv/zabd/examples/projects/$way/my_program)"
-            done
-            ldd /srv/shared | grep -q libzabd.so.0 && echo "shared: $(/srv/shared)"
-            """)
-        assert printed.splitlines() == ["add_subdirectory: by me", "fetch_content: by me", "find_package: by me",
-                                        "pkg_config: by me", "shared: by me"]
+def build(tree: DebianTree, way: str, command: str) -> None:
+    launcher = "export CMAKE_CXX_COMPILER_LAUNCHER=ccache"      # saves time, and does nothing else
+    tree.run(f"{launcher}; cd {PROJECTS}/{way} && {command}", timeout=SECONDS)
+
+
+def printed_by(tree: DebianTree, *programs: str) -> list[str]:
+    """With a server of the package."""
+    return tree.run(f"""
+        zabd --port 2181 --data-dir /tmp/data >/tmp/log 2>&1 &
+        until grep -q 'listens on' /tmp/log; do kill -0 $! || exit; sleep 0.1; done
+        for program in {' '.join(programs)}; do {PROJECTS}/$program; done
+        """).splitlines()
+
+
+def test_a_program_is_built_with_the_installed_library(tree: DebianTree) -> None:
+    tree.install(*packages().values())
+    build(tree, "find_package", CMAKE.format(""))
+    build(tree, "pkg_config", "make")
+    build(tree, "pkg_config", "g++ ../main.cpp $(pkg-config --cflags zabd) -lzabd -o shared")
+    assert "libzabd.so.0" in tree.run(f"ldd {PROJECTS}/pkg_config/shared")
+    assert printed_by(tree, "find_package/my_program", "pkg_config/my_program", "pkg_config/shared") == ["by me"] * 3
+
+
+@pytest.mark.long
+def test_a_program_is_built_with_the_sources(tree: DebianTree) -> None:
+    build(tree, "add_subdirectory", "git clone --quiet /srv/zabd zabd && " + CMAKE.format(STRICT))
+    tree.install(*packages().values())      # and with them the libraries for TLS and SASL
+    build(tree, "fetch_content", CMAKE.format("-D ZABD_REPOSITORY=file:///srv/zabd -D zabd_SECURITY=ON"))
+    assert printed_by(tree, "add_subdirectory/my_program", "fetch_content/my_program") == ["by me"] * 2

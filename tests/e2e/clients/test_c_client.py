@@ -3,6 +3,8 @@
 import pytest
 from programs import HERE, Program, build, require, run
 
+pytestmark = pytest.mark.full
+
 SHELL = "/usr/lib/zookeeper/bin/cli_mt"
 
 

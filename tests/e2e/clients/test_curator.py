@@ -7,6 +7,8 @@ import re
 import pytest
 from programs import HERE, Program, build, require
 
+pytestmark = pytest.mark.full
+
 RECIPES = "/usr/share/java/curator-recipes.jar"  # its manifest names the jars that it needs
 TOUR_SECONDS_MAX = 90
 

@@ -44,6 +44,7 @@ def comes_back(server: harness.Server, before: wire.RawConnection, seen: int,
     return [(event.type, event.path) for event in link.events]
 
 
+@pytest.mark.full
 def test_the_java_client_gets_what_happened_while_it_was_away(server: harness.Server, writer: KazooClient) -> None:
     writer.create("/jobs")
     writer.create("/jobs/1", b"begun")

@@ -28,6 +28,7 @@ def test_the_python_clients_own_tests_pass(tmp_path: pathlib.Path, monkeypatch: 
     assert (result.testsRun, result.errors, result.failures, result.skipped) == (3, [], [], [])
 
 
+@pytest.mark.full
 def test_zkcli_replaces_the_server_and_curator_follows(tmp_path: pathlib.Path) -> None:
     jars = [f"/usr/share/java/{jar}.jar" for jar in ("curator-framework", "curator-client", "zookeeper", "slf4j-nop")]
     with ChangingEnsemble(tmp_path, {1: ZABD}) as ensemble:

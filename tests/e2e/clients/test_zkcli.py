@@ -6,6 +6,8 @@ import pytest
 from programs import Program, require, run
 from waiting import SECONDS
 
+pytestmark = pytest.mark.full
+
 EVENT = r"\nWATCHER::\n\nWatchedEvent state:(\w+) type:(\w+) path:(\S+)(?: zxid: -?\d+)?\n"
 DIGEST = "digest:user:tpUq/4Pn5A64fVZyQ0gOJ8ZWqkY="
 STAT_LINES = ["cZxid", "ctime", "mZxid", "mtime", "pZxid", "cversion", "dataVersion", "aclVersion", "ephemeralOwner",
