@@ -18,6 +18,9 @@ namespace asio = boost::asio;
 
 namespace {
 
+// glibc knows pidfds only from 2.36 on, so this file makes their system calls itself.
+constexpr int kWaitForPidfd = 3;  // P_PIDFD
+
 int spawn(std::vector<std::string>& words) {
     std::vector<char*> arguments;
     for (auto& word : words) arguments.push_back(word.data());
@@ -25,7 +28,7 @@ int spawn(std::vector<std::string>& words) {
     pid_t process = 0;
     const int error = ::posix_spawnp(&process, arguments[0], nullptr, nullptr, arguments.data(), environ);
     if (error) throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(error)));
-    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));  // glibc has no function before 2.36
+    const int handle = static_cast<int>(::syscall(SYS_pidfd_open, process, 0));
     if (handle < 0)
         throw Failure(kCannotRun, fmt::format("cannot monitor {}: {}", words.front(), std::strerror(errno)));
     return handle;
@@ -39,7 +42,7 @@ ChildProcess::ChildProcess(const asio::any_io_executor& executor, std::vector<st
 asio::awaitable<int> ChildProcess::exited() {
     co_await handle_.async_wait(handle_.wait_read, asio::use_awaitable);
     siginfo_t info{};
-    ::waitid(P_PIDFD, static_cast<id_t>(handle_.native_handle()), &info, WEXITED);
+    ::syscall(SYS_waitid, kWaitForPidfd, handle_.native_handle(), &info, WEXITED, nullptr);
     co_return info.si_code == CLD_EXITED ? info.si_status : 128 + info.si_status;
 }
 
