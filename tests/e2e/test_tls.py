@@ -63,7 +63,8 @@ def test_clients_that_are_not_trusted(server: harness.Server, certificates: Cert
 
 
 def test_a_secure_port_speaks_nothing_else(server: harness.Server) -> None:
-    with socket.create_connection(("127.0.0.1", secure_port(server)), timeout=10) as connection:
+    # Four bytes are less than the head of a record, so the server closes only at its deadline of 10 s.
+    with socket.create_connection(("127.0.0.1", secure_port(server)), timeout=20) as connection:
         connection.sendall(b"ruok")
         assert connection.recv(10) != b"imok"
     server.await_in_log("refused client address=127.0.0.1: TLS: ")
