@@ -6,7 +6,9 @@
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
+#include <boost/asio/signal_set.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
 #include <csignal>
@@ -29,16 +31,30 @@ asio::awaitable<void> wait_until_lost(const Grant& grant, const Output& output) 
     }
 }
 
+bool is_ignored(int signal) {
+    struct sigaction action{};
+    ::sigaction(signal, nullptr, &action);
+    return action.sa_handler == SIG_IGN;
+}
+
 /// Runs the program while the grant is held. Returns the program's exit code, or kLockLost.
 asio::awaitable<int> run_under(const Grant& grant, const std::vector<std::string>& words, const Output& output) {
     using namespace asio::experimental::awaitable_operators;
     ::setenv("ZABD_LOCK_TOKEN", std::to_string(grant.token().value).c_str(), 1);
     ::setenv("ZABD_LOCK_PATH", grant.path().c_str(), 1);
-    ChildProcess child(co_await asio::this_coro::executor, words);
+    const auto executor = co_await asio::this_coro::executor;
+    // These would end zabctl alone, and the program would go on without the lock. nohup ignores one, and that stays so.
+    asio::signal_set endings(executor);
+    for (const int signal : {SIGHUP, SIGQUIT}) {
+        if (!is_ignored(signal)) endings.add(signal);
+    }
+    ChildProcess child(executor, words);
     bool interrupted = false;
     try {
-        const auto outcome = co_await (child.exited() || wait_until_lost(grant, output));
+        const auto outcome =
+            co_await (child.exited() || wait_until_lost(grant, output) || endings.async_wait(asio::use_awaitable));
         if (outcome.index() == 0) co_return std::get<0>(outcome);
+        interrupted = outcome.index() == 2;
     } catch (const std::exception&) {  // zabctl was interrupted, which cancels both operations
         interrupted = true;
     }
@@ -75,18 +91,19 @@ class UnderGrant : public Command {
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
         Contest contest(*client, path_, {.identifier = identifier_});
-        if (program_.empty()) {
+        const auto words = command_words();
+        if (words.empty()) {
             co_await list(contest, context.output);
             co_return;
         }
         auto grant = co_await at(path_, acquire(contest));
-        const auto words = command_words();
         context.exit_code = co_await run_under(grant, words, context.output);
         co_await grant.release();
     }
 
     [[nodiscard]] std::vector<std::string> command_words() const {
-        std::vector<std::string> words{program_};
+        std::vector<std::string> words;
+        if (!program_.empty()) words.push_back(program_);  // after "--", new versions of CLI11 leave it in arguments_
         const bool marked = !arguments_.empty() && arguments_.front() == "--";
         words.insert(words.end(), arguments_.begin() + (marked ? 1 : 0), arguments_.end());
         return words;

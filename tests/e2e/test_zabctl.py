@@ -554,14 +554,31 @@ def test_a_lock_is_held_by_one_and_lost_with_its_node(ask, server, zk, base, com
     assert ask(command, path).out == "nobody\n"
 
 
-def test_sigterm_reaches_the_command_and_releases_the_lock(server, zk, base):
+@contextlib.contextmanager
+def inherited(number, handling):
+    """What is started meanwhile begins with this handling of the signal, however the tests were started."""
+    before = signal.signal(number, handling)
+    try:
+        yield
+    finally:
+        signal.signal(number, before)
+
+
+@pytest.mark.parametrize("ending", [signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT])
+def test_sigterm_reaches_the_command_and_releases_the_lock(server, zk, base, ending):
     script = "trap 'echo told; exit 3' TERM; echo held; while :; do sleep 0.05; done"
-    with started(server, "lock", base + "/lock", "--", "sh", "-c", script) as holder:
+    with inherited(ending, signal.SIG_DFL), started(server, "lock", base + "/lock", "--", "sh", "-c", script) as holder:
         assert holder.stdout.readline() == b"held\n"
-        holder.send_signal(signal.SIGTERM)
+        holder.send_signal(ending)
         assert holder.stdout.readline() == b"told\n"
         assert holder.wait(SECONDS) == 3
     assert zk.get_children(base + "/lock") == []
+
+
+def test_under_nohup_a_hangup_does_not_end_the_command(server, base):
+    script = "kill -HUP $PPID; sleep 0.5; exit 3"
+    with inherited(signal.SIGHUP, signal.SIG_IGN), started(server, "lock", base, "--", "sh", "-c", script) as holder:
+        assert holder.wait(SECONDS) == 3
 
 
 # --- exit codes, settings, help ---------------------------------------------------------------------------------------
