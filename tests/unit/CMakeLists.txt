@@ -1,19 +1,27 @@
-# One executable and one ctest entry per folder; the files mirror the tree: tests/unit/znode/tree_test.cpp.
+# One program per folder; the files mirror the tree: tests/unit/znode/tree_test.cpp.
 
 add_custom_target(unit-tests)       # scripts/test builds and runs these before anything else
 
-# zabd_unit_test(<name> <sources>... LINK <target under test>)
-function(zabd_unit_test name)
-    zabd_catch_program(zabd_unit_${name} ${ARGN})
-    add_dependencies(unit-tests zabd_unit_${name})
-    add_test(NAME unit/${name} COMMAND zabd_unit_${name})
+# zabd_unit_test(<name> <program> <its arguments>...)
+function(zabd_unit_test name program)
+    add_dependencies(unit-tests ${program})
+    add_test(NAME unit/${name} COMMAND ${program} ${ARGN})
     set_tests_properties(unit/${name} PROPERTIES LABELS unit TIMEOUT 900)
 endfunction()
 
 foreach(folder storage znode core server admin net zab client wire recipes session base backup sasl program)
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
-    zabd_unit_test(${folder} ${sources} LINK zabd_${folder})
+    zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
+    if(NOT folder STREQUAL storage)
+        zabd_unit_test(${folder} zabd_unit_${folder})
+    endif()
 endforeach()
-zabd_unit_test(layering layering_test.cpp)
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
-set_tests_properties(unit/storage unit/zab PROPERTIES COST 100)      # the longest: ctest -j begins with them
+
+zabd_catch_program(zabd_unit_layering layering_test.cpp)
+zabd_unit_test(layering zabd_unit_layering)
+
+# These take as long as all others together, so they run in two halves. [.] are the measurements.
+zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
+zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]~[.]")
+set_tests_properties(unit/storage unit/storage-checkpoint unit/zab PROPERTIES COST 100)     # ctest begins with these
