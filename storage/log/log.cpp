@@ -168,7 +168,7 @@ private:
         }
         finish_segment_job();
         or_fatal(writer_.write_end());  // tells the next start that the last batch was durable
-        or_fatal(drop_segments(files_, writer_.release_spares()));  // the next start would read and check them
+        or_fatal(run_segment_job(files_, writer_.last_segment_job()));
     }
 
     /// Waits for work, and passes what the core has handed over to writer_. False: the log stops.

@@ -60,21 +60,24 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
     return Segment{.number = plan.id.number, .bytes = plan.bytes, .file = std::move(*file)};
 }
 
-Result<void> drop_unfinished(FileSystem& files, const SegmentPlan& plan) {
-    const auto names = files.list(plan.path.parent_path());
-    if (!names) return std::unexpected(names.error());
-    std::vector<fs::path> left;
-    for (const auto& path : {plan.recycled, unfinished(plan)})
-        if (std::ranges::binary_search(*names, path.filename().string())) left.push_back(path);
-    return drop_segments(files, left);
+std::vector<fs::path> leftovers_of(const SegmentPlan& plan) {
+    if (plan.recycled.empty()) return {unfinished(plan)};
+    return {plan.recycled, unfinished(plan)};
 }
 
 Result<void> drop_segments(FileSystem& files, const std::vector<fs::path>& paths) {
     for (const auto& path : paths) {
-        if (auto removed = files.remove(path); !removed) return removed;
+        const auto names = files.list(path.parent_path());
+        if (!names) return std::unexpected(names.error());
+        if (std::ranges::binary_search(*names, path.filename().string()))
+            if (auto removed = files.remove(path); !removed) return removed;
         if (auto synced = files.sync_directory(path.parent_path()); !synced) return synced;
     }
     return {};
+}
+
+Result<void> drop_new_log(FileSystem& files, const fs::path& directory) {
+    return drop_segments(files, {directory / segment_name(1)});
 }
 
 LogSegments::LogSegments(const LogOptions& options) : options_(options), index_(std::make_unique<LogIndex>(Zxid{})) {}

@@ -59,11 +59,15 @@ struct Segment {
 
 Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan);
 
-/// Removes the files that a failed build_segment() left.
-Result<void> drop_unfinished(FileSystem& files, const SegmentPlan& plan);
+/// The files that a failed build_segment() may have left.
+[[nodiscard]] std::vector<std::filesystem::path> leftovers_of(const SegmentPlan& plan);
 
-/// Removes the files in this order. Each removal is durable before the next one starts.
+/// Removes the files in this order, as far as they exist. Each removal is durable before the next one starts. After
+/// ErrorKind::kNoSpace it may be called again.
 Result<void> drop_segments(FileSystem& files, const std::vector<std::filesystem::path>& paths);
+
+/// Removes what a failed LogSegments::create() left, so that it can be tried again.
+Result<void> drop_new_log(FileSystem& files, const std::filesystem::path& directory);
 
 class LogSegments {
 public:

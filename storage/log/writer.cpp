@@ -8,19 +8,33 @@
 
 namespace zabd::storage {
 
+namespace {
+
+std::vector<std::filesystem::path> followed_by(std::vector<std::filesystem::path> paths,
+                                               const std::vector<std::filesystem::path>& later) {
+    paths.insert(paths.end(), later.begin(), later.end());
+    return paths;
+}
+
+Result<SegmentJobResult> drop_later(const Error& error, std::vector<std::filesystem::path> paths) {
+    if (error.code != ErrorKind::kNoSpace) return std::unexpected(error);
+    return SegmentJobResult{.built = {}, .out_of_space = true, .undropped = std::move(paths)};
+}
+
+}  // namespace
+
 Result<SegmentJobResult> run_segment_job(FileSystem& files, const SegmentJob& job) {
-    if (auto dropped = drop_segments(files, job.drop); !dropped) return std::unexpected(dropped.error());
-    SegmentJobResult result;
-    if (!job.build) return result;
-    auto built = build_segment(files, *job.build);
-    if (built) {
-        result.built = std::move(*built);
-        return result;
+    if (auto dropped = drop_segments(files, job.drop); !dropped) {
+        const bool recycles = job.build && !job.build->recycled.empty();
+        return drop_later(dropped.error(), recycles ? followed_by(job.drop, {job.build->recycled}) : job.drop);
     }
+    if (!job.build) return SegmentJobResult{};
+    auto built = build_segment(files, *job.build);
+    if (built) return SegmentJobResult{.built = std::move(*built)};
     if (built.error().code != ErrorKind::kNoSpace) return std::unexpected(built.error());
-    if (auto dropped = drop_unfinished(files, *job.build); !dropped) return std::unexpected(dropped.error());
-    result.out_of_space = true;
-    return result;
+    const auto leftovers = leftovers_of(*job.build);
+    if (auto dropped = drop_segments(files, leftovers); !dropped) return drop_later(dropped.error(), leftovers);
+    return SegmentJobResult{.built = {}, .out_of_space = true};
 }
 
 void LogWriter::add(LogRecord record) { queue_.push_back(std::move(record)); }
@@ -103,8 +117,10 @@ Result<void> LogWriter::write_end() {
 
 std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
     if (std::exchange(found_no_space_, false)) retry_at_ = now + kRetrySpace;
-    SegmentJob job;
-    if (const auto zxid = std::exchange(released_, std::nullopt)) job.drop = segments_->release_through(*zxid);
+    if (!undropped_.empty() && now < *retry_at_) return std::nullopt;
+    SegmentJob job{.drop = std::exchange(undropped_, {}), .build = {}};
+    if (const auto zxid = std::exchange(released_, std::nullopt))
+        job.drop = followed_by(std::move(job.drop), segments_->release_through(*zxid));
     // On a full disk a segment is built also to find out whether there is space again.
     const bool wanted = retry_at_ || segments_->wants_next() || (!empty() && !has_batch());
     if (wanted && (!retry_at_ || now >= *retry_at_)) job.build = segments_->next_plan();
@@ -119,6 +135,11 @@ void LogWriter::finish_segment_job(SegmentJobResult result, Instant now) {
         retry_at_.reset();
     }
     if (result.out_of_space) retry_at_ = now + kRetrySpace;
+    undropped_ = std::move(result.undropped);
+}
+
+SegmentJob LogWriter::last_segment_job() {
+    return {.drop = followed_by(std::exchange(undropped_, {}), segments_->release_spares()), .build = {}};
 }
 
 LogProgress LogWriter::progress() const {

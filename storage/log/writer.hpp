@@ -5,7 +5,8 @@
 //           is a SegmentJob, which may run beside write_batch(), one at a time.
 // Full disk A segment that cannot be built is no error. progress() then says how many bytes of batches still have room;
 //           later records wait, and the job is tried again every kRetrySpace. A batch whose write or sync finds no
-//           space waits too, and is then written to another file (LogSegments::interrupted).
+//           space waits too, and is then written to another file (LogSegments::interrupted). Where a removal
+//           needs space, it is repeated before any other work on files, so the numbers of the segments get no gap.
 // Threads   one at a time, except for run_segment_job(). Callers pass the time.
 // Errors    are returned. After an error no function may be called any more, because nobody can know what reached the
 //           disk.
@@ -35,6 +36,7 @@ struct SegmentJob {
 struct SegmentJobResult {
     std::optional<Segment> built;
     bool out_of_space = false;
+    std::vector<std::filesystem::path> undropped{};  // files whose removal found no space, oldest first
 };
 Result<SegmentJobResult> run_segment_job(FileSystem& files, const SegmentJob& job);
 
@@ -49,7 +51,8 @@ public:
     void truncate(Zxid up_to);
     /// The checkpoint holds everything up to `zxid`: segments without later records may be released.
     void release_through(Zxid zxid) { released_ = zxid; }
-    [[nodiscard]] std::vector<std::filesystem::path> release_spares() { return segments_->release_spares(); }
+    /// The job of an orderly stop. It removes the files kept for recycling, which the next start would read and check.
+    [[nodiscard]] SegmentJob last_segment_job();
 
     [[nodiscard]] bool empty() const { return begin_ == queue_.size() && truncations_waiting_.empty(); }
     /// The first waiting record or truncation has room.
@@ -96,9 +99,10 @@ private:
     std::deque<Truncation> truncations_waiting_;
     std::uint64_t truncations_done_ = 0;
     std::optional<Zxid> released_;
-    std::optional<Instant> retry_at_;  // while the disk is full
-    bool found_no_space_ = false;      // a write failed for want of space, and retry_at_ is not set for it yet
-    bool space_unproven_ = false;      // a write found no space, and no waiting record has been written since
+    std::vector<std::filesystem::path> undropped_;  // to be removed by the next job, oldest first
+    std::optional<Instant> retry_at_;               // while the disk is full
+    bool found_no_space_ = false;  // a write failed for want of space, and retry_at_ is not set for it yet
+    bool space_unproven_ = false;  // a write found no space, and no waiting record has been written since
 };
 
 }  // namespace zabd::storage

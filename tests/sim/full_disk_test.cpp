@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -158,6 +159,36 @@ TEST_CASE("S-14: a write that finds no space waits, and goes to another file whe
     CHECK(life.writer->empty());
     CHECK(life.writer->progress().zxid_durable == life.history.back().zxid);
     CHECK(life.writer->progress().room_bytes == kUnlimitedRoom);
+    const auto all = life.history;
+    life.restart(true);
+    CHECK(life.history == all);
+}
+
+TEST_CASE("S-14: where removing a file needs space, segments are removed later and their numbers get no gap",
+          "[disk]") {
+    const auto refused = GENERATE(DiskCall::kRemove, DiskCall::kSyncDirectory);
+    const bool killed = GENERATE(false, true);
+    Life life(Disk::Overwriting::kInPlace, 1);
+    const auto write_batches = [&](int count) {
+        for (int batch = 0; batch < count; ++batch) life.add(1), life.work();
+    };
+    write_batches(80);
+    const auto files_before = life.disk.paths().size();
+    life.disk.before_call = [&](DiskCall call, const Disk::Path&) {
+        return call == refused ? std::optional(ErrorKind::kNoSpace) : std::nullopt;
+    };
+    life.release(Zxid::of(0, 78));
+    for (int second = 0; second < 3; ++second) {
+        write_batches(6);
+        CHECK(life.writer->progress().room_bytes != kUnlimitedRoom);
+        life.pass();
+    }
+    life.disk.before_call = nullptr;
+    if (killed) life.restart(true);
+    life.work();
+    CHECK(life.writer->empty());
+    CHECK(life.writer->progress().room_bytes == kUnlimitedRoom);
+    CHECK((killed || life.disk.paths().size() < files_before));
     const auto all = life.history;
     life.restart(true);
     CHECK(life.history == all);
