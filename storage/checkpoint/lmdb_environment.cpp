@@ -26,7 +26,9 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr unsigned kReadersMax = 64;
+constexpr unsigned kReadersMax = 60;  // their table fits into kLockFileBytes
+constexpr off_t kLockFileBytes = 4096;
+constexpr off_t kNewFilePages = 8;  // more than the empty databases need
 constexpr mode_t kMode = 0640;
 constexpr std::uint64_t kSyncSlice = 512 << 10;
 /// LMDB's own databases. kNames holds the names of the others. The keys of kFreePages are the ids of the transactions
@@ -85,6 +87,9 @@ std::uint64_t page_bytes_of(MDB_env* env) {
 void on_assertion(MDB_env*, const char* what) { fatal("checkpoint: LMDB assertion failed: " + std::string(what)); }
 
 int make_databases(MDB_env* env) {
+    // Allocated first, because LMDB reports a write that a full disk cuts short as an I/O error.
+    const auto bytes = kNewFilePages * static_cast<off_t>(page_bytes_of(env));
+    if (const int error = ::posix_fallocate(descriptor_of(env), 0, bytes); error != 0) return error;
     MDB_txn* transaction = nullptr;
     if (const int code = mdb_txn_begin(env, nullptr, 0, &transaction); code != MDB_SUCCESS) return code;
     LmdbTransaction guard(transaction);
@@ -93,6 +98,31 @@ int make_databases(MDB_env* env) {
         if (const int code = mdb_dbi_open(transaction, name, MDB_CREATE, &handle); code != MDB_SUCCESS) return code;
     }
     return mdb_txn_commit(guard.release());
+}
+
+/// False also if that cannot be found out.
+bool nobody_locks(const fs::path& path) {
+    const int descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
+    if (descriptor < 0) return false;
+    struct flock lock{};
+    lock.l_type = F_WRLCK;
+    const bool unlocked = ::fcntl(descriptor, F_GETLK, &lock) == 0 && lock.l_type == F_UNLCK;
+    ::close(descriptor);
+    return unlocked;
+}
+
+/// LMDB writes lock.mdb through a map, so a block that is missing on a full disk would end the process with SIGBUS.
+/// An unused file is kept, because a new one needs space. One that an older reader has open is replaced: LMDB would
+/// continue with the last transaction that is noted there.
+Result<void> prepare_lock_file(const fs::path& path) {
+    if (std::error_code ignored; !nobody_locks(path)) fs::remove(path, ignored);
+    if (const auto status = status_of(path); status.st_size >= kLockFileBytes && status.st_blocks != 0) return {};
+    const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kMode);
+    if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
+    const int error = ::posix_fallocate(descriptor, 0, kLockFileBytes);
+    ::close(descriptor);
+    if (error != 0) return std::unexpected(system_error(error, path, "allocate"));
+    return {};
 }
 
 }  // namespace
@@ -120,11 +150,8 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& d
 }
 
 Result<void> LmdbEnvironment::restore() {
-    // lock.mdb is removed first: while an older reader has it open, LMDB would continue with the last transaction that
-    // is noted there.
-    std::error_code ignored;
-    fs::remove(directory_ / "lock.mdb", ignored);
     if (auto restored = restore_head(file()); !restored) return restored;
+    if (auto prepared = prepare_lock_file(directory_ / "lock.mdb"); !prepared) return prepared;
     return open_file();
 }
 
@@ -272,16 +299,15 @@ Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
 Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
     const int descriptor = descriptor_of(env_);
     const auto before = file_bytes();
-    if (const int error = ::posix_fallocate(descriptor, 0, static_cast<off_t>(bytes)); error != 0) {
-        // Frees the blocks that it got before it failed: others need them.
-        if (::ftruncate(descriptor, static_cast<off_t>(before)) != 0)
-            return std::unexpected(system_error(errno, file(), "shorten"));
-        return std::unexpected(system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes"));
-    }
-    if (::fsync(descriptor) == 0) return {};
-    auto error = sync_error();
-    error.code = ErrorKind::kIo;  // even if the disk is full: nobody knows what the file consists of now
-    return std::unexpected(error);
+    const int error = ::posix_fallocate(descriptor, 0, static_cast<off_t>(bytes));
+    if (error == 0 && ::fsync(descriptor) == 0) return {};
+    auto failed =
+        error == 0 ? sync_error() : system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes");
+    // Frees the blocks that it got: others need them, and the next attempt must allocate and sync them anew. The pages
+    // of the published state were synced before, so a failed sync cannot have lost any.
+    if (::ftruncate(descriptor, static_cast<off_t>(before)) != 0)
+        return std::unexpected(system_error(errno, file(), "shorten"));
+    return std::unexpected(std::move(failed));
 }
 
 std::uint64_t LmdbEnvironment::file_bytes() const {

@@ -177,6 +177,23 @@ TEST_CASE("S-14 S-25: a disk that fills while the file is extended changes nothi
     CHECK(state_in(directory.path()) == tried.expected);
 }
 
+TEST_CASE("S-14: an extension whose sync finds no space is undone, and made again later", "[storage][lmdb]") {
+    const TemporaryDirectory directory;
+    Tried tried(directory.path());
+    REQUIRE(tried.set(1, 10, 100));
+    const auto before = size_of(directory.path() / "data.mdb");
+    {
+        const Failing failing({.sync = ENOSPC});
+        const auto committed = tried.set(1, 2000, 1000);
+        REQUIRE_FALSE(committed);
+        CHECK(committed.error().code == ErrorKind::kNoSpace);
+        CHECK(size_of(directory.path() / "data.mdb").bytes == before.bytes);
+    }
+    REQUIRE(tried.set(1, 2000, 1000));
+    tried.store.reset();
+    CHECK(state_in(directory.path()) == tried.expected);
+}
+
 // (1) A batch is in the file, but head finds no space. (2) It is tried again and again: were it written anew each time,
 // LMDB would use the pages of the state that counts. (3) The process is killed.
 TEST_CASE("S-14: a head that finds no space leaves the state that counts as it is, however often", "[storage][lmdb]") {
