@@ -111,11 +111,7 @@ std::vector<fs::path> generations_in(const fs::path& root) {
     return found;
 }
 
-/// Moves the directory `from` into `into`, if it exists.
 Result<void> move_directory(const fs::path& from, const fs::path& into) {
-    std::error_code error;
-    if (!fs::exists(from, error)) return {};
-    if (auto made = make_directories(into); !made) return made;
     if (auto moved = real_file_system().rename(from, into / from.filename()); !moved) return moved;
     if (auto synced = real_file_system().sync_directory(into); !synced) return synced;
     return real_file_system().sync_directory(from.parent_path());
@@ -371,13 +367,20 @@ Result<void> DataDir::mark_for_quarantine(Generation generation) const {
 Result<fs::path> DataDir::quarantine(Generation generation) const {
     std::error_code error;
     std::string name;
-    const auto taken = [&](const fs::path& root) { return fs::exists(root / "zabd" / name, error); };
+    // An empty one is left of an attempt that found no space.
+    const auto taken = [&](const fs::path& root) {
+        return fs::exists(root / "zabd" / name, error) && !fs::is_empty(root / "zabd" / name, error);
+    };
     for (std::uint64_t n = 1; name.empty() || std::ranges::any_of(roots(), taken); ++n)
         name = "quarantine-" + std::to_string(n);
-    if (auto moved = move_directory(log_directory(generation), log_root_ / "zabd" / name); !moved)
-        return std::unexpected(moved.error());
-    if (auto moved = move_directory(checkpoint_directory(generation), root_ / "zabd" / name); !moved)
-        return std::unexpected(moved.error());
+    std::vector directories{log_directory(generation), checkpoint_directory(generation)};
+    std::erase_if(directories, [&](const fs::path& directory) { return !fs::exists(directory, error); });
+    // Everything that needs space comes first, so that a full disk does not separate the log from its checkpoint.
+    for (const auto& directory : directories)
+        if (auto made = make_directories(directory.parent_path() / name); !made) return std::unexpected(made.error());
+    for (const auto& directory : directories)
+        if (auto moved = move_directory(directory, directory.parent_path() / name); !moved)
+            return std::unexpected(moved.error());
     fs::remove(quarantine_mark(generation), error);  // if it stays, it finds nothing to move
     return root_ / "zabd" / name;
 }

@@ -175,6 +175,7 @@ int posix_fallocate(int descriptor, off_t offset, off_t size) {
 int mkdir(const char* path, mode_t mode) noexcept {
     static auto* const next = next_of<int(const char*, mode_t)>("mkdir");
     DiskCalls::instance().count_down();
+    if (fails(DiskCalls::instance().failures().make_directory)) return -1;
     return next(path, mode);
 }
 

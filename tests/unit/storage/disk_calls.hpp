@@ -42,6 +42,7 @@ public:
         int sync = 0;
         int allocate = 0;
         int rename = 0;
+        int make_directory = 0;
     };
     void fail(const Failures& failures);
 

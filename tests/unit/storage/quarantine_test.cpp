@@ -5,6 +5,7 @@
 #include "tests/unit/storage/stored_server.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
+#include <cerrno>
 #include <fstream>
 
 using namespace zabd;
@@ -194,4 +195,20 @@ TEST_CASE("what a crash left of other generations is removed", "[storage][recove
     CHECK(server.nodes.size() == 5);
     CHECK_FALSE(fs::exists(directory.path() / "zabd" / "log.1"));
     CHECK_FALSE(fs::exists(directory.path() / "zabd" / "checkpoint.1"));
+}
+
+TEST_CASE("S-14: a quarantine that finds no space is repeated by the next start", "[storage][quarantine]") {
+    const auto failures = GENERATE(values<DiskCalls::Failures>({{.rename = ENOSPC}, {.make_directory = EDQUOT}}));
+    const TemporaryDirectory directory;
+    const auto options = options_for(directory.path());
+    make_server(options, 9, 5);
+    flip_bit(directory.path() / "zabd" / "checkpoint" / "head", 100);
+    DiskCalls::instance().fail(failures);
+    for (int attempt = 0; attempt < 3; ++attempt) CHECK(StoredServer(options).error.code == ErrorKind::kNoSpace);
+    DiskCalls::instance().fail({});
+    const StoredServer server(options);
+    REQUIRE(server.storage.quarantine);
+    CHECK(server.storage.quarantine->directory == directory.path() / "zabd" / "quarantine-1");
+    CHECK(fs::exists(server.storage.quarantine->directory / "log"));
+    CHECK_FALSE(server.storage.hard_state_found.has_history);
 }
