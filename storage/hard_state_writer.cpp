@@ -25,6 +25,11 @@ void HardStateWriter::update(Change change, std::function<void()> saved) {
     wake_.notify_one();
 }
 
+std::optional<Error> HardStateWriter::lack_of_space() const {
+    const std::lock_guard lock(mutex_);
+    return lack_of_space_;
+}
+
 void HardStateWriter::run() {
     std::unique_lock lock(mutex_);
     for (;;) {
@@ -45,9 +50,10 @@ void HardStateWriter::run() {
 bool HardStateWriter::save(const StoredHardState& state) {
     for (;;) {
         const auto saved = file_->save(state);
-        if (saved) return true;
-        if (saved.error().code != ErrorKind::kNoSpace) stop_after_disk_error("hard state", saved.error());
+        if (!saved && saved.error().code != ErrorKind::kNoSpace) stop_after_disk_error("hard state", saved.error());
         std::unique_lock lock(mutex_);
+        lack_of_space_ = saved ? std::nullopt : std::optional(saved.error());
+        if (saved) return true;
         if (wake_.wait_for(lock, kRetrySpace, [this] { return stopping_; })) return false;
     }
 }

@@ -15,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -33,6 +34,8 @@ public:
 
     /// Calls `saved` when the change is durable.
     void update(Change change, std::function<void()> saved);
+    /// From any thread: the failure of the change that waits for space. nullopt: none does.
+    [[nodiscard]] std::optional<Error> lack_of_space() const;
 
 private:
     struct Update {
@@ -45,9 +48,10 @@ private:
 
     std::unique_ptr<HardStateFile> file_;  // used by the thread only
 
-    std::mutex mutex_;  // guards all members below
+    mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
     std::vector<Update> queue_;
+    std::optional<Error> lack_of_space_;
     bool stopping_ = false;
     std::thread thread_;
 };

@@ -4,6 +4,7 @@
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/log/segments.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -20,12 +21,6 @@ namespace zabd::storage {
 namespace {
 
 constexpr std::chrono::seconds kRetrySpace{1};
-
-template <class T>
-T or_stop(Result<T> result) {
-    if (!result) stop_after_disk_error("install", result.error());
-    if constexpr (!std::is_void_v<T>) return std::move(*result);
-}
 
 }  // namespace
 
@@ -65,11 +60,14 @@ public:
             --drops_;
         });
     }
+    [[nodiscard]] std::optional<Error> lack_of_space() const {
+        const std::lock_guard lock(mutex_);
+        return lack_of_space_;
+    }
 
     // The functions below run on the installer's thread.
     void begin() {
-        drop();
-        or_stop(directory_.make_generation(next()));
+        if (!drop() || !waiting_for_space([&] { return directory_.make_generation(next()); })) return;
         CheckpointSummary nothing;
         auto store = waiting_for_space([&] {
             return LmdbStore::open(
@@ -92,7 +90,12 @@ public:
         if (store_ && !pending_->empty()) commit();
         if (!store_) return;
         ZABD_ASSERT(zxid == zxid_);
-        auto log = waiting_for_space([&] { return Log::create(log_options(), zxid); });
+        auto log = waiting_for_space([&]() -> Result<std::unique_ptr<Log>> {
+            const auto options = log_options();
+            if (auto cleared = drop_new_log(real_file_system(), options.directory); !cleared)
+                return std::unexpected(cleared.error());
+            return Log::create(options, zxid);
+        });
         if (!log) return;
         if (!switch_over()) return;
         Installed installed{.zxid = zxid,
@@ -102,10 +105,11 @@ public:
         done(std::move(installed));
     }
 
-    void drop() {
+    /// False: the files stay for want of space. The next snapshot or the next start removes them.
+    bool drop() {
         store_.reset();
         pending_.reset();
-        or_stop(directory_.remove_other_generations(generation_));
+        return waiting_for_space([&] { return directory_.remove_other_generations(generation_); }).has_value();
     }
 
     void retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
@@ -114,7 +118,7 @@ public:
         checkpoint->stop();
         log.reset();
         checkpoint.reset();
-        or_stop(directory_.remove_other_generations(generation_));
+        drop();
     }
 
 private:
@@ -144,10 +148,14 @@ private:
     auto waiting_for_space(const Work& work) -> std::optional<std::invoke_result_t<Work>> {
         for (;;) {
             auto done = work();
-            if (done) return done;
-            if (done.error().code != ErrorKind::kNoSpace) stop_after_disk_error("install", done.error());
+            if (!done && done.error().code != ErrorKind::kNoSpace) stop_after_disk_error("install", done.error());
             std::unique_lock lock(mutex_);
-            if (wake_.wait_for(lock, kRetrySpace, [this] { return stopping_ || drops_ != 0; })) return std::nullopt;
+            lack_of_space_.reset();
+            if (done) return done;
+            lack_of_space_ = done.error();
+            if (!wake_.wait_for(lock, kRetrySpace, [this] { return stopping_ || drops_ != 0; })) continue;
+            lack_of_space_.reset();
+            return std::nullopt;
         }
     }
 
@@ -190,10 +198,11 @@ private:
     std::optional<PendingImages> pending_;
     Zxid zxid_;
 
-    std::mutex mutex_;  // guards all members below
+    mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
     std::deque<Task> queue_;
     std::uint64_t drops_ = 0;  // requested, not yet done
+    std::optional<Error> lack_of_space_;
     bool stopping_ = false;
     std::thread thread_;
 };
@@ -214,6 +223,8 @@ void Installer::finish(Zxid zxid, std::function<void(Installed)> done) {
 }
 
 void Installer::drop() { worker_->request_drop(); }
+
+std::optional<Error> Installer::lack_of_space() const { return worker_->lack_of_space(); }
 
 void Installer::retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint) {
     worker_->submit([worker = worker_.get(), log = std::move(log), checkpoint = std::move(checkpoint)]() mutable {

@@ -11,8 +11,11 @@
 //           that history.
 // Threads   calls from one thread (the core's). The work and `done` run on a thread of their own, which the first call
 //           starts.
-// Errors    A failed write or sync stops the process. A full disk is retried until drop().
-// Bounds    Images wait in memory up to kBatchBytes, plus those that arrive while a batch is written.
+// Full disk Every step is retried each second, until it succeeds or drop() is called.
+// Errors    Any other failed write or sync stops the process.
+// Bounds    Images wait in memory up to kBatchBytes, plus those that arrive while a batch is written or waits for space.
+//           That is one state at most, because drop() ends the wait and frees its images. They share the nodes' data
+//           with the state that the core builds.
 #pragma once
 
 #include "base/ids.hpp"
@@ -26,6 +29,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 namespace zabd::storage {
 
@@ -62,6 +66,8 @@ public:
     void drop();
     /// Stops the log and checkpoint that were in use before `done`, and removes their files.
     void retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint);
+    /// The failure of the step that waits for space. nullopt: none does.
+    [[nodiscard]] std::optional<Error> lack_of_space() const;
 
 private:
     class Worker;

@@ -73,11 +73,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
     if (zxid == Zxid{}) return std::move(log_);
     begin_log(log_origin(options_.identity, zxid));
     log_->position_ = *begin_;
-    if (const auto written = log_->append({}); !written) {
-        // After kNoSpace the caller may try again, and then needs an empty directory.
-        (void)drop_segments(*options_.files, {log_->path_of(1)});
-        return std::unexpected(written.error());
-    }
+    if (const auto written = log_->append({}); !written) return std::unexpected(written.error());
     return std::move(log_);
 }
 

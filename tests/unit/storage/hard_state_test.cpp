@@ -9,6 +9,7 @@
 #include <future>
 #include <random>
 #include <string>
+#include <thread>
 
 using namespace zabd;
 using namespace zabd::storage;
@@ -181,8 +182,10 @@ TEST_CASE("S-14: a hard state that finds no space waits for it, and is saved in 
         auto done = saved.get_future();
         CHECK(done.wait_for(100ms) == std::future_status::timeout);
         CHECK(open_file(files)->current().generation == 0);
+        while (!writer.lack_of_space()) std::this_thread::yield();
         files.takes_no_write = false;
         done.wait();
+        CHECK_FALSE(writer.lack_of_space());
         std::mt19937 random(1);
         files.crash(random);
         CHECK(open_file(files)->current().generation == 7);

@@ -7,8 +7,10 @@
 #include "tests/unit/storage/temporary_directory.hpp"
 
 #include <cerrno>
+#include <csignal>
 #include <future>
 #include <set>
+#include <thread>
 
 using namespace zabd;
 using namespace zabd::storage;
@@ -40,6 +42,11 @@ void switch_over(StoredServer& server) {
     server.storage.checkpoint->put(image_of(Zxid{kSnapshotZxid.value + 1}, kSnapshotNodes + 1, "behind"));
     server.storage.installer->retire(std::move(old_log), std::move(old_checkpoint));
     server.await_durable(Zxid{kSnapshotZxid.value + 3});
+}
+
+Error await_lack_of_space(const Installer& installer) {
+    for (;; std::this_thread::yield())
+        if (const auto lack = installer.lack_of_space()) return *lack;
 }
 
 std::set<std::string> names_in(const fs::path& directory) {
@@ -136,6 +143,49 @@ TEST_CASE("S-14: a snapshot waits for a full disk, or is given up", "[storage][i
     switch_over(server);
     server.stop();
     CHECK(server.storage.log->figures().size_bytes > 0);
+}
+
+TEST_CASE("S-14: a snapshot waits whichever call finds no space, and says where", "[storage][install]") {
+    struct Case {
+        const char* name;
+        DiskCalls::Failures failures;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"no inode for a directory", {.make_directory = ENOSPC}},
+        {"a quota refuses syncs", {.sync = EDQUOT}},
+    }));
+    CAPTURE(c.name);
+    const TemporaryDirectory directory;
+    const auto options = installer_options(directory.path());
+    make_server(options, 9, 5);
+    {
+        StoredServer server(options);
+        server.start();
+        auto& installer = *server.storage.installer;
+        DiskCalls::instance().fail(c.failures);
+        put_snapshot(installer, "given up");
+        CHECK(await_lack_of_space(installer).where.starts_with(directory.path().string()));
+        installer.drop();
+        put_snapshot(installer, "whole");
+        DiskCalls::instance().fail({});
+        switch_over(server);
+        CHECK_FALSE(installer.lack_of_space());
+        server.stop();
+    }
+    const StoredServer server(options);
+    CHECK(server.nodes.at(NodeId{3}) == "whole");
+}
+
+TEST_CASE("S-01: any other failure of an install stops the server", "[storage][install]") {
+    const TemporaryDirectory directory;
+    const auto ending = run_forked([&] {
+        StoredServer server(installer_options(directory.path()));
+        server.start();
+        DiskCalls::instance().fail({.make_directory = EIO});
+        put_snapshot(*server.storage.installer, "new");
+        switch_over(server);
+    });
+    CHECK(ending.signal == SIGABRT);
 }
 
 TEST_CASE("Z-12 Z-16: killed at any call of the disk, an install leaves the old state or the new one",
