@@ -26,4 +26,9 @@ bool HeldSignals::stop_requested() {
     return impl_->stop_requested;
 }
 
+bool HeldSignals::await_stop(std::chrono::milliseconds max) {
+    impl_->io.run_for(max);
+    return impl_->stop_requested;
+}
+
 }  // namespace zabd::server

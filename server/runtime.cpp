@@ -574,7 +574,6 @@ Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
 Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
-    for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
     auto impl = std::make_unique<Impl>(config);
     if (!last_repair) last_repair = std::make_shared<LastRepair>();
     if (auto recovered = impl->recover(std::move(last_repair)); !recovered) return std::unexpected(recovered.error());

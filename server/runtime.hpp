@@ -31,8 +31,8 @@ struct LastRepair;
 
 class Runtime {
 public:
-    /// Locks the data directory. Also logs the configuration's warnings and what was recovered. `last_repair` is shared
-    /// by the runtimes that follow each other in a process.
+    /// Locks the data directory. Also logs what was recovered. `last_repair` is shared by the runtimes that follow each
+    /// other in a process. After ErrorKind::kNoSpace it may be called again.
     static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
     ~Runtime();
 

@@ -4,6 +4,7 @@
 #include "server/config/stored_members.hpp"
 #include "server/process.hpp"
 #include "server/restore.hpp"
+#include "server/space_wait.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>
@@ -75,6 +76,11 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         callbacks.on_state(std::move(*recovered));
         return {};
     };
+    const auto on_quarantine = [&](const storage::Quarantine& quarantine) {
+        spdlog::error("the data are damaged: {}. Moved log and checkpoint to {}; the leader will send new ones",
+                      quarantine.reason, quarantine.directory.string());
+        restorer.clear();
+    };
     const auto alone = [&](const HardState& found) { return votes_alone(config_, found.members); };
     auto opened = storage::open_storage(
         {.data_root = config_.data_dir,
@@ -88,15 +94,11 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
         {.state = std::move(state),
          .on_state = on_state,
          .on_record = [&](LogRecord record) { callbacks.on_record({record.zxid, std::move(record.txn)}); },
-         .on_quarantine = [&] { restorer.clear(); }});
+         .on_quarantine = on_quarantine});
     if (!opened) return std::unexpected(opened.error());
     storage_ = std::move(*opened);
     loading_ = storage_.checkpoint.get();
     if (storage_.initialized) spdlog::info("found the file initialize: this empty server belongs to a new ensemble");
-    if (storage_.quarantine) {
-        spdlog::error("the data are damaged: {}. Moved log and checkpoint to {}; the leader will send new ones",
-                      storage_.quarantine->reason, storage_.quarantine->directory.string());
-    }
     return {};
 }
 
@@ -242,7 +244,7 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
 
 /// Lets the log remove records that are in the checkpoint, except those that a learner still needs (hazard Z-22).
 void StorageShell::discard_log() {
-    const bool may_hold = !out_of_space_ && log_figures_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
+    const bool may_hold = !full_disk_.full() && log_figures_last_.size_bytes >> 20 < config_.backup.log_mebibytes_max;
     const auto zxid = std::min(
         {progress_.checkpoint().zxid_durable, feed_.log_needed(), may_hold ? log_holds_.lowest() : kZxidUnknown});
     if (log_stopped_ || installing_ || zxid <= zxid_discarded_) return;
@@ -251,10 +253,7 @@ void StorageShell::discard_log() {
 }
 
 void StorageShell::report_progress() {
-    if (const bool full = progress_.out_of_space(); full != std::exchange(out_of_space_, full)) {
-        log_disk_space();
-        feed_.give(core::DiskFull{full});
-    }
+    report_disk_space();
     if (const auto report = progress_.report()) {
         feed_.give(report->room);
         feed_.give(report->durable);
@@ -264,10 +263,21 @@ void StorageShell::report_progress() {
     feed_.settle();
 }
 
+void StorageShell::note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack) {
+    if (full_disk_.set(part, lack.has_value())) spdlog::error("{}", full_disk_line(config_, purpose, *lack));
+}
+
+void StorageShell::report_disk_space() {
+    if (full_disk_.set(FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space())) warn_of_log_or_checkpoint_space();
+    const auto full = full_disk_.take_change();
+    if (!full) return;
+    if (!*full) spdlog::info("disk has space again");
+    feed_.give(core::DiskFull{*full});
+}
+
 // --- warnings and figures --------------------------------------------------------------------------------------------
 
-void StorageShell::log_disk_space() const {
-    if (!out_of_space_) return spdlog::info("disk has space again");
+void StorageShell::warn_of_log_or_checkpoint_space() const {
     const auto room = progress_.log().room_bytes;
     if (room != storage::kUnlimitedRoom) {
         return spdlog::error(
@@ -284,6 +294,9 @@ void StorageShell::on_tick() {
     const auto now = storage_.log->figures();
     const auto before = std::exchange(log_figures_last_, now);
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});
+    note_wait(FullDisk::Part::kHardState, "save its epochs and members", storage_.hard_state->lack_of_space());
+    note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->lack_of_space());
+    report_disk_space();
     discard_log();
     warn_of_slow_syncs(before, now);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
@@ -351,7 +364,7 @@ void StorageShell::add_figures(ServerFigures& figures) const {
     figures.zxid_durable = progress_.log().zxid_durable;
     figures.zxid_checkpointed = progress_.checkpoint().zxid_durable;
     figures.checkpoint_at = checkpoint_at_;
-    figures.disk_full = out_of_space_;
+    figures.disk_full = full_disk_.full();
 }
 
 // --- end -------------------------------------------------------------------------------------------------------------

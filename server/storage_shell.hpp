@@ -4,12 +4,14 @@
 // Order     Outputs for the log are carried out in order, and so are those for the hard state. While a snapshot is
 //           being installed, later outputs wait: they belong to the new log and checkpoint.
 // Threads   All calls come on the io thread. Results of the storage's threads are passed to the core on the io thread.
-// Errors    open() returns them. If the disk fails later, the process stops.
+// Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; the log
+//           and the core are told.
 #pragma once
 
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/four_letter_words.hpp"
+#include "server/full_disk.hpp"
 #include "server/log_holds.hpp"
 #include "server/progress_signal.hpp"
 #include "server/storage_progress.hpp"
@@ -17,6 +19,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -95,7 +99,9 @@ private:
     void report_truncations(std::uint64_t count);
     void report_log_begin(Zxid zxid);
     void report_progress();
-    void log_disk_space() const;
+    void note_wait(FullDisk::Part part, std::string_view purpose, const std::optional<Error>& lack);
+    void report_disk_space();
+    void warn_of_log_or_checkpoint_space() const;
     void warn_of_fast_syncs() const;
     void warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now);
     void discard_log();
@@ -118,7 +124,7 @@ private:
     Zxid zxid_discarded_;
     LogHolds log_holds_;
     HardState hard_state_;
-    bool out_of_space_ = false;
+    FullDisk full_disk_;
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
     int idle_ticks_ = 0;              // in a row: nothing was logged or checkpointed

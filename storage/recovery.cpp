@@ -22,7 +22,6 @@ public:
         if (!opened && opened.error().code == ErrorKind::kDamaged && options_.quarantine &&
             !options_.votes_alone(hard_state_->current())) {
             if (auto moved = quarantine(opened.error()); !moved) return std::unexpected(moved.error());
-            visitor_.on_quarantine();
             opened = open_generation();
         }
         if (!opened) return std::unexpected(opened.error());
@@ -148,6 +147,7 @@ private:
         auto directory = storage_.directory->quarantine(state.generation);
         if (!directory) return std::unexpected(directory.error());
         storage_.quarantine = {.directory = std::move(*directory), .reason = why.where};
+        if (visitor_.on_quarantine) visitor_.on_quarantine(*storage_.quarantine);
         ++state.generation;
         return hard_state_->save(state);
     }

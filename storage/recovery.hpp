@@ -4,7 +4,8 @@
 //           is repaired. After an error the caller discards everything that the visitor got.
 // Threads   the caller's. No thread runs yet: start() the log and the checkpoint that are returned.
 // Errors    those of DataDir, Checkpoint and Log. A log that ends before the checkpoint is ErrorKind::kDamaged:
-//           acknowledged transactions are lost.
+//           acknowledged transactions are lost. After ErrorKind::kNoSpace the directory is as after a crash, and may
+//           be opened again.
 #pragma once
 
 #include "base/result.hpp"
@@ -50,6 +51,12 @@ struct RecoveredState {
     std::vector<Zxid> epoch_ends;  // the last zxid of each finished epoch, after log_begin and up to the checkpoint
 };
 
+struct Quarantine {
+    /// Where the log and checkpoint are now. With a separate log directory, the log is there, under the same name.
+    std::filesystem::path directory;
+    std::string reason;
+};
+
 struct RecoveryVisitor {
     CheckpointVisitor state;
     /// The state of the checkpoint is complete, and records follow. Their changes may be put into the checkpoint at
@@ -57,13 +64,8 @@ struct RecoveryVisitor {
     std::function<Result<void>(const RecoveredState&, Checkpoint&)> on_state;
     std::function<void(LogRecord)> on_record;  // records after the checkpoint, in order
     /// With StorageOptions::quarantine: discard everything received so far. The visit starts again from the beginning.
-    std::function<void()> on_quarantine{};
-};
-
-struct Quarantine {
-    /// Where the log and checkpoint are now. With a separate log directory, the log is there, under the same name.
-    std::filesystem::path directory;
-    std::string reason;
+    /// Called as soon as the files are moved, so also if the start fails afterwards.
+    std::function<void(const Quarantine&)> on_quarantine{};
 };
 
 struct Storage {

@@ -7,6 +7,7 @@
 #include "server/held_signals.hpp"
 #include "server/runtime.hpp"
 #include "server/self_repair.hpp"
+#include "server/space_wait.hpp"
 #include "server/succession.hpp"
 #include "storage/data_dir_check.hpp"
 #include "zabd/command_line.hpp"
@@ -76,8 +77,18 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     const auto& service_manager = options.service_manager;
     std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
     if (!last_repair->refusal.empty()) return {fail({ErrorKind::kDamaged, last_repair->refusal}, kExitNoData)};
-    auto runtime = Runtime::open(config, last_repair);
-    if (!runtime) return {fail(runtime.error(), kExitNoData)};
+    for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
+    Result<std::unique_ptr<Runtime>> runtime;
+    const auto open = [&]() -> Result<void> {
+        runtime = Runtime::open(config, last_repair);
+        if (!runtime) return std::unexpected(runtime.error());
+        return {};
+    };
+    SpaceWait wait(config, service_manager);
+    // A predecessor goes on with its clients if this process ends, so they must not wait here.
+    const auto opened = predecessor ? open() : wait.repeat("open its data", open);
+    if (wait.stopped()) return {};
+    if (!opened) return {fail(opened.error(), kExitNoData)};
     auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return {fail(admin.error(), kExitUnexpected)};
     if (const auto listening = (*runtime)->listen(std::move(taken)); !listening)
@@ -104,8 +115,11 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
 /// Starts again whenever the runtime has replaced its data.
 Outcome serve_to_end(const Config& config, const ServingOptions& options, Handover taken,
                      std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
-    if (const auto adopted = adopt_zookeeper_data(config, options.service_manager); !adopted)
-        return {fail(adopted.error(), kExitNoData)};
+    SpaceWait wait(config, options.service_manager);
+    const auto adopted = wait.repeat("take over the data of ZooKeeper",
+                                     [&] { return adopt_zookeeper_data(config, options.service_manager); });
+    if (wait.stopped()) return {};
+    if (!adopted) return {fail(adopted.error(), kExitNoData)};
     HeldSignals signals;
     auto outcome = serve_once(config, options, std::move(taken), std::move(predecessor), last_repair);
     while (outcome.reopens && !signals.stop_requested()) outcome = serve_once(config, options, {}, {}, last_repair);

@@ -43,7 +43,7 @@ struct Server {
                       .on_state = [](const RecoveredState&, Checkpoint&) { return Result<void>{}; },
                       .on_record = [this](const LogRecord& record) { records.push_back(record.zxid.counter()); },
                       .on_quarantine =
-                          [this] {
+                          [this](const Quarantine&) {
                               nodes.clear();
                               records.clear();
                           }});

@@ -50,7 +50,7 @@ struct StoredServer {
                                        },
                                    .on_record = [this](const LogRecord& record) { records.push_back(record.zxid); },
                                    .on_quarantine =
-                                       [this] {
+                                       [this](const Quarantine&) {
                                            nodes.clear();
                                            records.clear();
                                            ++quarantines;
