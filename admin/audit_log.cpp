@@ -1,6 +1,7 @@
 #include "admin/audit_log.hpp"
 
 #include "admin/reply.hpp"
+#include "storage/disk/file.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <ctime>
@@ -135,6 +137,14 @@ bool ends_in_partial_line(const std::filesystem::path& file) {
     return in.get() != '\n';
 }
 
+/// spdlog's exceptions do not tell why a file cannot be created. If it can be now, space was freed meanwhile.
+bool lacks_space_for(const std::filesystem::path& file) {
+    std::error_code error;
+    if (file.has_parent_path()) std::filesystem::create_directories(file.parent_path(), error);
+    if (!error && !std::ofstream(file, std::ios::app)) error.assign(errno, std::generic_category());
+    return !error || storage::system_error(error.value(), file, "create").code == ErrorKind::kNoSpace;
+}
+
 }  // namespace
 
 wire::Id identity_of(std::string_view user) {
@@ -205,10 +215,11 @@ private:
     void on_write_failure(const std::string& why, std::uint64_t lost);
 
     using Sink = spdlog::sinks::rotating_file_sink_st;
-    static std::unique_ptr<Sink> open(const AuditConfig& config);
+    /// Throws spdlog_ex, and then keeps the file that was open.
+    void open();
 
     const AuditConfig config_;
-    std::unique_ptr<Sink> sink_;  // used only by the thread, as are the next members
+    std::unique_ptr<Sink> sink_;  // used only by the thread, as are the next members. nullptr: it must be opened
     bool partial_line_ = false;
     bool failing_ = false;
     std::uint64_t dropped_reported_ = 0;
@@ -222,17 +233,21 @@ private:
     std::thread thread_;
 };
 
-std::unique_ptr<AuditLog::Worker::Sink> AuditLog::Worker::open(const AuditConfig& config) {
-    auto sink = std::make_unique<Sink>(config.file.string(), config.file_bytes_max, config.files_max);
-    sink->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
-    return sink;
+void AuditLog::Worker::open() {
+    sink_ = std::make_unique<Sink>(config_.file.string(), config_.file_bytes_max, config_.files_max);
+    sink_->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
+    partial_line_ = ends_in_partial_line(config_.file);
 }
 
-AuditLog::Worker::Worker(const AuditConfig& config)
-    : config_(config),
-      sink_(open(config)),
-      partial_line_(ends_in_partial_line(config.file)),
-      thread_([this] { run(); }) {}
+AuditLog::Worker::Worker(const AuditConfig& config) : config_(config) {
+    try {
+        open();
+    } catch (const spdlog::spdlog_ex& error) {
+        if (!lacks_space_for(config.file)) throw;
+        on_write_failure(error.what(), 0);
+    }
+    thread_ = std::thread([this] { run(); });
+}
 
 AuditLog::Worker::~Worker() {
     {
@@ -286,8 +301,7 @@ void AuditLog::Worker::run() {
 
 void AuditLog::Worker::open_anew() {
     try {
-        sink_ = open(config_);
-        partial_line_ = ends_in_partial_line(config_.file);
+        open();
         spdlog::info("audit log: opened {} anew", config_.file.string());
     } catch (const spdlog::spdlog_ex& error) {
         spdlog::error("audit log: {}; records still go to the file that was open before", error.what());
@@ -296,13 +310,13 @@ void AuditLog::Worker::open_anew() {
 
 void AuditLog::Worker::write(const std::vector<core::Audited>& records) {
     try {
+        if (!sink_) open();
         for (const auto& record : records) write_line(audit_line(record));
         const auto lost = dropped.load();
-        if (lost != dropped_reported_) {
-            spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
-            write_line(dropped_line(lost - dropped_reported_, wall_now()));
-        }
+        if (lost != dropped_reported_) write_line(dropped_line(lost - dropped_reported_, wall_now()));
         sink_->flush();
+        if (lost != dropped_reported_)
+            spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
         dropped_reported_ = lost;
         written += records.size();
         if (std::exchange(failing_, false)) spdlog::info("audit log: can be written again");
@@ -319,7 +333,7 @@ void AuditLog::Worker::write_line(const std::string& line) {
 /// Some of the `lost` records may have reached the file.
 void AuditLog::Worker::on_write_failure(const std::string& why, std::uint64_t lost) {
     dropped += lost;
-    partial_line_ = true;
+    sink_.reset();  // after a failed rotation it has no file, and never opens one again
     if (!std::exchange(failing_, true))
         spdlog::error("audit log: {}; dropping records until the file can be written", why);
 }

@@ -12,7 +12,7 @@
 // Order     Records are in the order of write(). A record reaches the file shortly after the client got its reply, not
 //           before, so a crash can lose the last records.
 // Errors    If the file cannot be written, records are dropped and counted in the same way. Each further record tries
-//           again.
+//           again. open() fails if the file cannot be opened, unless its disk is full.
 // Injection Text from clients is always written as a JSON string in ASCII, so it cannot forge a line.
 #pragma once
 

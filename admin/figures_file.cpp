@@ -75,6 +75,8 @@ void FiguresFile::open(PastFigures& figures) {
     auto file = !content           ? std::unexpected(content.error())
                 : content->empty() ? create(files, path_)
                                    : files.open(path_);
+    usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
+    if (!file && usable_) return;  // the first write tries again, and warns
     if (!file) return spdlog::warn("past figures: {}; they will be lost at the end", file.error().where);
     if (const auto damaged = restore(figures, *content))
         spdlog::warn("past figures: ignored damaged points count={} in {}", damaged, path_.string());
@@ -82,13 +84,22 @@ void FiguresFile::open(PastFigures& figures) {
 }
 
 void FiguresFile::write(const PastFigures::Placed& placed) {
-    if (file_) jobs_.post([this, placed] { write_now(placed); });
+    if (usable_) jobs_.post([this, placed] { write_now(placed); });
+}
+
+Result<void> FiguresFile::write_point(const PastFigures::Placed& placed) {
+    if (!file_) {
+        auto file = create(storage::real_file_system(), path_);
+        if (!file) return std::unexpected(file.error());
+        file_ = std::move(*file);
+    }
+    auto point = placed.point;
+    point.checksum = checksum_of(point);
+    return file_->write_at((placed.place + 1) * kPointBytes, bytes_of(point));
 }
 
 void FiguresFile::write_now(const PastFigures::Placed& placed) {
-    auto point = placed.point;
-    point.checksum = checksum_of(point);
-    const auto written = file_->write_at((placed.place + 1) * kPointBytes, bytes_of(point));
+    const auto written = write_point(placed);
     if (!written && !failing_) spdlog::warn("past figures: {}; trying again each second", written.error().where);
     failing_ = !written;
 }

@@ -5,11 +5,12 @@
 // Crashes   Nothing is synced. After a power cut, points that did not reach the disk are missing, and torn ones are
 //           ignored.
 // Errors    never stop the server: it then keeps the figures in memory only, and logs a warning. A file of another form
-//           is renamed to figures.unreadable.
+//           is renamed to figures.unreadable. A file that found no space is created as soon as there is some.
 #pragma once
 
 #include "admin/disk_jobs.hpp"
 #include "admin/past_figures.hpp"
+#include "base/result.hpp"
 
 #include <filesystem>
 #include <memory>
@@ -35,11 +36,13 @@ public:
 
 private:
     void write_now(const PastFigures::Placed& placed);
+    Result<void> write_point(const PastFigures::Placed& placed);
 
     const std::filesystem::path path_;
     DiskJobs& jobs_;
-    std::unique_ptr<storage::File> file_;  // nullptr: it cannot be used
-    bool failing_ = false;                 // used by the jobs
+    bool usable_ = false;
+    std::unique_ptr<storage::File> file_;  // used by the jobs, as is the next member. nullptr: not created yet
+    bool failing_ = false;
 };
 
 }  // namespace zabd::server::admin

@@ -64,6 +64,7 @@ public:
             sink_->flush();
             failing_ = false;
         } catch (const spdlog::spdlog_ex& error) {
+            sink_.reset();  // after a failed rotation it has no file, and never opens one again
             if (!std::exchange(failing_, true)) spdlog::warn("slow requests: {}; keeping them in memory", error.what());
         }
     }
