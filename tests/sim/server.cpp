@@ -195,7 +195,7 @@ Result<void> Server::recover() {
     }
     learn_generation(stands_at);
     progress_ = {store_.log().progress().zxid_durable, stands_at};
-    disk_full_ = false;
+    full_disk_ = {};
     disk_facts_ = {.hard_state_asked = store_.hard_state()};
     learn_disk_facts();
 
@@ -272,6 +272,7 @@ void Server::go_down(bool power) {
 }
 
 void Server::die(const Error& error) {
+    if (error.code == ErrorKind::kNoSpace) violated("I-STOP", "a full disk ends the process: " + error.where);
     reason_ = error;
     const bool power = disk().cut();
     stage_.trace.event("server {} stops: {}", number(id()), Message{error.where});

@@ -4,12 +4,14 @@
 // Jobs      the work of a storage thread takes virtual time, and is carried out when that time is over. If a crash
 //           comes first, the work is carried out only up to some call in its middle.
 // Death     kill() ends the process, cut_power() the machine. A failed call of the disk ends the process as well;
-//           on_death reports that.
+//           on_death reports that. A full disk does not: the work is repeated, and a start that finds no space is kDied
+//           without any effect, for the world to repeat.
 // Clocks    the monotonic clock can stand still, and the wall clock can be set. Both are separate from the world's
 //           clock.
 #pragma once
 
 #include "core/core.hpp"
+#include "server/full_disk.hpp"
 #include "server/storage_progress.hpp"
 #include "tests/sim/mesh.hpp"
 #include "tests/sim/oracle.hpp"
@@ -199,6 +201,8 @@ private:
     /// Planted bug: pretends that the leader has sent something.
     void hear_of_leader();
     void tell_progress();
+    void tell_disk_space();
+    void note_wait(Job job, bool waits);
     void write_in_place();
 
     void go_down(bool power);
@@ -240,7 +244,7 @@ private:
     std::map<LinkId, Peer> peers_;
     DiskFacts disk_facts_;
     server::StorageProgress progress_;
-    bool disk_full_ = false;            // as the core was told
+    server::FullDisk full_disk_;
     std::array<bool, kJobs> busy_{};    // by Job
     std::uint64_t storage_number_ = 0;  // numbers log and checkpoint; results of jobs for older ones are ignored
     std::optional<storage::SegmentJob> segment_job_;

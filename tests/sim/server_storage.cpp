@@ -115,12 +115,13 @@ void Server::finish(Job job, std::uint64_t storage) {
         return after(paused_until_ - now, [this, job, storage] { finish(job, storage); });
     if (stage_.planted.is(Bug::kLogThreadDies) && job == Job::kBatch && stage_.random.per_mille(3)) return;
     auto done = carry_out(job);
-    busy_[static_cast<std::size_t>(job)] = false;
-    if (!done) {
-        const bool waits = job == Job::kInstall || job == Job::kHardState;
-        if (waits && done.error().code == ErrorKind::kNoSpace) return begin(job);
-        return die(done.error());
+    if (job == Job::kInstall || job == Job::kHardState) {
+        const bool waits = !done && done.error().code == ErrorKind::kNoSpace;
+        note_wait(job, waits);
+        if (waits) return after(storage::LogWriter::kRetrySpace, [this, job, storage] { finish(job, storage); });
     }
+    busy_[static_cast<std::size_t>(job)] = false;
+    if (!done) return die(done.error());
     const auto hops = stage_.random.between(Duration(0), Duration(100));
     switch (job) {
         case Job::kCommit:
@@ -148,6 +149,14 @@ void Server::finish(Job job, std::uint64_t storage) {
         default: after(hops, [this] { input([this] { hear_of_log(); }); });
     }
     if (up()) begin_jobs();
+}
+
+void Server::note_wait(Job job, bool waits) {
+    using Part = server::FullDisk::Part;
+    const bool before = full_disk_.full();
+    if (full_disk_.set(job == Job::kInstall ? Part::kInstall : Part::kHardState, waits))
+        stage_.trace.event("server {} waits for space", number(id()));
+    if (full_disk_.full() != before) after(Duration(0), [this] { input([this] { tell_disk_space(); }); });
 }
 
 Result<void> Server::carry_out(Job job) {
@@ -208,12 +217,17 @@ void Server::tell_progress() {
     learn_disk_facts();
     if (const auto begin = store_.log().progress().zxid_begin; std::exchange(log_begin_told_, begin) != begin)
         step(core::LogBegins{begin});
-    if (const bool full = progress_.out_of_space(); full != std::exchange(disk_full_, full)) step(core::DiskFull{full});
+    tell_disk_space();
     const auto report = progress_.report();
     if (!report) return step(core::LogReportsDelayed{});
     oracle_.room_told(report->room.bytes != core::kUnlimitedRoom);
     step(report->room);
     if (!answers_before_sync()) step(report->durable);
+}
+
+void Server::tell_disk_space() {
+    full_disk_.set(server::FullDisk::Part::kLogOrCheckpoint, progress_.out_of_space());
+    if (const auto full = full_disk_.take_change()) step(core::DiskFull{*full});
 }
 
 void Server::hear_of_hard_state(const HardState& state) {
@@ -226,7 +240,10 @@ void Server::hear_of_install(Zxid zxid) {
     progress_ = {zxid, zxid};
     learn_generation(zxid);
     learn_disk_facts();
-    input([this, zxid] { step(core::SnapshotInstalled{zxid}); });
+    input([this, zxid] {
+        step(core::SnapshotInstalled{zxid});
+        tell_disk_space();
+    });
 }
 
 // --- snapshots of the checkpoint -------------------------------------------------------------------------------------

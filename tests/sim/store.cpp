@@ -138,6 +138,7 @@ void Store::close() {
     checkpoint_.reset();
     hard_state_.reset();
     pretended_.reset();
+    installed_log_.reset();
     install_ = {};
 }
 
@@ -170,16 +171,18 @@ Result<void> Store::install(Zxid zxid) {
         if (auto saved = save_stored(state); !saved) return saved;
     }
     auto& twin = twin_of(generation);
-    if (auto filled = twin.fill(install_); !filled) return filled;
-    for (const auto& path : disk_.paths())
-        if (path.parent_path() == log_directory(generation)) disk_.take_away(path);  // of an attempt that was cut
-    auto segments = storage::LogSegments::create(log_options(generation), zxid);
-    if (!segments) return std::unexpected(segments.error());
+    if (!installed_log_) {  // else only the switch is repeated, which may have reached the disk already
+        if (auto filled = twin.fill(install_); !filled) return filled;
+        if (auto cleared = storage::drop_new_log(files_, log_directory(generation)); !cleared) return cleared;
+        auto segments = storage::LogSegments::create(log_options(generation), zxid);
+        if (!segments) return std::unexpected(segments.error());
+        installed_log_ = std::move(*segments);
+    }
     if (!switches_first) {
         if (auto saved = save_stored(state); !saved) return saved;
     }
     generation_ = generation;
-    log_ = std::make_unique<storage::LogWriter>(std::move(*segments));
+    log_ = std::make_unique<storage::LogWriter>(std::move(installed_log_));
     checkpoint_ = std::make_unique<storage::CheckpointWriter>(options_.checkpoint, twin, zxid);
     install_ = {};
     return remove_other_generations();

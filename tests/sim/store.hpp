@@ -71,7 +71,7 @@ public:
 
     void put_install(StateImages images, bool begins);
     void drop_install() { install_ = {}; }
-    /// The state that was put replaces log and checkpoint.
+    /// The state that was put replaces log and checkpoint. After ErrorKind::kNoSpace call it again.
     Result<void> install(Zxid zxid);
     /// The state as a leader streams it to a learner.
     [[nodiscard]] static std::string stream_of(const Images& images);
@@ -105,6 +105,7 @@ private:
     std::unique_ptr<storage::LogWriter> log_;
     std::unique_ptr<storage::CheckpointWriter> checkpoint_;
     Images install_;
+    std::unique_ptr<storage::LogSegments> installed_log_;  // of the next generation, until the switch
 };
 
 }  // namespace zabd::sim
