@@ -2,12 +2,13 @@
 
     with SmallDisk(directory, mebibytes=48) as disk:
         disk.fill()         # nothing more fits
-        disk.empty()        # what fill() took is free again
+        disk.empty()        # what fill() or use_up_inodes() took is free again
 
 Mounting takes root; where that is not to be had, SmallDisk.available() is False.
 """
 
 import errno
+import itertools
 import os
 import subprocess
 
@@ -15,9 +16,9 @@ CHUNK = 1 << 16
 
 
 class SmallDisk:
-    def __init__(self, directory, mebibytes):
+    def __init__(self, directory, mebibytes, inodes=None):
         self.path = directory
-        self._size = f"size={mebibytes}m"
+        self._size = f"size={mebibytes}m" + (f",nr_inodes={inodes}" if inodes else "")
         self._filler = directory / "filler"
 
     def __enter__(self):
@@ -46,8 +47,22 @@ class SmallDisk:
                 if error.errno != errno.ENOSPC:
                     raise
 
+    def use_up_inodes(self):
+        """No further file or directory fits. For a disk that was made with few `inodes`."""
+        try:
+            for number in itertools.count():
+                (self.path / f"filler{number}").touch()
+        except OSError as error:
+            if error.errno != errno.ENOSPC:
+                raise
+
+    def free(self, count):
+        """So many of the bytes that fill() took."""
+        os.truncate(self._filler, self._filler.stat().st_size - count)
+
     def empty(self):
-        self._filler.unlink(missing_ok=True)
+        for filler in self.path.glob("filler*"):
+            filler.unlink()
 
     def free_bytes(self):
         status = os.statvfs(self.path)
