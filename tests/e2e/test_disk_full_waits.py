@@ -3,6 +3,7 @@ goes on by itself when there is room."""
 
 import pathlib
 import re
+import shutil
 import time
 from collections.abc import Callable, Iterator
 
@@ -16,6 +17,7 @@ from wire import Op
 
 ATTEMPTS_SECONDS = 2.2  # long enough for two further attempts
 PAGE = 4096
+ZOOKEEPER_DATA = pathlib.Path(__file__).parents[1] / "vectors" / "zookeeper-3.8-data" / "ensemble-reconfig"
 
 Fill = Callable[[SmallDisk], None]
 fills = pytest.mark.parametrize("fill", [SmallDisk.fill, SmallDisk.use_up_inodes], ids=["blocks", "inodes"])
@@ -86,6 +88,17 @@ def test_a_start_waits_however_few_blocks_are_missing(disk: SmallDisk, ensemble:
         ensemble.launch(1)
         await_waiting(member, "open its data")
         assert ensemble.stop(1) == 0
+
+
+def test_the_data_of_zookeeper_wait_to_be_taken_over(disk: SmallDisk, ensemble: Ensemble) -> None:
+    member = on_disk(ensemble[1], disk)
+    shutil.copytree(ZOOKEEPER_DATA / "version-2", member.data_dir / "version-2")
+    disk.fill()
+    disk.free(30 * PAGE)  # the import begins
+    ensemble.launch(1)
+    await_waiting(member, "take over the data of ZooKeeper")
+    disk.empty()
+    member.await_in_log("took over the data of ZooKeeper")
 
 
 @fills
