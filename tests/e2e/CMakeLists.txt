@@ -55,7 +55,10 @@ zabd_e2e_test(clients/all-restless clients e2e-long 3600 --server zabd-ensemble)
 add_test(NAME install COMMAND ${zabd_pytest} --durations=5 ${PROJECT_SOURCE_DIR}/tests/install -m "not long")
 set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT "${zabd_pytest_environment}")
 
+# The browser needs a processor to itself: beside compilers and Java, single steps of its specs run out of time.
+set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
+
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed_failures e2e/mixed e2e/migrate e2e/page e2e/recipes e2e/kill9 PROPERTIES COST 200)
+set_tests_properties(install e2e/mixed_failures e2e/mixed e2e/migrate e2e/recipes e2e/kill9 PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/ensemble_rollover e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig PROPERTIES COST 100)

@@ -27,10 +27,10 @@ def test_the_page_in_a_browser(only_zabd, tmp_path):
     install_playwright()
     with Stage(tmp_path / "stage") as stage:
         environment = {**os.environ, "ZABD_PAGE_STAGE": stage.url, "CI": "1"}
+        # Its output goes straight to pytest, which shows it also after a timeout.
         run = subprocess.run(["npx", "--no-install", "playwright", "test"], cwd=PAGE, env=environment,
-                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=RUN_SECONDS)
-        print(run.stdout, run.stderr)
-        assert run.returncode == 0, run.stdout[-4000:]
+                             stdin=subprocess.DEVNULL, timeout=RUN_SECONDS)
+        assert run.returncode == 0
 
 
 def install_playwright():
