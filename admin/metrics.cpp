@@ -177,14 +177,14 @@ void add_server(Families& out, const core::Status& status) {
                 static_cast<double>(status.writes_refused));
 }
 
-void add_checks(Families& out, const CheckFigures& checks) {
+void add_checks(Families& out, const core::Status& status, const CheckFigures& checks) {
     out.counter("zabd_scrubs_total", "Times that the scrubber has read log and checkpoint",
                 static_cast<double>(checks.scrubs));
     out.gauge("zabd_data_damaged", "1 if the scrubber found damage the last time", checks.damaged ? 1 : 0);
     out.gauge("zabd_members_agreeing", "Other members with this server's digest",
-              static_cast<double>(checks.members_agreeing));
+              static_cast<double>(status.members_agreeing));
     out.gauge("zabd_members_differing", "Other members with another digest at the same zxid",
-              static_cast<double>(checks.members_differing));
+              static_cast<double>(status.members_differing));
     out.counter("zabd_repairs_total", "Times that this member has put its data aside while it ran",
                 static_cast<double>(checks.repairs));
 }
@@ -275,7 +275,7 @@ asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
     add_server(out, state.status);
     add_storage(out, services.config, state.figures);
     if (state.figures.archive) add_archive(out, *state.figures.archive);
-    add_checks(out, state.figures.checks);
+    add_checks(out, state.status, state.figures.checks);
     add_stages(out, services.stages);
     out.counter("zabd_audit_records_total", "Records written to the audit log",
                 static_cast<double>(services.audit.written_count()));

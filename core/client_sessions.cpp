@@ -21,6 +21,8 @@ bool ahead(Zxid seen, Zxid applied) {
 ClientSessions::ClientSessions(const CoreContext& core, Member& member)
     : core_(core),
       member_(member),
+      lease_(core, member),
+      lost_writes_(core.options.sends_max),
       backlog_(core, member),
       replies_(core),
       audit_(core),
@@ -34,6 +36,7 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
 void ClientSessions::on(const ClientOpened& opened, Outputs&) {
     Client client;
     client.id = opened.connection;
+    client.attached_at = core_.zxid_applied();
     client.identities.push_back({"ip", std::string(opened.address)});
     client.status.connection = opened.connection;
     client.status.address = opened.address;
@@ -49,12 +52,22 @@ void ClientSessions::on(const ClientFrame& frame, Outputs& out) {
     if (!client || client->phase == kClosing) return;
     ++core_.status.traffic.received;
     ++client->status.traffic.received;
-    // A new connection is not closed before it sends a frame: it might have sent a four-letter word.
-    if (given_up_ && !read_only_ && waited_enough(*client)) return close(*client, out);
+    if (client->phase == kNew && client->held.empty()) {
+        const auto request = wire::decode_connect_request(frame.frame);
+        client->timeout = clamped(request ? request->timeout_ms : 0, core_.options);
+        client->wants_new_session = request && request->session == SessionId::kNone;
+    }
+    // The leader may be about to expire a session that was silent for so long, before our next report reaches it.
+    const auto silent = core_.now.monotonic - std::exchange(client->heard, core_.now.monotonic);
+    if (silent > client->timeout / 2 && client->phase == kOpen && member_.serving() && !member_.leads() &&
+        member_.records_attachments())
+        resume(*client, out);
     const bool ready = (client->phase == kOpen || client->phase == kNew) && client->held.empty() && client->lost == 0;
-    if (ready && answers() && !must_wait(*client, frame.frame))
+    if (ready && answers(*client) && !must_wait(*client, frame.frame))
         return dispatch(*client, frame.frame, core_.now.monotonic, out);
-    if (client->phase == kOpen) (void)touch(*client);  // the client is alive, however long its frame waits
+    if (!read_only_ && lease_.waited_enough(*client)) return close(*client, out);
+    // The client is alive, however long its frame waits.
+    if (client->phase == kOpen || (client->phase == kResuming && member_.serving())) (void)touch(*client);
     hold(*client, frame.frame, out);
 }
 
@@ -142,7 +155,6 @@ void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& 
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
     client.says_read_only = request->read_only.has_value();
     client.accepts_read_only = request->read_only.value_or(false);
-    client.timeout = clamped(request->timeout_ms, core_.options);
     if (read_only_) return open_read_only(client, *request, out);
     if (request->session == SessionId::kNone) {
         open_session(client, out);
@@ -166,9 +178,9 @@ void ClientSessions::create_session(Client& client, Outputs& out) {
     client.phase = Client::Phase::kOpening;
     client.attached_at = core_.zxid_applied();
     connections_[client.session] = client.id;
-    member_.own(client.session);
-    backlog_.push(
-        client, {.what = Waiting::For::kWrite, .op = wire::OpCode::kCreateSession, .since = core_.now.monotonic}, out);
+    Waiting waiting{.what = Waiting::For::kWrite, .op = wire::OpCode::kCreateSession, .since = core_.now.monotonic};
+    lost_writes_.sent(waiting);
+    backlog_.push(client, std::move(waiting), out);
     const auto timeout = wire::encoded(static_cast<std::int32_t>(client.timeout.count()));
     submit(client, {0, wire::OpCode::kCreateSession}, timeout, out);
 }
@@ -180,6 +192,13 @@ void ClientSessions::reattach(Client& client, const wire::ConnectRequest& reques
             Event{Event::Kind::kPasswordRefused, request.session, core_.zxid_applied(), client.status.address});
         return refuse(client, out);
     }
+    // A request that has waited may be from a client that has found another member since.
+    if (static_cast<std::int64_t>(request.last_zxid_seen.value) > 0)
+        client.attached_at = std::max(client.attached_at, request.last_zxid_seen);
+    if (client.may_be_outdated || member_.attached_elsewhere(request.session, client.attached_at))
+        return close(client, out);
+    // Now, and not when the leader has answered: it would take late requests of the old connection for the new one's.
+    disconnect(request.session, out);
     client.session = request.session;
     client.phase = Client::Phase::kValidating;
     resume(client, out);
@@ -204,6 +223,7 @@ void ClientSessions::open_read_only(Client& client, const wire::ConnectRequest& 
 
 void ClientSessions::validated(Client& client, bool valid, Outputs& out) {
     using enum Client::Phase;
+    drop_suspect(out);
     const bool open = valid && core_.pipeline.sessions().is_open(client.session);
     switch (client.phase) {
         case kOpening: return take_up(client, out);
@@ -211,7 +231,6 @@ void ClientSessions::validated(Client& client, bool valid, Outputs& out) {
         case kResuming:
             if (!open || client.dropped) return close(client, out);
             client.phase = kOpen;
-            member_.own(client.session);
             return take_up(client, out);
         default: return;
     }
@@ -219,10 +238,9 @@ void ClientSessions::validated(Client& client, bool valid, Outputs& out) {
 
 void ClientSessions::attach(Client& client, bool valid, Outputs& out) {
     const auto session = client.session;
-    if (valid) {
+    if (valid && !member_.attached_elsewhere(session, client.attached_at)) {
         disconnect(session, out);
         client.attached_at = member_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
-        member_.own(session);
         greet(client, out);
         return take_up(client, out);
     }
@@ -237,6 +255,7 @@ void ClientSessions::greet(Client& client, Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
     ZABD_ASSERT(client.attached_at <= std::max(core_.zab().zxid_proposed(), core_.zxid_applied()));
     client.phase = Client::Phase::kOpen;
+    client.wants_new_session = false;
     client.status.session = client.session;
     client.status.timeout = client.timeout;
     client.status.last_op = wire::OpCode::kCreateSession;

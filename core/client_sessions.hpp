@@ -23,7 +23,9 @@
 #include "core/context.hpp"
 #include "core/event_history.hpp"
 #include "core/inputs.hpp"
+#include "core/lease.hpp"
 #include "core/login_limit.hpp"
+#include "core/lost_writes.hpp"
 #include "core/member.hpp"
 #include "core/path_loads.hpp"
 #include "core/replies.hpp"
@@ -63,6 +65,8 @@ public:
     /// Watchers get their events, then the client that asked gets its answer.
     /// `expired`: the transaction ends a session that this leader has expired.
     void applied(const wire::TxnHeader& header, bool expired, Outputs& out);
+    /// The leader has refused a write without a transaction.
+    void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out);
     /// The session has ended, or its client has connected to another server.
     void disconnect(SessionId session, Outputs& out);
 
@@ -70,7 +74,8 @@ public:
     /// Before the first client: which session ids are free.
     void begin_session_ids();
     void leader_lost();
-    void leader_found(Outputs& out);
+    /// `attachments_seen`: see Member::begin_serving().
+    void leader_found(std::optional<bool> attachments_seen, Outputs& out);
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
     void time_passed(Outputs& out);
@@ -165,17 +170,22 @@ private:
     void wait_for_leader(const Client& client);
     void take_up(Client& client, Outputs& out);
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
-    void give_up(Outputs& out);
-    [[nodiscard]] Millis hold_max(const Client& client) const;
-    [[nodiscard]] bool waited_enough(const Client& client) const;
+    void drop_unproven(bool connecting_too, Outputs& out);
+    void drop_suspect(Outputs& out);
+    void turn_away_waiting(Outputs& out);
+    void begin_read_only(Outputs& out);
     void end_read_only(Outputs& out);
     void forget_silent_readers(Outputs& out);
-    /// Requests can be answered now.
-    [[nodiscard]] bool answers() const { return read_only_ || member_.available(); }
+    /// Its requests can be answered now.
+    [[nodiscard]] bool answers(const Client& client) const {
+        return read_only_ || (member_.available() && lease_.covers(client.timeout));
+    }
     [[nodiscard]] std::vector<ConnectionId> connections_in_order() const;
 
     CoreContext core_;
     Member& member_;
+    Lease lease_;
+    LostWrites lost_writes_;
     Backlog backlog_;
     Replies replies_;
     Audit audit_;
@@ -189,9 +199,9 @@ private:
     Client* found_last_ = nullptr;                                    // requests and replies come in runs of one client
     boost::unordered_flat_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
 
-    bool given_up_ = false;   // no leader came in time: clients are turned away, or may only read
-    Instant give_up_next_{};  // when the next one of those that may wait longer has waited enough
-    bool read_only_ = false;  // they may read
+    Instant turn_away_at_{};  // when to look for clients that have waited enough
+    Instant taken_up_for_{};  // zab::Participant::confirmed_at(), when waiting_for_leader_ was last gone through
+    bool read_only_ = false;  // no leader came in time, and clients may read
     /// Sessions opened while we were read-only, which no other server knows, and when they end if they stay silent.
     std::map<SessionId, Instant> readers_;
     std::set<ConnectionId> waiting_for_leader_;

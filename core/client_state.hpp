@@ -27,10 +27,11 @@ struct Waiting {
     } what = For::kTurn;
     /// kWrite, kBarrier: the leader that was asked is lost, so the next leader has to be asked again.
     bool lost = false;
+    std::uint8_t suspected = 0;  // kWrite: see LostWrites
     Xid xid = 0;
     wire::OpCode op = wire::OpCode::kNotification;
     wire::ErrorCode error = wire::ErrorCode::kOk;
-    std::uint64_t group = 0;
+    std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: see LostWrites
     Instant since{};
     std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
 };
@@ -47,21 +48,24 @@ struct Client {
         kOpening,     // its createSession is in flight
         kValidating,  // it reconnects to a session, and the leader is being asked whether that is open
         kOpen,
-        kResuming,  // its session was open when the leader was lost
+        kResuming,  // its session was open, and the leader has to confirm that it still is, and is ours
         kClosing,   // the connection is being closed; frames that still arrive are ignored
     };
 
     ConnectionId id = ConnectionId::kNone;
     Phase phase = Phase::kNew;
     bool paused = false;
+    bool wants_new_session = false;  // and has not got it yet, so it has none to lose
     bool says_read_only = false;     // its connect request had a readOnly byte, so the reply has one too
     bool accepts_read_only = false;  // that byte was set
     bool greeted_read_only = false;  // the reply said that the session is read-only
     bool keyed_password = false;     // the reply had a password that ZooKeeper servers do not accept
     SessionId session = SessionId::kNone;
     Millis timeout{0};  // negotiated
-    /// Transactions up to this zxid answer requests of the session's earlier connection, not of this one.
+    Instant heard{};    // its last frame
+    /// Transactions up to this zxid belong to the session's earlier connections, not to this one.
     Zxid attached_at;
+    bool may_be_outdated = false;  // kNew: attachments may have gone unnoticed since it connected
     std::vector<wire::Id> identities;
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;

@@ -29,7 +29,9 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
           [this](zab::Output&& output, Outputs& out) { carry_out(std::move(output), out); }),
       member_({options_, now_, pipeline_, status_},
               {.session_of = [this](ConnectionId connection) { return clients_.session_of(connection); },
-               .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); }}),
+               .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
+               .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
+                                       Outputs& out) { clients_.refused(session, xid, error, out); }}),
       clients_({options_, now_, pipeline_, status_}, member_),
       reaper_(options) {}
 
@@ -42,6 +44,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     pipeline_.set_time(now_.monotonic);
     if (!started_) start(out);
     pipeline_.step_zab(zab::Tick{}, out);
+    member_.review_if_due(out);
     clients_.time_passed(out);
     expire_sessions(out);
     reap(out);
@@ -113,6 +116,7 @@ void Core::Impl::on(const LogDurable& durable, Outputs& out) {
 
 void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
+    member_.state_replaced();
     clients_.state_replaced(out);
     pipeline_.step_zab(installed, out);
 }
@@ -141,14 +145,13 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     }
     member_.change_role(changed, out);
     if (!changed.serving) return;
-    member_.begin_serving();
-    clients_.leader_found(out);
+    clients_.leader_found(member_.begin_serving(), out);
 }
 
 void Core::Impl::applied(const wire::TxnHeader& header, Outputs& out) {
     clients_.remember_events(header.zxid > pipeline_.zab().hard_state().fuzzy_until);
     if (!started_) return;
-    member_.applied(header);
+    member_.applied(header, out);
     clients_.applied(header, expired_here_.erase(header.session) != 0, out);
     if (header.type == wire::OpCode::kCloseSession) clients_.disconnect(header.session, out);
     if (pipeline_.alone()) clients_.release_syncs(out);  // a write behind a sync may be the next to be applied

@@ -53,6 +53,8 @@ public:
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;
     [[nodiscard]] const zab::Members& members() const;
+    /// For the process that takes this one's place.
+    [[nodiscard]] Inherited bequest() const;
     [[nodiscard]] bool is_connected(ConnectionId connection) const;
     /// Whether this server leads and a follower could take its place.
     [[nodiscard]] bool can_step_down() const;

@@ -2,6 +2,7 @@
 // both sides.
 #include "core/member.hpp"
 #include "core/request.hpp"
+#include "wire/attachment.hpp"
 #include "znode/owner.hpp"
 
 #include <string>
@@ -27,10 +28,6 @@ bool Member::has_room_for(OpCode op, std::size_t bytes) const {
     return !leads() || op == OpCode::kCloseSession || core_.pipeline.has_room(bytes, core_.options.log_reserve_bytes);
 }
 
-void Member::own(SessionId session) {
-    if (leads() && !core_.pipeline.alone()) sessions_.set_owner(session, LinkId::kNone);
-}
-
 // --- a learner asks --------------------------------------------------------------------------------------------------
 
 void Member::forward(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
@@ -42,10 +39,13 @@ void Member::forward(const Asker& asker, OpCode op, std::string_view body, Outpu
     peers_.send(leader_link_, packet, out);
 }
 
-void Member::ask_validity(SessionId session, Millis timeout, ConnectionId connection, Outputs& out) {
-    sessions_.ask(session, connection);
-    const auto data = wire::encoded(wire::SessionTouch{session, static_cast<std::int32_t>(timeout.count())});
-    peers_.send(leader_link_, {PacketType::kRevalidate, kZxidUnknown, Bytes::copy_of(std::string_view(data))}, out);
+void Member::ask_validity(wire::Revalidation question, ConnectionId connection, Outputs& out) {
+    sessions_.ask(question.touch.session, connection);
+    if (!records_attachments()) question.claim.reset();
+    wire::QuorumPacket packet{PacketType::kRevalidate, kZxidUnknown, wire::encoded_revalidation(question)};
+    if (!leads()) return peers_.send(leader_link_, packet, out);
+    deferred_.push_back({LinkId::kNone, core_.options.server, std::move(packet)});
+    if (deferred_.size() == 1) handle_deferred(out);
 }
 
 void Member::ask_sync(Outputs& out) {
@@ -71,8 +71,29 @@ void Member::carry_out(zab::AnswerPing& ping, Outputs& out) {
     peers_.send(ping.link, {PacketType::kPing, ping.zxid, sessions_.take_touches()}, out);
 }
 
+void Member::pop_forwarded() {
+    do forwarded_.pop_front();
+    while (!forwarded_.empty() && forwarded_.front().first == SessionId::kNone);
+}
+
+void Member::handle_refusal(std::string_view txn, Outputs& out) {
+    wire::Decoder in(txn);
+    wire::TxnHeader header;
+    wire::ErrorTxn refusal;
+    wire::decode(in, header);
+    wire::decode(in, refusal);
+    ZABD_ASSERT(!in.failed());
+    for (std::size_t i = 0; i < forwarded_.size(); ++i) {
+        if (forwarded_[i] != std::pair(header.session, header.xid)) continue;
+        forwarded_[i].first = SessionId::kNone;
+        if (i == 0) pop_forwarded();
+        return clients_.write_refused(header.session, header.xid, refusal.error, out);
+    }
+}
+
 void Member::handle_answer(const zab::PacketForCore& from, Outputs& out) {
     if (!serving_) return;
+    if (from.packet.type == PacketType::kProposal) return handle_refusal(from.packet.data.view(), out);
     if (from.packet.type == PacketType::kRevalidate) {
         const auto validity = wire::decoded<wire::SessionValidity>(from.packet.data.view());
         if (!validity) return peers_.fail(from.link, "malformed answer to REVALIDATE", out);
@@ -101,29 +122,51 @@ void Member::handle_deferred(Outputs& out) {
 }
 
 void Member::handle_question(const zab::PacketForCore& from, Outputs& out) {
-    if (!learners_.contains(from.link)) return;
+    if (from.link != LinkId::kNone && !learners_.contains(from.link)) return;
     if (from.packet.type == PacketType::kRevalidate) return handle_revalidation(from, out);
     handle_forwarded(from, out);
 }
 
 void Member::handle_touches(const zab::PacketForCore& from) {
+    if (!serving_) return;  // every session is about to get its full timeout
+    sessions_.note_report(from.link, core_.now.monotonic);
     for (const auto& touched : wire::decode_touches(from.packet.data.view())) {
         if (touched.timeout_ms > 0 && core_.pipeline.accepts(touched.session))
-            touch(touched.session, Millis(touched.timeout_ms));
+            sessions_.touch_through(from.link, touched.session, Millis(touched.timeout_ms), core_.now.monotonic);
     }
 }
 
-/// The learner that asks owns the session from here on, so requests that its earlier server still sends are refused.
 void Member::handle_revalidation(const zab::PacketForCore& from, Outputs& out) {
-    const auto asked = wire::decoded<wire::SessionTouch>(from.packet.data.view());
-    if (!asked || asked->session == SessionId::kNone) return peers_.fail(from.link, "malformed REVALIDATE", out);
-    ++core_.status.counters.revalidations;
-    if (core_.pipeline.accepts(asked->session)) {
-        sessions_.set_owner(asked->session, from.link);
-        if (asked->timeout_ms > 0) touch(asked->session, Millis(asked->timeout_ms));
-        clients_.session_moved(asked->session, out);
+    const auto question = wire::decode_revalidation(from.packet.data.view());
+    if (!question || question->touch.session == SessionId::kNone)
+        return peers_.fail(from.link, "malformed REVALIDATE", out);
+    const auto [session, timeout_ms] = question->touch;
+    const bool open = core_.pipeline.accepts(session);
+    const bool granted = open && grant(*question, from.from, out);
+    if (from.link == LinkId::kNone) {
+        if (granted) touch(session, Millis(timeout_ms));
+        return sessions_.answer(session, granted, core_.zab().zxid_proposed());
     }
-    learners_.queue_answer(from.link, {core_.zab().zxid_proposed(), asked->session});
+    ++core_.status.counters.revalidations;
+    if (granted && timeout_ms > 0) sessions_.touch_through(from.link, session, Millis(timeout_ms), core_.now.monotonic);
+    // A ZooKeeper server would tell its client that the session has expired. Without an answer, the client tries again.
+    if (open && !granted && learners_.is_zookeeper(from.link)) return;
+    learners_.queue_answer(from.link, {core_.zab().zxid_proposed(), session, granted});
+}
+
+/// Whether the session is that member's now. Only a client that reconnects takes it from another member; from then on,
+/// requests that its earlier server still sends are refused.
+bool Member::grant(const wire::Revalidation& question, ServerId member, Outputs& out) {
+    const auto session = question.touch.session;
+    const auto& claim = question.claim;
+    if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
+    if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
+    if (!core_.pipeline.has_room(0, core_.options.log_reserve_bytes / 4)) return false;
+    attachments_.propose(session, {member, core_.zab().next_zxid()});
+    if (member != core_.options.server) clients_.session_moved(session, out);
+    const Asker asker{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
+    core_.pipeline.submit_error(asker, wire::kAttachmentError, out);
+    return true;
 }
 
 void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
@@ -137,9 +180,12 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     }
     Asker asker{.session = request->session, .xid = request->xid, .time = core_.now.wall};
     if (from.packet.identities) asker.identities = *from.packet.identities;
-    const auto error = refusal_of(*request, from.link);
+    const auto error = refusal_of(*request, from.from);
     if (error == ErrorCode::kOk) {
-        if (request->op == OpCode::kCreateSession) sessions_.set_owner(request->session, from.link);
+        if (request->op == OpCode::kCreateSession) {
+            const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
+            sessions_.touch_through(from.link, request->session, timeout, core_.now.monotonic);
+        }
         return propose(asker, request->op, request->body, out);
     }
     if (error == ErrorCode::kSystemError) ++core_.status.writes_refused;
@@ -149,7 +195,7 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     core_.pipeline.submit_error(asker, error, out);
 }
 
-ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, LinkId link) {
+ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, ServerId member) {
     const auto& pipeline = core_.pipeline;
     const auto reserve = core_.options.log_reserve_bytes;
     if (request.op == OpCode::kCreateSession) {
@@ -159,7 +205,7 @@ ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, LinkId link)
         return pipeline.has_room(0, reserve / 4) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
     if (!pipeline.accepts(request.session)) return ErrorCode::kSessionExpired;
-    if (!sessions_.is_owner(request.session, link)) return ErrorCode::kSessionMoved;
+    if (attachments_.elsewhere(request.session, member)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
     return pipeline.has_room(request.body.size(), reserve) ? ErrorCode::kOk : ErrorCode::kSystemError;
@@ -183,7 +229,8 @@ void Member::answer_learners(Outputs& out) {
             peers_.send(link, {PacketType::kSync, Zxid{}, {}}, out);
             continue;
         }
-        const auto data = wire::encoded(wire::SessionValidity{answer.session, core_.pipeline.accepts(answer.session)});
+        const auto data = wire::encoded(
+            wire::SessionValidity{answer.session, answer.granted && core_.pipeline.accepts(answer.session)});
         peers_.send(link, {PacketType::kRevalidate, kZxidUnknown, Bytes::copy_of(std::string_view(data))}, out);
     }
 }

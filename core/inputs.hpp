@@ -51,6 +51,8 @@ struct ClientTakenOver {
     ConnectionId connection;
     ClientImage image;
 };
+/// With them. Without it, a member cannot prove that their sessions are still its own.
+using zab::Inherited;
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
@@ -70,6 +72,11 @@ struct LogRoom {
 
 /// Asks for the PutCheckpoint of all that is applied.
 struct FlushImages {};
+
+/// Whether a reading of all of this server's files has found damage.
+struct FilesChecked {
+    bool damaged = false;
+};
 
 using zab::DiskFull;
 using zab::HardStateSaved;
@@ -119,9 +126,9 @@ using zab::StepDown;
 
 using Input = std::variant<TimeIs,                                                                        //
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
-                           SaslTokenChecked,                                                              //
+                           Inherited, SaslTokenChecked,                                                   //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //
-                           LogBegins, LogRead, HardStateSaved, FlushImages,                               //
+                           LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
                            ResetStatistics, RenewKey, StepDown>;

@@ -39,6 +39,7 @@ public:
     struct Answer {
         Zxid bound;                            // sent once the learner knows that everything up to here is committed
         SessionId session = SessionId::kNone;  // REVALIDATE: the session asked about; kNone: SYNC
+        bool granted = false;                  // REVALIDATE: the session is the learner's, if it is still open then
     };
     void queue_answer(LinkId link, Answer answer);
     /// Removes and returns an answer that can be sent now.

@@ -1,6 +1,7 @@
 #include "core/member.hpp"
 
 #include "base/assert.hpp"
+#include "wire/attachment.hpp"
 #include "wire/election_packets.hpp"
 
 #include <algorithm>
@@ -39,14 +40,38 @@ Member::Member(const CoreContext& core, ClientsSide clients)
 // --- links -----------------------------------------------------------------------------------------------------------
 
 void Member::on(const ElectionFrame& frame, Outputs& out) {
-    auto notification = wire::decode_notification(frame.payload);
+    auto payload = frame.payload;
+    if (const auto report = wire::cut_report(payload))
+        core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
+    auto notification = wire::decode_notification(payload);
     if (notification) core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification)}, out);
 }
 
+void Member::on(const Inherited& inherited, Outputs& out) {
+    core_.pipeline.step_zab(inherited, out);
+    epoch_served_ = core_.zab().recorded().last;
+}
+
 void Member::carry_out(zab::SendNotification& send, Outputs& out) {
+    const auto notification = wire::encoded_notification(send.notification);
+    for (const auto to : send.to) send_election(to, notification, out);
+}
+
+void Member::carry_out(zab::SendReport& send, Outputs& out) { send_election(send.to, {}, out); }
+
+void Member::send_election(ServerId to, std::string_view notification, Outputs& out) const {
     const auto begin = out.bytes.size();
-    out.bytes += wire::encoded_notification(send.notification);
-    for (const auto to : send.to) out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin});
+    out.bytes.append(notification).append(wire::report_trailer(core_.zab().review().report_for(to)));
+    out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
+}
+
+void Member::review_if_due(Outputs& out) {
+    if (core_.pipeline.alone() || core_.now.monotonic < review_at_) return;
+    review_at_ = core_.now.monotonic + zab::kReviewRound;
+    const auto& samples = core_.pipeline.digests();
+    zab::OwnData own{{samples.begin(), samples.end()}, damaged_};
+    own.digests.push_back({core_.zxid_applied(), core_.pipeline.state().tree.digest()});
+    core_.pipeline.step_zab(own, out);
 }
 
 void Member::carry_out(zab::SendPacket& send, Outputs& out) {
@@ -76,7 +101,7 @@ void Member::carry_out(zab::LearnerChanged& changed, Outputs& out) {
         learners_.add(changed.link, changed.committed_known, changed.zabd);
     } else {
         learners_.remove(changed.link);
-        sessions_.forget(changed.link);
+        sessions_.miss(changed.link, core_.now.monotonic);
         std::erase_if(deferred_, [&](const zab::PacketForCore& from) { return from.link == changed.link; });
     }
     const auto* what = changed.up_to_date ? " is up to date" : " is gone";
@@ -124,7 +149,7 @@ void Member::change_role(const zab::RoleChanged& changed, Outputs& out) {
     out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed)});
 }
 
-void Member::begin_serving() {
+std::optional<bool> Member::begin_serving() {
     ZABD_ASSERT(!serving_);
     ZABD_ASSERT(role_ != zab::Role::kLooking);
     ZABD_ASSERT(leads() == (leader_link_ == LinkId::kNone));
@@ -138,6 +163,10 @@ void Member::begin_serving() {
     } else {
         sessions_.begin_following();
     }
+    if (core_.pipeline.alone()) return true;
+    const auto before = std::exchange(epoch_served_, core_.zab().hard_state().current_epoch);
+    if (!records_attachments()) return false;
+    return before == 0 ? std::nullopt : std::optional(core_.zab().recorded().first <= before);
 }
 
 void Member::stop_serving() {
@@ -146,6 +175,7 @@ void Member::stop_serving() {
     unserved_since_ = core_.now.monotonic;
     core_.pipeline.discard_proposals();
     sessions_.stop();
+    attachments_.discard_proposals();
     syncs_.clear();
     forwarded_.clear();
     changing_members_ = false;
@@ -180,16 +210,22 @@ void Member::count_served() {
     if (role_ == zab::Role::kObserving) counters.observer_sync.add(core_.ms_since(leader_known_at_));
 }
 
-void Member::applied(const wire::TxnHeader& header) {
+void Member::applied(const wire::TxnHeader& header, Outputs& out) {
     const auto& open = core_.pipeline.sessions();
     if (header.type == wire::OpCode::kCreateSession) {
         // Its timeout runs from here, not from the answer: the client may have left before that.
         touch(header.session, open.all().at(header.session));
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
+        attachments_.remove(header.session);
+    } else if (header.type == wire::OpCode::kError && open.is_open(header.session)) {
+        if (const auto member = wire::attached_member(header, core_.pipeline.changes().results.front().error)) {
+            attachments_.apply(header.session, {*member, header.zxid});
+            if (member != core_.options.server) clients_.session_moved(header.session, out);
+        }
     }
     ZABD_ASSERT(forwarded_.empty() || !leads());
-    if (!forwarded_.empty() && forwarded_.front() == std::pair(header.session, header.xid)) forwarded_.pop_front();
+    if (!forwarded_.empty() && forwarded_.front() == std::pair(header.session, header.xid)) pop_forwarded();
     count_applied(header);
 }
 

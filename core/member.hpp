@@ -6,11 +6,12 @@
 // Learner   forwards its clients' writes and syncs, reports which sessions are alive, and asks the leader before a
 //           client takes up a session again.
 // Alone     a standalone server is an ensemble of one: it leads, and has nobody to ask.
-// Clients   their side (client_sessions.hpp) calls this one. The other way there are only the two functions of
+// Clients   their side (client_sessions.hpp) calls this one. The other way there are only the functions of
 //           ClientsSide.
 #pragma once
 
 #include "base/ring.hpp"
+#include "core/attachments.hpp"
 #include "core/context.hpp"
 #include "core/inspect.hpp"
 #include "core/learners.hpp"
@@ -35,6 +36,8 @@ struct ClientsSide {
     std::function<SessionId(ConnectionId)> session_of;
     /// The session's client has connected to another server.
     std::function<void(SessionId, Outputs&)> session_moved;
+    /// The leader has refused this write without a transaction.
+    std::function<void(SessionId, Xid, wire::ErrorCode, Outputs&)> write_refused;
 };
 
 class Member {
@@ -46,6 +49,8 @@ public:
     void on(const PeerBytes& bytes, Outputs& out) { peers_.on(bytes, out); }
     void on(const PeerClosed& closed, Outputs& out) { peers_.on(closed, out); }
     void on(const ElectionFrame& frame, Outputs& out);
+    void on(const FilesChecked& checked, Outputs&) { damaged_ = checked.damaged; }
+    void on(const Inherited& inherited, Outputs& out);
 
     // --- outputs of zab, but for the pipeline's share and RoleChanged ---
     void carry_out(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }
@@ -56,6 +61,8 @@ public:
     void carry_out(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out); }
     void carry_out(zab::SendPacket& send, Outputs& out);
     void carry_out(zab::SendNotification& send, Outputs& out);
+    void carry_out(zab::SendReport& send, Outputs& out);
+    void carry_out(zab::DistrustData& verdict, Outputs& out) { out.items.emplace_back(std::move(verdict)); }
     void carry_out(zab::ReceiveSnapshot& receive, Outputs& out);
     void carry_out(zab::InstallSnapshot& install, Outputs& out);
     void carry_out(zab::AnswerPing& ping, Outputs& out);
@@ -70,9 +77,11 @@ public:
     void start();
     void stop_serving();
     void change_role(const zab::RoleChanged& changed, Outputs& out);
-    void begin_serving();
+    /// Returns whether every attachment is in the history since we last served. nullopt: this is the first time.
+    std::optional<bool> begin_serving();
     /// Whether requests are answered, as far as the role goes.
     [[nodiscard]] bool serving() const { return serving_; }
+    [[nodiscard]] bool has_served() const { return epoch_served_ != 0; }
     [[nodiscard]] Instant unserved_since() const { return unserved_since_; }
     /// Valid while we serve.
     [[nodiscard]] bool leads() const { return role_ == zab::Role::kLeading; }
@@ -88,10 +97,17 @@ public:
     [[nodiscard]] bool has_room_for(wire::OpCode op, std::size_t bytes) const;
 
     void touch(SessionId session, Millis timeout) { sessions_.touch(session, timeout, core_.now.monotonic); }
-    /// The session's client is connected to this server.
-    void own(SessionId session);
-    /// Asks the leader whether the session is open; next_validity() returns its answer.
-    void ask_validity(SessionId session, Millis timeout, ConnectionId connection, Outputs& out);
+    /// Our leader records attachments, and understands claims.
+    [[nodiscard]] bool records_attachments() const { return core_.zab().recorded().first != 0; }
+    [[nodiscard]] bool may_follow_zookeeper() const {
+        return !leads() && core_.zab().hard_state().mixed() && !records_attachments();
+    }
+    [[nodiscard]] bool attached_elsewhere(SessionId session, Zxid since) const {
+        return attachments_.elsewhere(session, core_.options.server, since);
+    }
+    /// Asks the leader, which may be this server, whether the session is open and ours; next_validity() returns its
+    /// answer.
+    void ask_validity(wire::Revalidation question, ConnectionId connection, Outputs& out);
     [[nodiscard]] std::optional<SharedSessions::Answer> next_validity() {
         return sessions_.next_answer(core_.zxid_applied());
     }
@@ -101,8 +117,10 @@ public:
     void ask_sync(Outputs& out);
 
     // --- as time goes on ---
-    void applied(const wire::TxnHeader& header);
+    void applied(const wire::TxnHeader& header, Outputs& out);
+    void state_replaced() { attachments_.clear(); }
     void note_election();
+    void review_if_due(Outputs& out);
     /// Handles requests of learners that came while nothing could be proposed.
     void handle_deferred(Outputs& out);
     void answer_learners(Outputs& out);
@@ -119,10 +137,13 @@ public:
 private:
     void begin_looking();
     void count_served();
+    void send_election(ServerId to, std::string_view notification, Outputs& out) const;
+    void pop_forwarded();
     void count_applied(const wire::TxnHeader& header);
 
     // Learner (forwarding.cpp).
     void forward(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void handle_refusal(std::string_view txn, Outputs& out);
     void handle_answer(const zab::PacketForCore& from, Outputs& out);
 
     // Leader (forwarding.cpp).
@@ -130,8 +151,9 @@ private:
     void handle_question(const zab::PacketForCore& from, Outputs& out);
     void handle_touches(const zab::PacketForCore& from);
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
+    [[nodiscard]] bool grant(const wire::Revalidation& question, ServerId member, Outputs& out);
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
-    [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, LinkId link);
+    [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, ServerId member);
 
     // Leader (reconfig.cpp).
     void propose_reconfig(const Asker& asker, std::string_view body, Outputs& out);
@@ -140,6 +162,7 @@ private:
     ClientsSide clients_;
     Peers peers_;
     SharedSessions sessions_;
+    Attachments attachments_;
     Syncs syncs_;
     Learners learners_;
 
@@ -147,14 +170,18 @@ private:
     bool serving_ = false;
     LinkId leader_link_ = LinkId::kNone;
     Instant unserved_since_;
+    Epoch epoch_served_ = 0;  // the last one, by this process or the one whose place it has taken
+    Instant review_at_;
+    bool damaged_ = false;  // our files are
     bool looking_ = false;  // no leader is known
     Instant looking_since_;
     Instant leader_known_at_;
 
     bool changing_members_ = false;  // leader: requests that it handles now came before its last reconfig was committed
     Zxid sync_bound_;  // leader: what was proposed when it asked its quorum for the confirmation under way
-    std::deque<zab::PacketForCore> deferred_;  // leader: from learners, while nothing could be proposed
-    /// Learner: requests that the leader has and whose transactions have not come. They come in this order.
+    std::deque<zab::PacketForCore> deferred_;  // leader: while nothing could be proposed. Our own have no link
+    /// Learner: requests that the leader has and whose transactions have not come. They come in this order. One
+    /// that will get none has no session.
     Ring<std::pair<SessionId, Xid>> forwarded_;
 };
 

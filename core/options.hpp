@@ -63,14 +63,17 @@ struct Options {
     int sync_limit = 5;             // ticks
     Millis silence{700};            // see zab::Options
     Millis hold_max{2000};          // how long requests wait for a leader before their clients are disconnected
+    std::size_t sends_max = 3;      // of a write after which the leader is lost each time; see LostWrites
     std::size_t packet_bytes_max = 4 << 20;   // of one packet from another server
     std::size_t window_bytes_max = 32 << 20;  // committed records kept in memory for learners that lag a little
     bool read_only_enabled = false;           // without a leader, clients that accept read-only mode may read
     /// While a ZooKeeper server is a member, sessions get the passwords that ZooKeeper computes.
     bool zookeeper_passwords = true;
     Millis renewal_max{8000};  // see renewal_time()
-    bool audit = false;        // report clients' changes as Audited
-    Millis slow_request{0};    // report requests that take at least this long, with their stages (Event); 0: none
+    bool repairs = true;       // this and the next: see zab::Options
+    std::optional<Instant> repaired_at;
+    bool audit = false;      // report clients' changes as Audited
+    Millis slow_request{0};  // report requests that take at least this long, with their stages (Event); 0: none
     bool linearizable_reads = false;  // a quorum confirms every read, as if the client had sent a sync before it
 };
 

@@ -49,6 +49,7 @@ struct PutCheckpoint {
 };
 
 using zab::AppendToLog;
+using zab::DistrustData;
 using zab::ReadLog;
 using zab::SaveHardState;
 using zab::TruncateLog;
@@ -66,6 +67,7 @@ struct SendElection {
     ServerId to{};
     std::size_t begin = 0;
     std::size_t size = 0;
+    bool if_idle = false;  // instead: only if there is a link on which nothing waits
 };
 
 using zab::CloseLink;
@@ -135,7 +137,7 @@ using Output = std::variant<SendToClient, CloseClient, PauseClient, CheckSaslTok
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
                             SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            Event, Audited>;
+                            DistrustData, Event, Audited>;
 
 struct Outputs {
     std::vector<Output> items;

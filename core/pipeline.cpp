@@ -33,7 +33,9 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
                     return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
                 },
             .reconfigurable = options.reconfig_enabled && !options.config_text.empty(),
-            .priority = options.leader_priority};
+            .priority = options.leader_priority,
+            .repairs = options.repairs,
+            .repaired_at = options.repaired_at};
 }
 
 }  // namespace

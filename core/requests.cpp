@@ -83,8 +83,11 @@ void ClientSessions::handle_write(Client& client, const Request& request, Output
         ++core_.status.writes_refused;
         return refuse_write(client, request, ErrorCode::kSystemError, out);
     }
+    if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
+        return refuse_write(client, request, ErrorCode::kMarshallingError, out);
     Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
+    lost_writes_.sent(waiting);
     backlog_.push(client, std::move(waiting), out);
     submit(client, request.header, request.body, out);
 }
@@ -110,6 +113,21 @@ void ClientSessions::refuse_write(Client& client, const Request& request, ErrorC
         client,
         {.what = Waiting::For::kRefusal, .xid = header.xid, .op = header.op, .error = error, .since = request.since},
         out);
+}
+
+void ClientSessions::refused(SessionId session, Xid xid, ErrorCode error, Outputs& out) {
+    auto* client = find(connection_of(session));
+    for (std::size_t i = 0; client && i < client->waiting.size(); ++i) {
+        auto& waiting = client->waiting[i];
+        if (waiting.what != Waiting::For::kWrite || waiting.xid != xid || waiting.lost) continue;
+        const auto request = parse_request(waiting.frame, waiting.since);
+        if (!request) return close(*client, out);  // its createSession
+        audit_.refused(*client, waiting.op, request->body, error, out);
+        waiting.what = Waiting::For::kRefusal;
+        waiting.error = error;
+        while (is_turn_next(*client)) answer_turn(*client, out);  // the next write's transaction may follow at once
+        return take_up(*client, out);
+    }
 }
 
 void ClientSessions::applied(const wire::TxnHeader& header, bool expired, Outputs& out) {
@@ -183,9 +201,10 @@ void ClientSessions::answer_write(const wire::TxnHeader& header, Outputs& out) {
 void ClientSessions::handle_read(Client& client, const Request& request, Outputs& out) {
     const auto& header = request.header;
     const bool alone = core_.pipeline.alone();
-    // On a standalone server nobody can know more: there a sync waits for what is in flight here.
-    const bool must_not_be_stale =
-        header.op == OpCode::kSync || (core_.options.linearizable_reads && !alone && !read_only_ && is_read(header.op));
+    // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after a
+    // reconnect, which needs no transaction there, as writes of the former connection may be among that.
+    const bool must_not_be_stale = header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
+                                   (core_.options.linearizable_reads && !alone && !read_only_ && is_read(header.op));
     const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
     if (client.waiting.empty() && !barrier) return answer_read(client, request, out);
     Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
@@ -229,7 +248,7 @@ void ClientSessions::answer_turns(Client& client, Outputs& out) {
         const auto& front = client.waiting.front();
         if (front.what == Waiting::For::kWrite) return;
         if (front.what == Waiting::For::kBarrier && (front.lost || !member_.syncs().passed(front.group))) return;
-        if (!answers()) return wait_for_leader(client);
+        if (!answers(client)) return wait_for_leader(client);
         answer_turn(client, out);
     }
 }

@@ -2,14 +2,19 @@
 //
 // Without a leader nothing is answered but what turns out to have been committed. Connections stay, and what clients
 // send is kept in order. Once this server serves again:
-//   1. It asks the leader about every session that is connected here (or itself, if it leads).
-//   2. For each session that is still open it submits the writes again, in order, that it had submitted and not seen
-//      applied. Such a write is in no history and never will be: this server has the new leader's whole history; what
-//      reached the same leader over an earlier link was committed before it answered (1); and it takes nothing more
-//      from that link (hazard Z-44).
-//   3. Then it handles the frames that were kept.
-// If there is no leader within Options::hold_max, connections are closed; beside ZooKeeper servers they may wait longer.
-// In read-only mode, clients that accept it may then connect again to read.
+//   1. It closes the connections whose sessions may have been attached elsewhere meanwhile (hazard Z-66). Where the
+//      history has a record of that, it has done so while applying it. If records may be missing, because a leader
+//      since wrote none or a snapshot has skipped them, it closes all.
+//   2. It asks the leader about every other session that is connected here (or itself, if it leads). The question takes
+//      a session from nobody.
+//   3. For each session that is still open and ours it submits the writes again, in order, that it had submitted and
+//      not seen applied. Such a write is in no history and never will be: this server has the new leader's whole
+//      history; what reached the same leader over an earlier link was committed before it answered (2); and it takes
+//      nothing more from that link (hazard Z-44). lost_writes.hpp bounds how often.
+//   4. Then it handles the frames that were kept.
+// Frames are also kept while a leader is there but does not confirm this server. lease.hpp says when that is, and when
+// connections are closed. In read-only mode, clients that accept it may connect again to read after Options::hold_max.
+#include "base/text.hpp"
 #include "core/client_sessions.hpp"
 
 #include <algorithm>
@@ -26,6 +31,7 @@ std::vector<ConnectionId> ClientSessions::connections_in_order() const {
 }
 
 void ClientSessions::leader_lost() {
+    lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
     for (auto& [id, client] : clients_) {
         if (client.phase == Client::Phase::kOpen) client.phase = Client::Phase::kResuming;
         for (std::size_t i = 0; i < client.waiting.size(); ++i) {
@@ -38,32 +44,54 @@ void ClientSessions::leader_lost() {
     }
 }
 
-void ClientSessions::leader_found(Outputs& out) {
-    given_up_ = false;
+void ClientSessions::leader_found(std::optional<bool> attachments_seen, Outputs& out) {
     begin_session_ids();
     end_read_only(out);
+    if (attachments_seen != true) drop_unproven(attachments_seen.has_value(), out);
     for (const auto id : connections_in_order()) resume(*find(id), out);
+}
+
+/// A session that is just being opened is known to no client yet.
+void ClientSessions::drop_unproven(bool connecting_too, Outputs& out) {
+    using enum Client::Phase;
+    for (const auto id : connections_in_order()) {
+        auto& client = *find(id);
+        if (client.phase == kNew) {
+            client.may_be_outdated = client.may_be_outdated || (connecting_too && !client.held.empty());
+        } else if (client.phase != kOpening) {
+            close(client, out);
+        }
+    }
 }
 
 void ClientSessions::resume(Client& client, Outputs& out) {
     using enum Client::Phase;
     if (client.phase == kNew || client.phase == kClosing) return;
     if (client.phase == kOpen) client.phase = kResuming;
-    if (member_.leads()) {
-        validated(client, core_.pipeline.accepts(client.session), out);
-    } else {
-        member_.ask_validity(client.session, client.timeout, client.id, out);
-    }
+    const bool resumes = client.phase != kValidating;
+    if (member_.leads() && (resumes || core_.pipeline.alone()))
+        return validated(client, core_.pipeline.accepts(client.session), out);
+    const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
+    member_.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
 }
 
-/// Clients that watch miss events, so they are disconnected: they get them when they set their watches again. So are
-/// clients that wait for the answer to a write, which nobody can know any more.
+/// Nobody can say any more which events clients have missed, what became of their writes, or where they have gone. They
+/// get the events when they set their watches again.
 void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
-    for (const auto id : connections_in_order()) {
-        auto& client = *find(id);
-        if (watches_.count_of(id) != 0 || client.lost != 0) close(client, out);
-    }
+    drop_unproven(member_.has_served(), out);
+    for (const auto id : connections_in_order())
+        if (auto& client = *find(id); client.lost != 0) close(client, out);
+}
+
+void ClientSessions::drop_suspect(Outputs& out) {
+    auto* suspect = lost_writes_.judge(clients_);
+    if (!suspect) return;
+    out.items.emplace_back(Event{Event::Kind::kWarning, suspect->session, core_.zxid_applied(),
+                                 "closing the connection of session=" + hex(suspect->session) + " from " +
+                                     suspect->status.address +
+                                     ": the leader was lost each time that its write was sent"});
+    close(*suspect, out);
 }
 
 void ClientSessions::use_answers(Outputs& out) {
@@ -74,41 +102,35 @@ void ClientSessions::use_answers(Outputs& out) {
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
-    const auto now = core_.now.monotonic;
-    const auto give_up_at = given_up_ ? give_up_next_ : member_.unserved_since() + core_.options.hold_max;
-    if (!member_.serving() && now >= give_up_at) give_up(out);
+    if (!read_only_ && !(member_.serving() && lease_.covers_all())) {
+        const bool no_leader =
+            !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
+        no_leader&& core_.options.read_only_enabled ? begin_read_only(out) : turn_away_waiting(out);
+    }
     forget_silent_readers(out);
     renew_passwords(out);
 }
 
-/// An election among ZooKeeper servers may take seconds. A client waits for its end as long as it keeps half of its
-/// session timeout to find another server, in case only this one has no leader.
-Millis ClientSessions::hold_max(const Client& client) const {
-    const auto usual = core_.options.hold_max;
-    const bool slow = core_.zab().hard_state().mixed() && !core_.options.read_only_enabled;
-    return slow ? std::max(usual, client.timeout / 2) : usual;
-}
-
-bool ClientSessions::waited_enough(const Client& client) const {
-    return core_.now.monotonic - member_.unserved_since() >= hold_max(client);
-}
-
-void ClientSessions::give_up(Outputs& out) {
-    const bool first = !std::exchange(given_up_, true);
-    read_only_ = core_.options.read_only_enabled;
-    give_up_next_ = Instant::max();
-    for (const auto id : connections_in_order()) {
-        auto& client = *find(id);
-        if (!waited_enough(client)) {
-            give_up_next_ = std::min(give_up_next_, member_.unserved_since() + hold_max(client));
-        } else if (!read_only_ || client.phase != Client::Phase::kNew) {
-            // A client learns when it connects whether it may write, so it has to connect again.
-            close(client, out);
-        }
+/// A new connection is not closed before it sends a frame: it might send a four-letter word.
+void ClientSessions::turn_away_waiting(Outputs& out) {
+    constexpr Millis kLookEvery{50};
+    if (core_.now.monotonic < turn_away_at_) return;
+    turn_away_at_ = core_.now.monotonic + kLookEvery;
+    std::vector<ConnectionId> late;
+    for (const auto& [id, client] : clients_) {
+        const bool silent = client.phase == Client::Phase::kNew && client.held.empty();
+        if (!silent && lease_.waited_enough(client)) late.push_back(id);
     }
-    if (first && read_only_)
-        out.items.emplace_back(
-            Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader"});
+    std::ranges::sort(late);
+    for (const auto id : late) close(*find(id), out);
+}
+
+/// A client learns when it connects whether it may write, so it has to connect again.
+void ClientSessions::begin_read_only(Outputs& out) {
+    read_only_ = true;
+    for (const auto id : connections_in_order())
+        if (auto& client = *find(id); client.phase != Client::Phase::kNew) close(client, out);
+    out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader"});
 }
 
 /// Closes read-only clients so that they reconnect read-write.
@@ -133,13 +155,17 @@ void ClientSessions::forget_silent_readers(Outputs& out) {
 
 void ClientSessions::hold(Client& client, std::string_view frame, Outputs& out) {
     backlog_.hold(client, frame, out);
-    if (!answers()) wait_for_leader(client);
+    if (!answers(client)) wait_for_leader(client);
 }
 
 void ClientSessions::wait_for_leader(const Client& client) { waiting_for_leader_.insert(client.id); }
 
 void ClientSessions::take_up_held(Outputs& out) {
-    if (!waiting_for_leader_.empty() && answers()) {
+    const auto confirmed_anew = [&] {
+        return std::exchange(taken_up_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
+    };
+    if (!waiting_for_leader_.empty() &&
+        (read_only_ || (member_.available() && (lease_.covers_all() || confirmed_anew())))) {
         for (const auto id : std::exchange(waiting_for_leader_, {}))
             if (auto* client = find(id)) take_up(*client, out);
     }
@@ -152,7 +178,7 @@ void ClientSessions::take_up(Client& client, Outputs& out) {
     answer_turns(client, out);
     while (!client.held.empty() && (client.phase == kNew || client.phase == kOpen)) {
         if (must_wait(client, client.held.front().frame)) return;
-        if (!answers()) return wait_for_leader(client);
+        if (!answers(client)) return wait_for_leader(client);
         const auto held = backlog_.pop_held(client);
         dispatch(client, held.frame, held.since, out);
     }
@@ -174,6 +200,7 @@ bool ClientSessions::submit_lost(Client& client, Outputs& out) {
             member_.ask_sync(out);
             continue;
         }
+        lost_writes_.sent(waiting);
         if (waiting.op == wire::OpCode::kCreateSession) {
             const auto timeout = wire::encoded(static_cast<std::int32_t>(client.timeout.count()));
             submit(client, {waiting.xid, waiting.op}, timeout, out);

@@ -1,5 +1,6 @@
 #include "core/shared_sessions.hpp"
 
+#include "base/assert.hpp"
 #include "wire/jute.hpp"
 #include "wire/quorum.hpp"
 
@@ -18,7 +19,8 @@ void SharedSessions::begin_leading(const session::Table& open, Instant now) {
 void SharedSessions::stop() {
     leading_ = false;
     expiry_ = session::Expiry(tick_);
-    owner_of_.clear();
+    reported_.clear();
+    reported_at_.clear();
     touched_.clear();
     asked_.clear();
     answers_.clear();
@@ -34,22 +36,35 @@ void SharedSessions::touch(SessionId session, Millis timeout, Instant now) {
 
 void SharedSessions::remove(SessionId session) {
     expiry_.remove(session);
-    owner_of_.erase(session);
+    reported_.erase(session);
     touched_.erase(session);
 }
 
 std::vector<SessionId> SharedSessions::expired(Instant now) {
+    constexpr Millis kOverdueMin{500};  // the core gets the time only so often
+    for (auto learner = reported_at_.begin(); learner != reported_at_.end();) {
+        const auto [link, reported_at] = *learner++;
+        if (now - reported_at > std::max(tick_, kOverdueMin)) miss(link, now);
+    }
     std::vector<SessionId> expired;
     expiry_.advance(now, expired);
+    for (const auto session : expired) reported_.erase(session);
     return expired;
 }
 
-bool SharedSessions::is_owner(SessionId session, LinkId link) {
-    return owner_of_.try_emplace(session, link).first->second == link;
+void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeout, Instant now) {
+    ZABD_ASSERT(leading_);
+    expiry_.touch(session, timeout, now);
+    reported_.insert_or_assign(session, Reported{link, timeout});
+    reported_at_.try_emplace(link, now);
 }
 
-void SharedSessions::forget(LinkId link) {
-    erase_if(owner_of_, [&](const auto& entry) { return entry.second == link; });
+void SharedSessions::miss(LinkId link, Instant now) {
+    if (reported_at_.erase(link) == 0) return;
+    erase_if(reported_, [&](const auto& entry) {
+        if (entry.second.link == link) expiry_.touch(entry.first, entry.second.timeout, now);
+        return entry.second.link == link;
+    });
 }
 
 Bytes SharedSessions::take_touches() {

@@ -1,9 +1,9 @@
-// What the members of an ensemble tell each other about sessions: which are alive, which are open, and who owns them.
+// What the members of an ensemble tell each other about sessions: which are alive, and which are open.
 //
-// Leader    it alone expires sessions. It hears of them from its own clients and in its learners' answers to pings. For
-//           each session it knows the link through which its client speaks (the owner), and refuses requests that come
-//           through another one (hazard Z-66). When it begins to lead, every session gets its full timeout (hazard
-//           Z-64).
+// Leader    it alone expires sessions. It hears of them from its own clients and in its learners' answers to pings. When
+//           it begins to lead, every session gets its full timeout (hazard Z-64). So do the sessions of a learner that is
+//           gone or has not answered for a tick: it may have answered their clients without telling us (lease.hpp). That
+//           happens once for each sign of life, so a learner that comes and goes keeps no session alive.
 // Learner   collects the sessions that were active between two pings, and asks the leader before a client may take up a
 //           session again (hazard Z-65).
 #pragma once
@@ -17,6 +17,7 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -38,11 +39,12 @@ public:
     /// Sessions that have been silent for too long; each is returned once.
     [[nodiscard]] std::vector<SessionId> expired(Instant now);
     [[nodiscard]] const session::Expiry& expiry() const { return expiry_; }
-    /// The session's client speaks through this link from here on. kNone: it is connected to us.
-    void set_owner(SessionId session, LinkId link) { owner_of_[session] = link; }
-    /// A session that has no owner yet gets this one.
-    [[nodiscard]] bool is_owner(SessionId session, LinkId link);
-    void forget(LinkId link);
+    /// The learner on this link has heard the session's client.
+    void touch_through(LinkId link, SessionId session, Millis timeout, Instant now);
+    /// It has told us all that it had heard.
+    void note_report(LinkId link, Instant now) { reported_at_[link] = now; }
+    /// No report may come from it any more.
+    void miss(LinkId link, Instant now);
 
     // --- learner ---
     /// For the answer to a ping: sessions touched since the last one, ordered by id. Never null.
@@ -70,7 +72,12 @@ private:
     Millis tick_;
     bool leading_ = false;
     session::Expiry expiry_;
-    boost::unordered_flat_map<SessionId, LinkId> owner_of_;
+    struct Reported {
+        LinkId link{};
+        Millis timeout{0};
+    };
+    boost::unordered_flat_map<SessionId, Reported> reported_;
+    std::map<LinkId, Instant> reported_at_;  // has every link of reported_
     boost::unordered_flat_map<SessionId, Millis> touched_;
     std::deque<Asked> asked_;
     std::deque<Answer> answers_;

@@ -42,6 +42,8 @@ Status Core::status() const {
     status.digest = tree.digest();
     status.digests_compared = pipeline.digests_compared();
     status.digest_mismatches = pipeline.digest_mismatches();
+    status.members_agreeing = zab.review().count(true);
+    status.members_differing = zab.review().count(false);
     status.counters.proposals = pipeline.proposals();
     status.counters.proposals_received = pipeline.proposals_received();
     if (member.leads()) status.syncs_pending = member.syncs_pending();
@@ -54,6 +56,7 @@ std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
 Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
 const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }
+Inherited Core::bequest() const { return {impl_->pipeline_.zab().recorded()}; }
 bool Core::is_connected(ConnectionId connection) const { return impl_->clients_.all().contains(connection); }
 std::string Core::why_key_stays() const {
     if (impl_->clients_.accepts_former_key())

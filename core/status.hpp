@@ -5,6 +5,7 @@
 #include "base/summary.hpp"
 #include "base/time.hpp"
 #include "wire/opcodes.hpp"
+#include "zab/events.hpp"
 
 #include <array>
 #include <cstddef>
@@ -92,7 +93,9 @@ struct Status {
     /// transaction.
     std::uint64_t digests_compared = 0;
     std::uint64_t digest_mismatches = 0;  // how often the two differed
-    std::int64_t reply_bytes_last = -1;   // of replies to requests; -1: none yet
+    std::size_t members_agreeing = 0;     // other members that have our digest
+    std::size_t members_differing = 0;
+    std::int64_t reply_bytes_last = -1;  // of replies to requests; -1: none yet
     std::int64_t reply_bytes_min = -1;
     std::int64_t reply_bytes_max = -1;
     std::uint64_t auth_failures = 0;
@@ -131,11 +134,7 @@ struct WatchesStatus {
     std::map<std::string, std::vector<SessionId>> by_path;  // data watches only
 };
 
-/// The digest of the tree after `zxid`. Sampled whenever the counter of the zxid is a multiple of 128; the last 1024
-/// are kept.
-struct DigestSample {
-    Zxid zxid;
-    std::uint64_t digest = 0;
-};
+/// Sampled whenever the counter of the zxid is a multiple of 128; the last 1024 are kept.
+using zab::DigestSample;
 
 }  // namespace zabd::core

@@ -119,10 +119,10 @@ void PeerSocket::set_events(PeerSocketEvents& events) { impl_->events = &events;
 void PeerSocket::watch_for_silence() {
     const int descriptor = impl_->socket.tcp().native_handle();
     set(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 4);
-    set(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 2);
-    set(descriptor, IPPROTO_TCP, TCP_KEEPCNT, 3);
-    set(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, 10'000);
+    set(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, 2);
+    set(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 1);
+    // TCP doubles its pauses, so a link that lasted longer would stay silent for seconds after the network has healed.
+    set(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, 2000);
 }
 
 void PeerSocket::send(std::string_view bytes) {

@@ -35,7 +35,7 @@ public:
 
     /// Sends further events to this object instead.
     void set_events(PeerSocketEvents& events);
-    /// Turns on TCP keep-alive, so that a peer that vanished without closing is detected within about ten seconds.
+    /// Turns on TCP keep-alive, so that a peer that vanished without closing is detected within a few seconds.
     void watch_for_silence();
 
     /// Queues the bytes; flush() writes them.

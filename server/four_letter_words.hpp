@@ -51,8 +51,6 @@ struct Recovery {
 struct CheckFigures {
     std::uint64_t scrubs = 0;
     bool damaged = false;
-    std::size_t members_agreeing = 0;  // in their digests
-    std::size_t members_differing = 0;
     std::uint64_t repairs = 0;
 };
 

@@ -30,6 +30,7 @@ std::string encoded_handover(const Handover& handover) {
     encoder.put_int(static_cast<std::int32_t>(handover.clients.size()));
     for (const auto& [connection, client] : handover.clients)
         wire::encode(encoder, ClientRecord{connection.ipv6, connection.received, connection.unsent, client});
+    if (handover.recorded.first != 0) wire::encode(out, handover.recorded);
     return out;
 }
 
@@ -65,6 +66,7 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descri
                                     std::move(record.client)});
     }
     if (in.failed()) return failure(ErrorKind::kIo, "the running server has handed over something malformed");
+    handover.recorded = wire::decode_recorded_epochs(in.rest());
     return handover;
 }
 

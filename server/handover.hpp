@@ -12,6 +12,7 @@
 #include "core/client_image.hpp"
 #include "net/connection.hpp"
 #include "net/descriptor.hpp"
+#include "wire/quorum.hpp"
 
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ struct Handover {
     net::Descriptor listening;
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
+    wire::RecordedEpochs recorded{};  // at the end of the bytes. 0.2.0 neither writes nor reads them
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
-#include "server/self_repair.hpp"
 
 #include <boost/asio/post.hpp>
 #include <spdlog/spdlog.h>
@@ -76,13 +75,9 @@ void PeerShell::send(LinkId link, std::string_view bytes) {
     if (links_) links_->send(link, bytes);
 }
 
-void PeerShell::send_election(ServerId to, std::string_view payload) {
-    if (links_) links_->send_election(to, repair_->with_report(to, payload));
-}
-
-void PeerShell::send_reports(const std::set<ServerId>& to) {
-    for (const auto server : to)
-        if (links_) links_->offer_election(server, repair_->with_report(server, {}));
+void PeerShell::send_election(const core::SendElection& output, std::string_view payload) {
+    if (!links_) return;
+    output.if_idle ? links_->offer_election(output.to, payload) : links_->send_election(output.to, payload);
 }
 
 void PeerShell::flush() {
@@ -161,13 +156,11 @@ void PeerShell::snapshot_streamed(LinkId link) {
 // --- events ----------------------------------------------------------------------------------------------------------
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
-    const auto notification = repair_->on_frame(from, payload);
-    if (!notification.empty()) feed_.give(core::ElectionFrame{from, notification});
+    feed_.give(core::ElectionFrame{from, payload});
 }
 
 void PeerShell::on_election_link(ServerId peer, bool up) {
     if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
-    repair_->on_link_change(peer);
     feed_.give(core::ElectionLink{peer, up});
 }
 

@@ -21,8 +21,6 @@
 
 namespace zabd::server {
 
-class SelfRepair;
-
 class PeerShell final : public net::PeerEvents {
 public:
     /// All arguments must outlive the object.
@@ -36,10 +34,7 @@ public:
     void stop();
 
     void send(LinkId link, std::string_view bytes);
-    void send_election(ServerId to, std::string_view payload);
-    /// Before listen(): all frames of the election port pass through it.
-    void set_repair(SelfRepair& repair) { repair_ = &repair; }
-    void send_reports(const std::set<ServerId>& to);
+    void send_election(const core::SendElection& output, std::string_view payload);
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -76,7 +71,6 @@ private:
     CoreFeed& feed_;
     StorageShell& storage_;
     RecurringLog& log_;
-    SelfRepair* repair_ = nullptr;
     std::optional<net::PeerLinks> links_;  // empty after stop()
     std::map<LinkId, Snapshot> snapshots_;
     struct Obstacle {

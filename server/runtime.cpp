@@ -125,7 +125,10 @@ private:
         if (core_->is_connected(output.connection)) security_.carry_out(output);  // it may have just closed
     }
     void carry_out(core::SendToPeer& output) { peers_->send(output.link, bytes_of(output)); }
-    void carry_out(core::SendElection& output) { peers_->send_election(output.to, bytes_of(output)); }
+    void carry_out(core::SendElection& output) { peers_->send_election(output, bytes_of(output)); }
+    void carry_out(core::DistrustData& output) {
+        asio::post(io_, [this, work = upkeep_->repair(output)] { reopen(work); });
+    }
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
@@ -217,6 +220,7 @@ void Runtime::Impl::go_on_with(Handover taken) {
     // Else watches would miss events, or get them twice.
     if (taken.zxid != core_->zxid_applied())
         std::erase_if(taken.clients, [](const HandedClient& one) { return !one.client.watches.empty(); });
+    if (taken.zxid == core_->zxid_applied()) core_->step(core::Inherited{taken.recorded}, outputs_);
     for (auto& [connection, client] : taken.clients) {
         const auto id = server_->adopt(std::move(connection), client.address);
         core_->step(core::ClientTakenOver{id, std::move(client)}, outputs_);
@@ -244,7 +248,10 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         outputs_.clear();
         records = 0;
         loaded = steady_clock::now();
-        core_.emplace(core_options(config_, wall_now()), std::move(recovered));
+        auto options = core_options(config_, wall_now());
+        options.repairs = config_.backup.repairs;
+        options.repaired_at = last_repair->at;
+        core_.emplace(options, std::move(recovered));
     };
     if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}); !opened) return opened;
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
@@ -253,10 +260,6 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     if (config_.ensemble) join_ensemble();
     upkeep_.emplace(config_, data_, std::move(last_repair));
     storage_.start();
-    if (peers_)
-        upkeep_->compare_with(*peers_, *core_, storage_.hard_state(), [this](DataAccess::Work work) {
-            asio::post(io_, [this, work = std::move(work)] { reopen(work); });
-        });
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
                  status.nodes, status.sessions, records, storage_.torn_bytes());
@@ -287,7 +290,6 @@ void Runtime::Impl::start_ticking() {
     tick_timer_.async_wait([this](const error_code& error) {
         if (error) return;
         update_time();
-        upkeep_->on_tick();
         service_manager_.alive();
         storage_.on_tick();
         warn_of_own_name();
@@ -347,7 +349,7 @@ void Runtime::Impl::send_now() {
 
 void Runtime::Impl::update_time() {
     settle();
-    begin_batch();
+    give(core::FilesChecked{upkeep_->found_damage()});
     settle();
 }
 
@@ -558,6 +560,7 @@ void Runtime::Impl::end_once_quiet() {
 
 void Runtime::Impl::collect_clients() {
     handover_.zxid = core_->zxid_applied();
+    handover_.recorded = core_->bequest().recorded;
     for (const auto id : server_->connections()) {
         auto connection = server_->image_of(id);
         auto client = core_->inspect().image_of(id);

@@ -1,6 +1,6 @@
 // The thread that slowly reads the checkpoint and the log from the disk, to find damage before a start needs them.
 //
-// Damage    counts if two readings in a row find it. It is logged; SelfRepair may act on it.
+// Damage    counts if two readings in a row find it. It is logged; a member's core may act on it.
 // End       The destructor stops `access`.
 #pragma once
 

@@ -17,6 +17,7 @@ constexpr std::int32_t kFlagIntact = 32;
 constexpr std::int32_t kFlagKnowsAlive = 64;
 constexpr std::int32_t kFlagNoSecret = 128;
 constexpr std::int32_t kFlagReconfigures = 256;
+constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kProtocolOldest = 1;
 
 void put_extension(Encoder& out, std::int32_t flags) {
@@ -50,6 +51,19 @@ std::string_view txn_in(const QuorumPacket& packet) {
     return packet.type == PacketType::kInformAndActivate ? data.substr(std::min(kDesignatedBytes, data.size())) : data;
 }
 
+void encode(std::string& out, const RecordedEpochs& epochs) {
+    Encoder encoder(out);
+    for (const auto epoch : {epochs.first, epochs.last}) encoder.put_int(static_cast<std::int32_t>(epoch));
+}
+
+RecordedEpochs decode_recorded_epochs(std::string_view bytes) {
+    Decoder in(bytes);
+    const auto first = in.get_int();
+    const auto last = in.get_int();
+    if (in.failed() || first <= 0 || first > last) return {};
+    return {static_cast<Epoch>(first), static_cast<Epoch>(last)};
+}
+
 Bytes encoded_info(const LearnerInfo& info) {
     std::string out;
     Encoder encoder(out);
@@ -60,8 +74,10 @@ Bytes encoded_info(const LearnerInfo& info) {
         put_extension(encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) |
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
                                    (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
-                                   (info.reconfigures ? kFlagReconfigures : 0) | info.priority << kPriorityShift);
-        if (info.ensemble != 0) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
+                                   (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
+                                   info.priority << kPriorityShift);
+        if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
+        if (info.recorded) encode(out, *info.recorded);
     }
     return Bytes::copy_of(out);
 }
@@ -74,6 +90,7 @@ Bytes encoded_info(const LeaderInfo& info) {
         put_extension(encoder, kFlagZabd | (info.mixed ? kFlagMixed : 0) | (info.forms_new ? kFlagFormsNew : 0) |
                                    (info.withholds_secret ? kFlagNoSecret : 0));
     if (info.secret) encoder.put_raw({reinterpret_cast<const char*>(info.secret->data()), info.secret->size()});
+    if (info.recorded.first != 0) encode(out, info.recorded);
     return Bytes::copy_of(out);
 }
 
@@ -95,6 +112,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
+    if ((flags & kFlagRecorded) != 0) info.recorded = decode_recorded_epochs(in.rest());
     return info;
 }
 
@@ -110,6 +128,7 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
         info.forms_new = (flags & kFlagFormsNew) != 0;
         if (!info.withholds_secret)
             std::ranges::copy(in.rest().substr(0, kClusterSecretBytes), info.secret.emplace().begin());
+        info.recorded = decode_recorded_epochs(in.rest().substr(info.secret ? kClusterSecretBytes : 0));
     }
     return info;
 }
@@ -132,6 +151,19 @@ std::optional<ForwardedRequest> decode_request(std::string_view data) {
     if (in.failed()) return std::nullopt;
     request.body = in.rest();
     return request;
+}
+
+Bytes encoded_revalidation(const Revalidation& revalidation) {
+    return Bytes::copy_of(encoded(revalidation.touch) + (revalidation.claim ? encoded(*revalidation.claim) : ""));
+}
+
+std::optional<Revalidation> decode_revalidation(std::string_view data) {
+    Decoder in(data);
+    Revalidation revalidation;
+    decode(in, revalidation.touch);
+    if (in.failed()) return std::nullopt;
+    revalidation.claim = decoded<Revalidation::Claim>(in.rest());
+    return revalidation;
 }
 
 std::vector<SessionTouch> decode_touches(std::string_view data) {

@@ -42,7 +42,7 @@ enum class PacketType : std::int32_t {
     kLeaderInfo = 17,
     kAckEpoch = 18,
     kInformAndActivate = 19,
-    kAlive = 0x7a616264,    // between zabd servers: the sender is alive. Without data
+    kAlive = 0x7a616264,    // between zabd servers: the sender is alive
     kMembers = 0x7a616265,  // to a zabd learner that reconfigures: the committed members, as text
 };
 
@@ -60,6 +60,16 @@ inline constexpr std::size_t kDesignatedBytes = 8;
 
 inline constexpr std::int32_t kQuorumProtocol = 0x10000;
 
+/// All leaders that have served in these epochs have recorded attachments (attachment.hpp). 0: no such epochs are known.
+struct RecordedEpochs {
+    Epoch first = 0;
+    Epoch last = 0;
+    friend bool operator==(const RecordedEpochs&, const RecordedEpochs&) = default;
+};
+void encode(std::string& out, const RecordedEpochs& epochs);
+/// None, if the bytes are too few.
+[[nodiscard]] RecordedEpochs decode_recorded_epochs(std::string_view bytes);
+
 /// FOLLOWERINFO, OBSERVERINFO.
 struct LearnerInfo {
     std::int64_t server = 0;
@@ -76,6 +86,8 @@ struct LearnerInfo {
     std::uint64_t ensemble = 0;  // ensemble of its history. 0: it has no history, or does not know
     bool reconfigures = false;   // it follows changes of the members
     std::uint8_t priority = 0;   // zabd.leaderPriority
+    /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
+    std::optional<RecordedEpochs> recorded{};
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -84,12 +96,23 @@ struct LeaderInfo {
     bool mixed = false;                   // zabd only: it knows of a ZooKeeper server in the ensemble
     bool forms_new = false;               // zabd only: nothing was ever logged in this ensemble
     bool withholds_secret = false;        // the leader is zabd, but the link is not fit for the key
+    /// Up to the new epoch. If there are any, it also understands Revalidation::claim.
+    RecordedEpochs recorded{};
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
 [[nodiscard]] Bytes encoded_info(const LeaderInfo& info);
 /// nullopt if the data are too short. A missing protocol version means 1, the oldest. Unknown extensions are ignored.
 [[nodiscard]] std::optional<LearnerInfo> decode_learner_info(std::string_view data);
 [[nodiscard]] std::optional<LeaderInfo> decode_leader_info(std::string_view data);
+
+/// The data of ALIVE, between servers that know of clocks in it (zab/contact.hpp).
+struct Alive {
+    std::int64_t clock_ms = 0;  // the sender's
+    bool echoes = false;
+    std::int64_t echo_ms = 0;  // the receiver's
+    bool disk_full = false;    // a learner's
+    static void fields(auto& self, auto&& visit) { visit(self.clock_ms, self.echoes, self.echo_ms, self.disk_full); }
+};
 
 /// The data of a REQUEST packet: a client's request that a learner forwards. `body` is a view into the data.
 struct ForwardedRequest {
@@ -101,12 +124,25 @@ struct ForwardedRequest {
 [[nodiscard]] Bytes encoded_request(const ForwardedRequest& request);
 [[nodiscard]] std::optional<ForwardedRequest> decode_request(std::string_view data);
 
-/// Data of a REVALIDATE to the leader. Also the entries of an answer to PING.
+/// An entry of an answer to PING.
 struct SessionTouch {
     SessionId session = SessionId::kNone;
     std::int32_t timeout_ms = 0;
     static void fields(auto& self, auto&& visit) { visit(self.session, self.timeout_ms); }
 };
+/// Data of a REVALIDATE to the leader.
+struct Revalidation {
+    SessionTouch touch;
+    /// What a learner asks for. Without it the session is attached to the learner in any case.
+    struct Claim {
+        bool resumes = false;  // it has a connection from earlier: the leader confirms that, and attaches nothing
+        Zxid since{};          // else: a client reconnects, and attachments elsewhere after this zxid may be newer
+        static void fields(auto& self, auto&& visit) { visit(self.resumes, self.since); }
+    };
+    std::optional<Claim> claim{};
+};
+[[nodiscard]] Bytes encoded_revalidation(const Revalidation& revalidation);
+[[nodiscard]] std::optional<Revalidation> decode_revalidation(std::string_view data);
 /// Data of the leader's answer to REVALIDATE.
 struct SessionValidity {
     SessionId session = SessionId::kNone;

@@ -19,9 +19,10 @@ constexpr Millis kBetterVotes{200};     // to wait for a better vote, from the l
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
 constexpr Millis kMeritCounts{1000};    // from the beginning of a round on
 constexpr Millis kSendPauseFirst{200};
-constexpr Millis kSendPauseMax{3200};
+constexpr Millis kSendPauseMax{400};
+constexpr Millis kVoteLasts{1000};        // of a zabd server, which repeats it more often
 constexpr Millis kForeignPause{600'000};  // between two log lines about the same server
-static_assert(kSendPauseMax + kSendPauseMax / 2 < NewEnsemble::kAbsence);
+static_assert(2 * kSendPauseMax < kVoteLasts && kVoteLasts < NewEnsemble::kAbsence);
 
 std::int64_t number(ServerId server) { return static_cast<std::int64_t>(server); }
 
@@ -382,6 +383,7 @@ void Election::on(Instant now, const ElectionLink& link, std::vector<Output>& ou
 void Election::tick(Instant now, std::vector<Output>& out) {
     if (!looking()) return;
     update_standing(now, out);
+    forget_silent_voters(now, out);
     if (successor_ && now >= successor_->until) drop_successor(now, out);
     if (merit_counts_until_ && now >= *merit_counts_until_) {
         merit_counts_until_.reset();
@@ -393,6 +395,19 @@ void Election::tick(Instant now, std::vector<Output>& out) {
     send_to_all(out);
     send_pause_ = std::min(send_pause_ * 2, kSendPauseMax);
     send_at_ = now + send_pause_;
+}
+
+/// Else we might stay with a candidate that died before the others heard it, and that they will never vote for.
+void Election::forget_silent_voters(Instant now, std::vector<Output>& out) {
+    const auto forgotten = std::erase_if(looked_in_, [&](const auto& entry) {
+        const auto voter = entry.first;
+        const bool zabd = new_ensemble_.messages().at(voter).notification.zabd.has_value();
+        if (!zabd || new_ensemble_.silent_for(now, voter) <= kVoteLasts) return false;
+        votes_.erase(voter);
+        return true;
+    });
+    if (forgotten == 0) return;
+    if (const auto best = best_vote(); takes_part() && best != vote_) change_vote(now, best, out);
 }
 
 // --- what we send ----------------------------------------------------------------------------------------------------

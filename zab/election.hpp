@@ -7,6 +7,7 @@
 //              reached. Only while a voter is missing do we wait for better votes. ZooKeeper always waits.
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to
 //              it while we have none (hazard Z-56).
+//              A zabd server that has been silent for a second counts as not heard.
 //           3. Between equal histories, a voter whose disk is full does not stand against one with room, and then
 //              the higher priority wins. After 1 s without a decision neither counts, as ZooKeeper does not know them.
 // Disk      a voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
@@ -121,6 +122,7 @@ private:
     void answer(const ElectionMessage& message, std::vector<Output>& out) const;
     [[nodiscard]] Vote first_choice() const;
     [[nodiscard]] Vote best_vote() const;
+    void forget_silent_voters(Instant now, std::vector<Output>& out);
     void drop_successor(Instant now, std::vector<Output>& out);
     void change_vote(Instant now, const Vote& vote, std::vector<Output>& out);
     void look_for_quorum(Instant now);

@@ -10,7 +10,9 @@
 #include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "base/log_record.hpp"
+#include "base/time.hpp"
 #include "wire/election_packets.hpp"
+#include "wire/member_report.hpp"
 #include "wire/quorum.hpp"
 
 #include <cstddef>
@@ -29,6 +31,10 @@ namespace zabd::zab {
 struct Logged {
     Zxid zxid;
     Bytes txn;
+};
+/// Before Start: what the process knew whose place this one takes.
+struct Inherited {
+    wire::RecordedEpochs recorded;
 };
 /// Recovery is over. Nothing is sent to other servers before this.
 struct Start {};
@@ -131,10 +137,27 @@ struct ElectionLink {
     bool up = false;
 };
 
-using Input = std::variant<Logged, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable, LogTruncated,
-                           LogReportsDelayed, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened, DialFailed,
-                           LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed,
-                           SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink>;
+/// Before the notification that it came with, if any.
+struct ReportReceived {
+    ServerId from{};
+    wire::MemberReport report;
+};
+/// The digest of the tree after `zxid`.
+struct DigestSample {
+    Zxid zxid;
+    std::uint64_t digest = 0;
+};
+/// Every kReviewRound: what this member compares with the reports of the others.
+struct OwnData {
+    std::vector<DigestSample> digests;  // ascending; the last one is of the present
+    bool damaged = false;               // its files are
+};
+inline constexpr Millis kReviewRound{500};
+
+using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable,
+                           LogTruncated, LogReportsDelayed, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened,
+                           DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed,
+                           SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
@@ -174,10 +197,20 @@ struct CloseLink {
     LinkId link{};
     std::string reason;
 };
-/// Send a notification to each of these voters. It replaces an earlier one that could not be sent yet.
+/// Send a notification to each of these voters, with its report (Participant::review()). It replaces an earlier one that could not be sent yet.
 struct SendNotification {
     std::vector<ServerId> to;
     wire::Notification notification;
+};
+
+/// Send a report alone, if there is an election link on which nothing waits.
+struct SendReport {
+    ServerId to{};
+};
+/// This member must not go on with its data: stop it, and start it without them or not at all.
+struct DistrustData {
+    enum class Cause : std::uint8_t { kOldCopy, kDamage, kOddTree } cause{};
+    std::string why;
 };
 
 /// Leader: open a checkpoint for this learner. Answered by SnapshotOpened; then SNAP and StreamSnapshot follow.
@@ -206,7 +239,8 @@ struct AnswerPing {
     LinkId link{};
     Zxid zxid;
 };
-/// A packet for the core. From an up-to-date learner: REQUEST, REVALIDATE, PING. From the leader: REVALIDATE, SYNC.
+/// A packet for the core. From an up-to-date learner: REQUEST, REVALIDATE, PING. From the leader: REVALIDATE, SYNC, and
+/// the PROPOSAL of an error that is in no history (learner.cpp).
 struct PacketForCore {
     LinkId link{};
     ServerId from{};
@@ -245,9 +279,9 @@ struct Note {
     bool warning = false;  // else information
 };
 
-using Output =
-    std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket, CloseLink,
-                 SendNotification, OpenSnapshot, StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot,
-                 AnswerPing, PacketForCore, Confirmed, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note>;
+using Output = std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket,
+                            CloseLink, SendNotification, SendReport, DistrustData, OpenSnapshot, StreamSnapshot,
+                            ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed,
+                            RoleChanged, LearnerChanged, MembersChanged, Unserved, Note>;
 
 }  // namespace zabd::zab

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "wire/jute.hpp"
 #include "wire/txn_dialect.hpp"
 #include "zab/alive.hpp"
 #include "zab/unserved_report.hpp"
@@ -124,7 +125,7 @@ void Leader::handle(Instant now, Learner& learner, const wire::QuorumPacket& pac
         case PacketType::kObserverInfo: return handle_info(now, learner, packet, out);
         case PacketType::kAckEpoch: return handle_ack_epoch(now, learner, packet, out);
         case PacketType::kAck: return handle_ack(now, learner, packet.zxid, out);
-        case PacketType::kAlive: return void(learner.disk_full = packet.data.view() == kDiskFull);
+        case PacketType::kAlive: return handle_alive(now, learner, packet.data.view());
         case PacketType::kPing:
             if (learner.phase != LearnerPhase::kUpToDate) {  // not an answer: it reports that it is still loading
                 progress_at_ = now;
@@ -276,7 +277,7 @@ void Leader::on_disk(Instant now, Outputs& out) {
         progress_at_ = now;
         promises_.add(self(), true);
         for (auto& [link, learner] : learners_)
-            if (learner.phase == LearnerPhase::kInfo) send_leader_info(learner, out);
+            if (learner.phase == LearnerPhase::kInfo) send_leader_info(now, learner, out);
         begin_sync(now, out);
     }
     if (phase_ == Phase::kSyncing) count_newleader_acks(now, out);
@@ -378,7 +379,11 @@ void Leader::tick(Instant now, Outputs& out) {
         for (auto& [link, learner] : learners_)
             if (learner.phase >= LearnerPhase::kNewLeader) ping(learner, out);
     }
-    send_alive(now, out);
+    if (now - alive_at_ >= kAliveEvery) {
+        alive_at_ = now;
+        count_confirmations(now);
+        for (const auto& [link, learner] : learners_) send_alive(now, learner, out);
+    }
     admit_zookeeper(now, out);
     check_learners(now, out);
     check_disk(now, out);
@@ -403,12 +408,37 @@ void Leader::tick(Instant now, Outputs& out) {
     }
 }
 
-void Leader::send_alive(Instant now, Outputs& out) {
-    if (now - alive_at_ < kAliveEvery) return;
-    alive_at_ = now;
-    for (const auto& [link, learner] : learners_)
-        if (learner.knows_alive && learner.phase != LearnerPhase::kStreaming)
-            send(learner, PacketType::kAlive, Zxid{}, {}, out);
+void Leader::send_alive(Instant now, const Learner& learner, Outputs& out) const {
+    if (!learner.knows_alive || learner.phase == LearnerPhase::kStreaming) return;
+    Bytes data;
+    if (learner.recorded) data = Bytes::copy_of(wire::encoded(learner.contact.next(now, confirmed_at_)));
+    send(learner, PacketType::kAlive, Zxid{}, std::move(data), out);
+}
+
+void Leader::handle_alive(Instant now, Learner& learner, std::string_view data) {
+    const auto alive = wire::decoded<wire::Alive>(data);
+    learner.disk_full = alive ? alive->disk_full : data == kDiskFull;
+    if (!alive) return;
+    learner.contact.on(now, *alive);
+    count_confirmations(now);
+}
+
+/// The latest time at which a quorum still followed us. Voters that do not echo our clock count when we have heard them;
+/// those without ALIVE speak only twice a tick.
+void Leader::count_confirmations(Instant now) {
+    std::vector<std::pair<Instant, ServerId>> times{{now, self()}};
+    for (const auto& [link, learner] : learners_) {
+        if (!learner.votes) continue;
+        const auto heard = learner.heard + (learner.knows_alive ? Millis(0) : replica_.options().tick / 2);
+        const auto time = learner.recorded ? learner.contact.confirmed_at() : std::min(heard, now);
+        if (time) times.emplace_back(*time, learner.server);
+    }
+    std::ranges::sort(times, std::greater{});
+    std::set<ServerId> voters;
+    for (const auto& [time, server] : times) {
+        voters.insert(server);
+        if (membership().has_quorum(voters)) return void(confirmed_at_ = std::max(confirmed_at_, time));
+    }
 }
 
 void Leader::check_disk(Instant now, Outputs& out) {
@@ -494,6 +524,15 @@ std::set<ServerId> Leader::voters_heard(Instant now, Millis within) const {
         if (learner.votes && learner.phase >= LearnerPhase::kAcked && hears(learner, now, within))
             heard.insert(learner.server);
     return heard;
+}
+
+std::set<ServerId> Leader::voters_connected(Instant now) const {
+    std::set<ServerId> connected{self()};
+    for (const auto& [link, learner] : learners_)
+        if (learner.votes && !(learner.promised_before && phase_ < Phase::kSyncing) &&
+            hears(learner, now, Millis::max()))
+            connected.insert(learner.server);
+    return connected;
 }
 
 // --- status ----------------------------------------------------------------------------------------------------------

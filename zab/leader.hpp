@@ -21,6 +21,7 @@
 //           then, so each later transaction belongs to the new members alone (hazard Z-30).
 #pragma once
 
+#include "zab/contact.hpp"
 #include "zab/replica.hpp"
 #include "zab/slow_commits.hpp"
 #include "zab/sync_plan.hpp"
@@ -83,6 +84,10 @@ public:
     [[nodiscard]] std::vector<ServerId> absent() const;
     /// We have heard a quorum, ourselves included, within that time.
     [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
+    /// Ourselves, and the voters that are connected, are not silent, and can help to establish our epoch.
+    [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
+    /// See Participant::confirmed_at().
+    [[nodiscard]] Instant confirmed_at() const { return confirmed_at_; }
     /// Learners may still need the records after this one.
     [[nodiscard]] Zxid log_needed() const;
 
@@ -117,10 +122,13 @@ private:
         bool no_history = false;
         std::uint64_t ensemble = 0;  // of its history
         bool provisional = false;
-        bool knows_alive = false;  // we send it ALIVE, and it answers
+        bool knows_alive = false;                      // we send it ALIVE, and it answers
+        std::optional<wire::RecordedEpochs> recorded;  // see wire::LearnerInfo
+        Contact contact;
         bool disk_full = false;
         bool reconfigures = false;  // it is zabd, and follows changes of the members
         std::uint8_t priority = 0;
+        bool promised_before = false;  // our epoch, perhaps to another leader: that does not count
         bool congested = false;
         Zxid last;                     // of its log, from ACKEPOCH
         Zxid cursor;                   // last record that it was sent, or had before
@@ -150,8 +158,9 @@ private:
 
     // Discovery and synchronisation.
     void choose_epoch(Outputs& out);
+    [[nodiscard]] Epoch first_recorded_epoch() const;
     void admit_zookeeper(Instant now, Outputs& out);
-    void send_leader_info(Learner& learner, Outputs& out);
+    void send_leader_info(Instant now, Learner& learner, Outputs& out);
     void begin_sync(Instant now, Outputs& out);
     void sync_learner(Learner& learner, Outputs& out);
     void count_newleader_acks(Instant now, Outputs& out);
@@ -192,7 +201,9 @@ private:
     void check_quorum(Instant now);
     void check_disk(Instant now, Outputs& out);
     void check_priorities(Instant now, Outputs& out);
-    void send_alive(Instant now, Outputs& out);
+    void send_alive(Instant now, const Learner& learner, Outputs& out) const;
+    void handle_alive(Instant now, Learner& learner, std::string_view data);
+    void count_confirmations(Instant now);
     [[nodiscard]] bool goes_on_without_us() const;
     void hear(Instant now, Learner& learner) const;
     [[nodiscard]] bool hears(const Learner& learner, Instant now, Millis within) const;
@@ -214,6 +225,7 @@ private:
     bool alone_;
     Phase phase_ = Phase::kCollecting;
     Epoch epoch_ = 0;
+    wire::RecordedEpochs recorded_;         // up to epoch_
     Epoch accepted_max_ = 0;                // highest epoch that a member has accepted
     Zxid history_initial_;                  // last zxid of the history that we began with
     Zxid proposed_;                         // last proposal; before the first one, the start of our epoch
@@ -236,6 +248,7 @@ private:
     Instant progress_at_{};             // before we serve
     Instant ping_at_{};
     Instant alive_at_{};
+    Instant confirmed_at_{};
     Instant hand_over_at_{};               // when we may try again to step down by ourselves
     Instant zookeeper_from_{};             // ZooKeeper servers may join from then on
     std::optional<Instant> step_down_by_;  // we are stepping down; if nobody can follow us by then, we continue to lead

@@ -59,6 +59,7 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
     set_role(now, learner);
     learner.zabd = info->zabd;
     learner.knows_alive = info->knows_alive;
+    learner.recorded = info->recorded;
     learner.no_history = info->no_history && !(info->intact && history_initial_ == Zxid{});
     learner.ensemble = info->ensemble;
     learner.provisional = info->provisional;
@@ -96,7 +97,7 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
         return fail(learner.name() + " has accepted epoch " + std::to_string(packet.zxid.epoch()) + ", and ours is " +
                     std::to_string(epoch_));
     if (phase_ < Phase::kPromised) return;
-    if (learner.zabd || now >= zookeeper_from_) return send_leader_info(learner, out);
+    if (learner.zabd || now >= zookeeper_from_) return send_leader_info(now, learner, out);
     out.emplace_back(Note{learner.name() + " is a ZooKeeper server: it joins in " +
                           std::to_string((zookeeper_from_ - now).count()) +
                           " ms, when clients have passwords that it accepts"});
@@ -106,7 +107,7 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
 void Leader::admit_zookeeper(Instant now, Outputs& out) {
     if (phase_ != Phase::kServing || now < zookeeper_from_) return;
     for (auto& [link, learner] : learners_)
-        if (learner.phase == LearnerPhase::kInfo) send_leader_info(learner, out);
+        if (learner.phase == LearnerPhase::kInfo) send_leader_info(now, learner, out);
 }
 
 void Leader::choose_epoch(Outputs& out) {
@@ -115,6 +116,7 @@ void Leader::choose_epoch(Outputs& out) {
         return fail("no epoch is left: a member has accepted " + std::to_string(accepted_max_));
     phase_ = Phase::kPromising;
     epoch_ = accepted_max_ + 1;
+    recorded_ = {first_recorded_epoch(), epoch_};
     auto state = replica_.hard_state();
     ZABD_ASSERT(epoch_ > state.accepted_epoch);
     ZABD_ASSERT(epoch_ > history_initial_.epoch());
@@ -123,19 +125,32 @@ void Leader::choose_epoch(Outputs& out) {
     replica_.save(state, out);
 }
 
+/// If our epoch is established, no leader has served between our current epoch and it. So a run of recorded epochs that
+/// ends with our current one goes on.
+Epoch Leader::first_recorded_epoch() const {
+    auto first = epoch_;
+    const auto consider = [&](const wire::RecordedEpochs& known) {
+        if (known.first != 0 && known.last == replica_.hard_state().current_epoch) first = std::min(first, known.first);
+    };
+    consider(replica_.recorded());
+    for (const auto& [link, learner] : learners_) consider(learner.recorded.value_or(wire::RecordedEpochs{}));
+    return first;
+}
+
 bool Leader::enough(const Voters& voters) const {
     return membership().has_quorum(voters.with_history) || voters.all == membership().voters();
 }
 
-void Leader::send_leader_info(Learner& learner, Outputs& out) {
+void Leader::send_leader_info(Instant now, Learner& learner, Outputs& out) {
     wire::LeaderInfo info;
     info.withholds_secret = learner.zabd && learner.exposed;
     if (learner.zabd && !learner.exposed) info.secret = replica_.hard_state().secret;
     info.mixed = replica_.hard_state().mixed();
     info.forms_new = phase_ < Phase::kSyncing && history_initial_ == Zxid{};
+    if (learner.recorded) info.recorded = recorded_;
     learner.phase = LearnerPhase::kPromised;
     send(learner, PacketType::kLeaderInfo, start_of(epoch_), encoded_info(info), out);
-    if (learner.knows_alive) send(learner, PacketType::kAlive, Zxid{}, {}, out);  // so that it misses us if we stop now
+    send_alive(now, learner, out);  // so that it misses us if we stop now
 }
 
 /// A member that missed the new key could become leader, and bring the former one back.
@@ -179,6 +194,7 @@ void Leader::handle_ack_epoch(Instant now, Learner& learner, const wire::QuorumP
         return feed(now, learner, out);
     }
     const auto& own = replica_.hard_state();
+    learner.promised_before = current == -1 && !promises_.all.contains(learner.server);
     if (current == -1 || !learner.votes) return;
     const bool has_history = packet.zxid != kZxidUnknown && !learner.no_history;
     const auto epoch = static_cast<Epoch>(current);
@@ -211,6 +227,7 @@ void Leader::begin_sync(Instant now, Outputs& out) {
     state.current_epoch = epoch_;
     state.has_history = true;
     replica_.save(state, out);
+    replica_.set_recorded(recorded_);
     for (auto& [link, learner] : learners_) {
         if (learner.phase != LearnerPhase::kWaiting) continue;
         sync_learner(learner, out);
@@ -300,6 +317,7 @@ void Leader::count_newleader_acks(Instant now, Outputs& out) {
     newleader_acks_.insert(self());
     if (!membership().has_quorum(newleader_acks_)) return;
     phase_ = Phase::kServing;
+    count_confirmations(now);
     durable_[self()] = replica_.durable();
     replica_.members().commit_announced();
     replica_.save_members(out);
@@ -317,6 +335,7 @@ void Leader::finish_sync(Instant now, Learner& learner, Outputs& out) {
     learner.phase = LearnerPhase::kUpToDate;
     learner.up_to_date_at = now;
     if (learner.votes) durable_[learner.server] = learner.acked;
+    send_alive(now, learner, out);  // so that it may answer its clients at once
     send(learner, PacketType::kUpToDate, kZxidUnknown, {}, out);
     send_commits(learner, out);
     feed(now, learner, out);

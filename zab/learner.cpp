@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
+#include "wire/txns.hpp"
 #include "zab/alive.hpp"
 #include "zab/snapshot_note.hpp"
 #include "zab/unserved_report.hpp"
@@ -15,17 +16,28 @@ namespace zabd::zab {
 
 using wire::PacketType;
 
+namespace {
+
+bool is_error(const wire::QuorumPacket& proposal) {
+    const auto header = wire::decoded<wire::TxnHeader>(proposal.data.view());
+    return header && header->type == wire::OpCode::kError;
+}
+
+}  // namespace
+
 Learner::Learner(Replica& replica, ServerId leader, Standing standing)
     : replica_(replica),
       leader_(leader),
       no_history_(standing.no_history),
       forms_new_(standing.forms_new),
       observes_(is_observer()),
+      zabd_(standing.zabd_leader),
       commit_seen_(replica.committed()),
       acked_(replica.history().last()) {}
 
 void Learner::begin(Instant now, Outputs& out) {
     heard_ = progress_sent_ = now;
+    delivered_lived_ = replica_.lived();
     out.emplace_back(DialLeader{leader_});
 }
 
@@ -46,7 +58,7 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         return;
     }
     link_ = opened.link;
-    heard_ = now;
+    hear(now);
     phase_ = Phase::kInfoSent;
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
@@ -61,7 +73,8 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         .knows_alive = true,
         .ensemble = last == Zxid{} ? 0 : replica_.ensemble_id(),
         .reconfigures = !replica_.members().fixed(),
-        .priority = replica_.options().priority};
+        .priority = replica_.options().priority,
+        .recorded = replica_.recorded()};
     send(observes_ ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
          start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
@@ -89,13 +102,49 @@ void Learner::tick(Instant now, Outputs& out) {
     }
     const bool syncing = phase_ < Phase::kAcked;
     const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
-    if (alive_ && now - alive_sent_ >= kAliveEvery) {
-        alive_sent_ = now;
-        send(PacketType::kAlive, Zxid{}, replica_.disk_full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
-    }
+    send_alive(now, out);
+    check_link();
+    check_disk(now, limit);
     if (now - heard_ > limit)
         fail("the leader " + server_name(leader_) + " has been silent for more than " + std::to_string(limit.count()) +
              (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
+}
+
+void Learner::send_alive(Instant now, Outputs& out) {
+    if (!alive_ || now - alive_sent_ < kAliveEvery) return;
+    alive_sent_ = now;
+    if (!contact_.exists())
+        return send(PacketType::kAlive, Zxid{}, replica_.disk_full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
+    auto alive = contact_.next(now, now);
+    alive.disk_full = replica_.disk_full();
+    send(PacketType::kAlive, Zxid{}, Bytes::copy_of(wire::encoded(alive)), out);
+}
+
+/// A zabd leader sends ALIVE as soon as it has our FOLLOWERINFO, but not during a snapshot. The longer that has taken,
+/// the more a new link would cost.
+void Learner::check_link() {
+    const auto silence = replica_.options().silence;
+    if (silence == Millis(0) || !(alive_ || (zabd_ && phase_ == Phase::kInfoSent))) return;
+    auto limit = phase_ == Phase::kUpToDate ? 2 * silence : replica_.options().election_patience();
+    if (phase_ == Phase::kReceiving) limit += heard_lived_ - receiving_since_;
+    if (replica_.lived() - heard_lived_ > limit)
+        fail_leader("has sent nothing for more than " + std::to_string(limit.count()) + " ms");
+}
+
+/// Reports of the log may be delayed for a checkpoint that gets nowhere, so what is delivered counts too.
+void Learner::check_disk(Instant now, Millis limit) {
+    const auto delivered = replica_.delivered();
+    if (std::exchange(delivered_, delivered) != delivered || delivered == replica_.committed() || !up_to_date())
+        delivered_lived_ = replica_.lived();
+    if (replica_.stalled(now) > limit || replica_.lived() - delivered_lived_ > limit)
+        fail(std::string(replica_.disk_full() ? "our disk is full, and" : "our disk") +
+             " has not finished a write for more than " + std::to_string(limit.count()) + " ms");
+}
+
+/// Other leaders do not say what they have heard. One without ALIVE speaks only twice a tick.
+Instant Learner::confirmed_at(Instant now) const {
+    if (contact_.exists()) return contact_.confirmed_at().value_or(Instant::min());
+    return alive_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);
 }
 
 void Learner::hear(Instant now) {
@@ -169,7 +218,10 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
             if (zabd_) replica_.set_mixed(!packet.data.view().empty(), out);
             if (phase_ == Phase::kUpToDate) out.emplace_back(AnswerPing{link_, packet.zxid});
             return;
-        case PacketType::kAlive: return void(alive_ = true);
+        case PacketType::kAlive:
+            if (const auto alive = wire::decoded<wire::Alive>(packet.data.view())) contact_.on(now, *alive);
+            alive_ = true;
+            return send_alive(now, out);
         case PacketType::kRevalidate:
         case PacketType::kSync:
             if (phase_ == Phase::kUpToDate) out.emplace_back(PacketForCore{link_, leader_, packet});
@@ -196,6 +248,7 @@ void Learner::handle_leader_info(const wire::QuorumPacket& packet, Outputs& out)
                            std::to_string(known));
     if (epoch_ >= kEpochMax) return fail_leader("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
     secret_ = info->secret;
+    recorded_ = info->recorded;
     replica_.set_mixed(!zabd_ || info->mixed, out);
     auto state = replica_.hard_state();
     // We promised this epoch before, perhaps to another leader. Such a promise does not count again.
@@ -248,6 +301,7 @@ void Learner::handle_sync_start(Instant now, const wire::QuorumPacket& packet, O
             return fail_leader("sent a snapshot up to " + hex(packet.zxid) + ", which is above its epoch " +
                                std::to_string(epoch_));
         phase_ = Phase::kReceiving;
+        receiving_since_ = replica_.lived();
         snapshot_ = packet.zxid;
         fuzzy_ = !zabd_ || packet.data.view() == kFuzzySnapshot;
         out.emplace_back(ReceiveSnapshot{link_, packet.zxid, fuzzy_});
@@ -285,6 +339,7 @@ void Learner::handle_proposal(Instant now, const wire::QuorumPacket& packet, Out
         const auto& history = replica_.history();
         const bool known = packet.zxid <= history.begin() || history.holds(packet.zxid);
         if (phase_ < Phase::kFlushing && known) return;
+        if (!zabd_ && packet.zxid == last && is_error(packet)) return handle_repeated_zxid(packet, out);
         return fail_leader("proposed " + hex(packet.zxid) + " after " + hex(last));
     }
     if (!follows(last, packet.zxid))
@@ -294,6 +349,14 @@ void Learner::handle_proposal(Instant now, const wire::QuorumPacket& packet, Out
     if (const auto appended = replica_.append(now, {packet.zxid, packet.data}, out); !appended)
         return fail_leader("proposed members that we cannot use: " + appended.error().where);
     if (zabd_ && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
+}
+
+/// A ZooKeeper 3.9 leader that cannot parse a write proposes an error for it with the last zxid once more. Our log has no
+/// place for that, and needs none: it changes nothing. The leader expects an ACK, and the write's client an answer.
+void Learner::handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out) {
+    if (!observes_ && phase_ >= Phase::kAcked && acked_ >= packet.zxid) send(PacketType::kAck, packet.zxid, {}, out);
+    if (up_to_date())
+        out.emplace_back(PacketForCore{link_, leader_, {PacketType::kProposal, packet.zxid, packet.data}});
 }
 
 void Learner::handle_commit(Zxid zxid, Outputs& out) {
@@ -402,6 +465,7 @@ void Learner::save_epoch_when_durable(Outputs& out) {
     // use its key.
     if (secret_) state.secret = *secret_;
     replica_.save(state, out);
+    replica_.set_recorded(recorded_);
 }
 
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.

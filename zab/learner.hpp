@@ -7,11 +7,15 @@
 //           COMMIT moves the index (hazard Z-03).
 // Timeouts  until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks. While we load, we send PINGs to a zabd leader to report progress.
-// Silence   a zabd leader sends ALIVE ten times a second, and we answer. misses_leader() says when that has stopped.
+// Silence   a zabd leader sends ALIVE ten times a second, and we answer. misses_leader() says when that has stopped. After
+//           twice as long we leave, even if the others hear the leader: the link is dead, and a new one may work.
+// Disk      we leave if our disk makes no progress for as long as the leader may be silent. A leader cannot see that in
+//           an observer.
 // Role      a server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on
 //           the same link, by getting proposals. Under a ZooKeeper leader it connects again.
 #pragma once
 
+#include "zab/contact.hpp"
 #include "zab/replica.hpp"
 
 #include <cstdint>
@@ -23,8 +27,9 @@ namespace zabd::zab {
 class Learner {
 public:
     struct Standing {
-        bool no_history = false;  // our disk may have lost transactions that we acknowledged
-        bool forms_new = false;   // our disk is empty, and we elected the leader of a new ensemble
+        bool no_history = false;   // our disk may have lost transactions that we acknowledged
+        bool forms_new = false;    // our disk is empty, and we elected the leader of a new ensemble
+        bool zabd_leader = false;  // by its notifications
     };
     Learner(Replica& replica, ServerId leader, Standing standing);
 
@@ -58,6 +63,9 @@ public:
     [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }
     [[nodiscard]] Epoch epoch() const { return epoch_; }
     [[nodiscard]] LinkId link() const { return link_; }
+    [[nodiscard]] bool dialling() const { return phase_ == Phase::kDialling; }
+    /// See Participant::confirmed_at().
+    [[nodiscard]] Instant confirmed_at(Instant now) const;
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
     /// Everything that was committed when we got UPTODATE has been delivered.
     [[nodiscard]] bool may_serve() const { return up_to_date() && replica_.delivered() >= serve_from_; }
@@ -77,10 +85,14 @@ private:
     };
 
     void hear(Instant now);
+    void send_alive(Instant now, Outputs& out);
+    void check_link();
+    void check_disk(Instant now, Millis limit);
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void handle_leader_info(const wire::QuorumPacket& packet, Outputs& out);
     void handle_sync_start(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void handle_proposal(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out);
     void handle_commit(Zxid zxid, Outputs& out);
     void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
@@ -110,7 +122,8 @@ private:
     Phase phase_ = Phase::kDialling;
     LinkId link_ = LinkId::kNone;
     Epoch epoch_ = 0;
-    bool zabd_ = false;                    // the leader is
+    bool zabd_;                            // the leader is
+    wire::RecordedEpochs recorded_;        // as it says
     std::optional<ClusterSecret> secret_;  // the leader's key of session passwords
     Zxid commit_seen_;                     // highest zxid that the leader named as committed
     Zxid acked_;                           // up to here the leader expects no ACK, or has got it
@@ -124,6 +137,10 @@ private:
     Instant heard_lived_{};  // the same in Replica::lived()
     bool alive_ = false;     // the leader sends ALIVE
     Instant alive_sent_{};
+    Contact contact_;
+    Instant receiving_since_{};         // a snapshot, in Replica::lived()
+    Zxid delivered_;                    // at the last tick
+    Instant delivered_lived_{};         // when that last rose, or was all that is committed
     std::uint64_t snapshot_bytes_ = 0;  // received
     Instant progress_sent_{};           // the last PING of ours that says that we are still loading
     std::optional<std::string> failure_;

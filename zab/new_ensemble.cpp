@@ -50,9 +50,9 @@ bool NewEnsemble::history_exists() const {
     return std::ranges::any_of(messages_, [](const auto& entry) { return has_history(entry.second); });
 }
 
-bool NewEnsemble::absent(Instant now, ServerId voter) const {
+Millis NewEnsemble::silent_for(Instant now, ServerId voter) const {
     const auto heard = heard_at_.find(voter);
-    return now - (heard == heard_at_.end() ? begun_at_.value_or(now) : heard->second) >= kAbsence;
+    return now - (heard == heard_at_.end() ? begun_at_.value_or(now) : heard->second);
 }
 
 NewEnsemble::Verdict NewEnsemble::judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here) {

@@ -53,8 +53,8 @@ public:
 
     /// The last message of each voter.
     [[nodiscard]] const std::map<ServerId, ElectionMessage>& messages() const { return messages_; }
-    /// Silent for kAbsence.
-    [[nodiscard]] bool absent(Instant now, ServerId voter) const;
+    [[nodiscard]] Millis silent_for(Instant now, ServerId voter) const;
+    [[nodiscard]] bool absent(Instant now, ServerId voter) const { return silent_for(now, voter) >= kAbsence; }
 
 private:
     ServerId self_;

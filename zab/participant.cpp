@@ -2,12 +2,15 @@
 
 #include "base/assert.hpp"
 #include "wire/ensemble_key.hpp"
+#include "zab/attempts.hpp"
+#include "zab/backing.hpp"
 #include "zab/election.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/leader.hpp"
 #include "zab/learner.hpp"
 #include "zab/missed_leader.hpp"
 #include "zab/replica.hpp"
+#include "zab/self_check.hpp"
 #include "zab/unserved_report.hpp"
 
 #include <algorithm>
@@ -18,9 +21,6 @@ namespace zabd::zab {
 
 namespace {
 
-// Between attempts to lead or follow that failed; doubled each time.
-constexpr Millis kPauseFirst{50};
-constexpr Millis kPauseMax{3200};
 /// How long our disk may keep us from an election before we tell the others.
 constexpr Millis kVotePatience{100};
 /// How long a designated leader waits for its disk and for a quorum, before an election decides.
@@ -41,10 +41,12 @@ struct Participant::Impl {
         : alone(options.alone()),
           replica(alone ? without_window(options) : options, recovered),
           election(options.self, options.membership, options.config_text, options.may_form_ensemble),
-          missed_leader(options.self, options.membership) {}
+          missed_leader(options.self, options.membership),
+          backing(options.election_patience()) {}
 
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
+    void on(const Inherited& inherited, Outputs&) { replica.set_recorded(inherited.recorded); }
     void on(const Start&, Outputs& out);
     void on(const Tick&, Outputs& out);
     void on(const Submit& submit, Outputs& out) { leader->on(now, submit, out); }
@@ -70,16 +72,20 @@ struct Participant::Impl {
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const ElectionMessage& message, Outputs& out);
     void on(const ElectionLink& link, Outputs& out);
+    void on(const ReportReceived& received, Outputs& out) { self_check.on(received, out); }
+    void on(const OwnData& own, Outputs& out) { self_check.on(now, own, serving, out); }
 
     // --- roles ---
     void on_disk(Outputs& out);
     void after_step(Outputs& out);
+    void withdraw(Outputs& out);
     void begin_election(Outputs& out);
     void begin_role(ServerId winner, Outputs& out);
     void begin_serving(Outputs& out);
     void confirm_history(Outputs& out);
     void end_role(std::string reason, Outputs& out);
     void check_leader(Outputs& out);
+    void check_backing(Outputs& out);
     void check_whether_we_can_vote(Outputs& out);
     [[nodiscard]] wire::Notification state_told(bool asks) const;
     [[nodiscard]] std::string why_not_serving() const;
@@ -121,6 +127,9 @@ struct Participant::Impl {
     Instant tell_at{};
     Instant call_at{};
     MissedLeader missed_leader;
+    Backing backing;
+    Attempts attempts;
+    SelfCheck self_check{replica};
     UnservedReport unserved;
 
     /// The other voters may have elected us before we know it. Their links wait until our election is decided.
@@ -133,7 +142,7 @@ struct Participant::Impl {
 
     Instant now{};
     std::optional<Instant> look_again_at;  // when to begin the next election
-    Millis retry_pause{0};
+    Instant confirmed_at{};
 };
 
 Participant::Participant(const Options& options, const Recovered& recovered)
@@ -171,6 +180,8 @@ void Participant::Impl::on(const Logged& logged, Outputs& out) {
 void Participant::Impl::on(const Start&, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
+    confirmed_at = now;
+    self_check.start();
     replica.save_members(out);
     if (!alone) {
         look_again_at = now;
@@ -300,9 +311,10 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 // --- election --------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
-    if (compare_members(message, out)) return;
+    if (self_check.distrusts() || compare_members(message, out)) return;
     election.on(now, message, out);
     missed_leader.on(now, message);
+    backing.on(replica.lived(), message);
     if (message.notification.zabd && message.notification.zabd->asks)
         out.emplace_back(SendNotification{{message.from}, state_told(false)});
 }
@@ -326,6 +338,27 @@ void Participant::Impl::check_leader(Outputs& out) {
     out.emplace_back(SendNotification{election.other_voters(), state_told(true)});
 }
 
+/// Between the end of our election and the connections that it should lead to.
+void Participant::Impl::check_backing(Outputs& out) {
+    const bool waits = leader ? !leader->established() : learner && learner->dialling();
+    if (!waits || replica.options().election_patience() == Millis(0)) return;
+    const auto lived = replica.lived();
+    const auto& membership = replica.members().joint();
+    if (backing.asks(lived)) {
+        auto asked = leader ? leader->absent() : std::vector{learner->leader()};
+        std::erase_if(asked, [&](ServerId server) { return !membership.votes(server); });
+        if (!asked.empty()) out.emplace_back(SendNotification{std::move(asked), state_told(true)});
+    }
+    if (!backing.due(lived)) return;
+    auto backers = backing.backers(lived);
+    if (leader) {
+        backers.merge(leader->voters_connected(now));
+        if (!membership.has_quorum(backers)) end_role("this server was elected, but no quorum follows it", out);
+    } else if (!backers.contains(learner->leader()) && backing.is_zabd(learner->leader())) {
+        end_role(server_name(learner->leader()) + " was elected, but does not say that it leads", out);
+    }
+}
+
 /// If our disk does not finish what was written in our last role, other voters and learners must not wait for us.
 void Participant::Impl::check_whether_we_can_vote(Outputs& out) {
     if (leader || learner || looking || abstains || !look_again_at || now < *look_again_at + kVotePatience) return;
@@ -337,6 +370,7 @@ void Participant::Impl::check_whether_we_can_vote(Outputs& out) {
 
 void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
     if (alone) return;
+    self_check.on(link);
     election.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl says nothing until it sees whether our first bytes are a login.
     if (link.up && serving && replica.hard_state().mixed())
@@ -355,6 +389,7 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     }
     call_absent_members(out);
     check_leader(out);
+    check_backing(out);
     check_whether_we_can_vote(out);
     if (!alone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
     std::erase_if(early_learners, [&](const auto& entry) {
@@ -380,11 +415,23 @@ void Participant::Impl::after_step(Outputs& out) {
     if (leader && leader->failure()) end_role(*leader->failure(), out);
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && election.superseded()) end_role("a quorum follows another server", out);
+    if (self_check.distrusts() && !serving) return withdraw(out);
     if (!leader && !learner && !looking) begin_election(out);
     if (looking) {
         if (const auto winner = election.winner()) begin_role(*winner, out);
     }
     if (!serving && ((leader && leader->may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
+    if (serving)
+        confirmed_at = std::max(confirmed_at, alone    ? now
+                                              : leader ? leader->confirmed_at()
+                                                       : learner->confirmed_at(now));
+}
+
+void Participant::Impl::withdraw(Outputs& out) {
+    if (leader || learner) end_role("this server distrusts its data", out);
+    if (std::exchange(looking, false)) election.leave();
+    if (!std::exchange(abstains, true)) election.abstain(out);
+    refuse_early_learners(out);
 }
 
 /// A vote promises a history that survives a power cut, so we vote only when no write to the disk is pending. A server
@@ -411,6 +458,8 @@ void Participant::Impl::begin_election(Outputs& out) {
 
 void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
     looking = false;
+    attempts.begin(now);
+    backing.begin(replica.lived(), winner, election.notification().round);
     // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
     replica.note_epoch(election.epoch_reported());
     if (winner == replica.options().self) {
@@ -423,14 +472,14 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
         }
     } else {
         refuse_early_learners(out);
-        learner.emplace(replica, winner, Learner::Standing{no_history(), election.forms_new()});
+        learner.emplace(replica, winner,
+                        Learner::Standing{no_history(), election.forms_new(), backing.is_zabd(winner)});
         learner->begin(now, out);
     }
 }
 
 void Participant::Impl::begin_serving(Outputs& out) {
     serving = true;
-    retry_pause = Millis(0);
     RoleChanged changed{.serving = true, .leader = replica.options().self};
     if (leader) {
         changed.role = Role::kLeading;
@@ -441,6 +490,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
         changed.epoch = learner->epoch();
         changed.link = learner->link();
     }
+    attempts.serves(changed.epoch);
     confirm_history(out);
     election.established(changed.epoch, replica.ensemble_id());
     out.emplace_back(std::move(changed));
@@ -463,8 +513,8 @@ void Participant::Impl::end_role(std::string reason, Outputs& out) {
     leader.reset();
     learner.reset();
     election.leave();
-    look_again_at = now + retry_pause;
-    retry_pause = std::exchange(serving, false) ? Millis(0) : std::clamp(retry_pause * 2, kPauseFirst, kPauseMax);
+    serving = false;
+    look_again_at = attempts.end(now);
     out.emplace_back(RoleChanged{.role = Role::kLooking, .reason = std::move(reason)});
 }
 
@@ -531,6 +581,8 @@ bool Participant::hears_quorum() const {
 }
 
 bool Participant::serving() const { return impl_->serving; }
+Instant Participant::confirmed_at() const { return impl_->confirmed_at; }
+const wire::RecordedEpochs& Participant::recorded() const { return impl_->replica.recorded(); }
 
 std::optional<ServerId> Participant::leader() const {
     if (impl_->leader) return impl_->replica.options().self;
@@ -538,6 +590,7 @@ std::optional<ServerId> Participant::leader() const {
 }
 
 const Members& Participant::members() const { return impl_->replica.members(); }
+const MemberReview& Participant::review() const { return impl_->self_check.review(); }
 std::string Participant::why_unable(const Membership& next) const {
     return impl_->leader->why_unable(impl_->now, next);
 }

@@ -13,6 +13,7 @@
 
 #include "base/time.hpp"
 #include "zab/events.hpp"
+#include "zab/member_review.hpp"
 #include "zab/members.hpp"
 
 #include <cstddef>
@@ -47,7 +48,11 @@ struct Options {
     std::function<Millis()> zookeeper_delay{};
     bool reconfigurable = false;  // the members may change. The first ones are those of `config_text`
     std::uint8_t priority = 0;    // of the voters that are up to date, one with the highest shall lead
+    bool repairs = true;  // damaged files, or a tree that differs from the majority's, are a reason for DistrustData
+    std::optional<Instant> repaired_at{};  // when they last were
 
+    /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
+    [[nodiscard]] Millis election_patience() const { return silence * 3 / 2; }
     [[nodiscard]] bool alone() const {
         return !reconfigurable && membership.voters() == std::set{self} && membership.observers().empty();
     }
@@ -86,10 +91,16 @@ public:
     [[nodiscard]] bool serving() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
+    /// The latest time at which we are known to have served in the ensemble's newest epoch, and to have been heard by
+    /// its leader (contact.hpp). Beside servers that do not echo our clock it is an estimate. At first, the start.
+    [[nodiscard]] Instant confirmed_at() const;
+    /// The epochs up to our current one whose leaders have recorded attachments.
+    [[nodiscard]] const wire::RecordedEpochs& recorded() const;
     /// The leader we follow, or ourselves; nullopt while looking.
     [[nodiscard]] std::optional<ServerId> leader() const;
     [[nodiscard]] const HardState& hard_state() const;
     [[nodiscard]] const Members& members() const;
+    [[nodiscard]] const MemberReview& review() const;
     /// Leader: why these members could not go on now; empty: they could.
     [[nodiscard]] std::string why_unable(const Membership& next) const;
     /// Leader: a learner that would not follow a change of the members.

@@ -43,6 +43,12 @@ public:
     /// Of our history as it is now; see ensemble_id.hpp.
     [[nodiscard]] std::uint64_t ensemble_id() const;
 
+    /// They end with our current epoch, or there are none. Only in memory: after a restart the others tell us.
+    [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
+    void set_recorded(const wire::RecordedEpochs& epochs) {
+        recorded_ = epochs.last == hard_state_.current_epoch ? epochs : wire::RecordedEpochs{};
+    }
+
     /// No write to the disk is pending.
     [[nodiscard]] bool settled() const {
         return rewrites_pending_ == 0 && durable_ == history_.last() && saves_pending_ == 0;
@@ -115,6 +121,7 @@ private:
     Instant progress_at_{};     // when the disk last finished a write, or got one after having none
     bool disk_full_ = false;
     Epoch epoch_noted_ = 0;
+    wire::RecordedEpochs recorded_;
     std::uint64_t tag_last_ = 0;
     std::uint64_t reading_ = 0;  // tag of the ReadLog for records to deliver; 0: none is pending
 };

@@ -80,6 +80,7 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
     Result<std::unique_ptr<Runtime>> runtime;
     const auto open = [&]() -> Result<void> {
+        if (auto repaired = finish_repair(config, *last_repair); !repaired) return repaired;
         runtime = Runtime::open(config, last_repair);
         if (!runtime) return std::unexpected(runtime.error());
         return {};

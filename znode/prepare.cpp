@@ -447,4 +447,19 @@ void Preparer::prepare_close_session(const WriteContext& context, std::string& t
     put(wire::CloseSessionTxn{{paths.begin(), paths.end()}}, txn);
 }
 
+bool zookeeper_can_parse(OpCode op, std::string_view body) {
+    if (op == OpCode::kCloseSession) return true;
+    if (op == OpCode::kReconfig) return wire::decoded<wire::ReconfigRequest>(body).has_value();
+    if (op != OpCode::kMulti) {
+        wire::Decoder in(body);
+        (void)next_operation(op, in);
+        return !in.failed();
+    }
+    const auto operations = decode_multi(body);
+    return operations && std::ranges::all_of(*operations, [](const RequestedOperation& operation) {
+               const auto* creation = std::get_if<Creation>(&operation.request);
+               return !creation || creation->node.acl;
+           });
+}
+
 }  // namespace zabd::znode

@@ -72,4 +72,8 @@ private:
     PrepareOptions options_;
 };
 
+/// Whether ZooKeeper 3.9 can parse this write. If its leader cannot, it proposes the last zxid again, and never commits
+/// anything after that.
+[[nodiscard]] bool zookeeper_can_parse(wire::OpCode op, std::string_view body);
+
 }  // namespace zabd::znode

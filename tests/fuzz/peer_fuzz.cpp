@@ -534,6 +534,7 @@ private:
     }
     void carry_out(const core::SendElection& send, const std::string& bytes) {
         ZABD_ASSERT(send.begin + send.size <= bytes.size());
+        if (send.if_idle) return;  // a report alone
         const auto vote = wire::decode_notification(std::string_view(bytes).substr(send.begin, send.size));
         ZABD_ASSERT(vote.has_value());
         vote_told_ = *vote;
@@ -541,6 +542,7 @@ private:
     }
     void carry_out(const core::OpenSnapshot& open, const std::string&) { opening_.push_back(open.link); }
     void carry_out(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
+    void carry_out(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
     void carry_out(const auto&, const std::string&) { fatal("no other output is for peers"); }
 
     ServerId self_;

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "tests/sim/checkers/checker.hpp"
+#include "wire/attachment.hpp"
 
 #include <fmt/format.h>
 
@@ -119,6 +120,7 @@ Outcome History::carry_out(const Record& record, Model& model) {
             violated("I-MODEL", fmt::format("{} was reaped, which was not to go", txn->path));
         return outcome;
     }
+    if (header.type == OpCode::kError && wire::attached_member(header, error_of(record.txn))) return {};
     if (!record.request)
         violated("I-MODEL", fmt::format("transaction {:#x} of session {:#x} was never asked for", header.zxid.value,
                                         number(header.session)));

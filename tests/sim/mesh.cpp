@@ -8,8 +8,10 @@ namespace {
 
 constexpr Duration kPeerDelayMin{50};
 constexpr Duration kPeerDelayMax = milliseconds(3);
-constexpr Duration kDialMax = seconds(5);
-constexpr Duration kDialAgain = milliseconds(500);
+// As in net/peer_links.hpp, and as TCP repeats a SYN.
+constexpr Duration kElectionDialMax = seconds(5);
+constexpr Duration kLeaderDialMax = seconds(2);
+constexpr Duration kDialAgain = seconds(1);
 constexpr Duration kRefusedAgain = milliseconds(50);
 constexpr Duration kSentAgain = milliseconds(200);
 constexpr std::uint64_t kSplit = 100;     // of a thousand sends
@@ -25,6 +27,19 @@ bool Mesh::is_cut(ServerId from, ServerId to) const {
     return found != paths_.end() && found->second.cut;
 }
 
+bool Mesh::clear_since(ServerId from, ServerId to, Time time) const {
+    const auto found = paths_.find({from, to});
+    if (found == paths_.end()) return blocked_until_ < time;
+    const auto& way = found->second;
+    return !way.cut &&
+           std::max({blocked_until_, way.troubled_until, way.delayed_until, way.lossy_until, way.narrow_until}) < time;
+}
+
+void Mesh::trouble(ServerId from, ServerId to, Duration time) {
+    auto& until = path(from, to).troubled_until;
+    until = std::max(until, stage_.queue.now() + time);
+}
+
 Duration Mesh::latency(ServerId from, ServerId to, std::uint64_t bytes) {
     auto& way = path(from, to);
     const auto now = stage_.queue.now();
@@ -35,6 +50,7 @@ Duration Mesh::latency(ServerId from, ServerId to, std::uint64_t bytes) {
         stage_.faults.add(Fault::kLoss);
         time += kSentAgain * (1 << stage_.random.below(4));
     }
+    if (time > kPeerDelayMax) trouble(from, to, time);
     return time;
 }
 
@@ -42,7 +58,7 @@ Duration Mesh::latency(ServerId from, ServerId to, std::uint64_t bytes) {
 
 void Mesh::dial(ServerId from, ServerId to) {
     Dialling dialling{.from = from, .to = to, .number = ++machines_[from].dials, .begun = stage_.queue.now()};
-    dialling.until = stage_.queue.now() + kDialMax;
+    dialling.until = stage_.queue.now() + kLeaderDialMax;
     stage_.queue.after(latency(from, to, 0), [this, dialling] { try_dial(dialling); });
 }
 
@@ -56,7 +72,8 @@ bool Mesh::given_up(const Dialling& dialling) {
 void Mesh::try_dial(const Dialling& dialling) {
     if (given_up(dialling)) return;
     if (stage_.queue.now() >= dialling.until) return fail(dialling);
-    const bool there = passes(dialling.from, dialling.to);
+    const bool blocked = !dialling.election && stage_.queue.now() < blocked_until_;
+    const bool there = !blocked && passes(dialling.from, dialling.to);
     const bool back = passes(dialling.to, dialling.from);
     const auto& end = *machines_[dialling.to].end;
     const bool listens = dialling.election ? end.listens() : end.takes_learners();
@@ -265,8 +282,16 @@ void Mesh::send_election(ServerId from, ServerId to, std::string payload) {
         if (ends[ends[0].server == from ? 0 : 1].open) return say_again(pair, from);
     }
     if (std::exchange(election.dialling[from], true)) return;
-    const Dialling dialling{.from = from, .to = to, .election = true, .until = stage_.queue.now() + kDialMax};
+    const Dialling dialling{.from = from, .to = to, .election = true, .until = stage_.queue.now() + kElectionDialMax};
     stage_.queue.after(latency(from, to, 0), [this, dialling] { try_dial(dialling); });
+}
+
+void Mesh::offer_election(ServerId from, ServerId to, std::string payload) {
+    const auto number = elections_[pair_of(from, to)].link;
+    if (number == 0) return;
+    const auto& ends = links_.at(number).ends;
+    const std::size_t at = ends[0].server == from ? 0 : 1;
+    if (ends[at].open && ends[at].sent.pieces.empty()) push(number, at, std::move(payload), false);
 }
 
 /// The last message of that end, in the place of what waits.
@@ -318,6 +343,7 @@ void Mesh::cut(ServerId from, ServerId to) { path(from, to).cut = true; }
 
 void Mesh::mend(ServerId from, ServerId to) {
     path(from, to).cut = false;
+    trouble(from, to, Duration(0));
     wake();
 }
 
@@ -347,6 +373,7 @@ void Mesh::for_links(ServerId one, ServerId other, const Visit& visit) {
 }
 
 void Mesh::silence(ServerId one, ServerId other) {
+    trouble(one, other, Duration(0));
     for_links(one, other, [&](LinkNumber number) {
         auto& link = links_.at(number);
         if (!link.election) link.silent = true;
@@ -354,6 +381,7 @@ void Mesh::silence(ServerId one, ServerId other) {
 }
 
 void Mesh::reset(ServerId one, ServerId other) {
+    trouble(one, other, Duration(0));
     for_links(one, other, [&](LinkNumber number) {
         for (std::size_t n = 0; n < 2; ++n) {
             const auto found = links_.find(number);
@@ -382,7 +410,9 @@ void Mesh::wake() {
 }
 
 void Mesh::heal() {
-    for (auto& [ends, way] : paths_) way = {};
+    const auto now = stage_.queue.now();
+    for (auto& [ends, way] : paths_) way = {.troubled_until = std::max(way.troubled_until, now)};
+    blocked_until_ = std::min(blocked_until_, now);
     for (auto& [server, machine] : machines_) machine.powered = true;
     wake();
 }

@@ -54,6 +54,8 @@ public:
     /// The caller gets no more calls for this link.
     void close(LinkId link);
     void send_election(ServerId from, ServerId to, std::string payload);
+    /// Only if there is a link on which nothing waits for the path.
+    void offer_election(ServerId from, ServerId to, std::string payload);
     void server_up(ServerId server);
     /// `power`: the machine lost power, so the other ends notice nothing until it is up again.
     void server_down(ServerId server, bool power);
@@ -62,6 +64,10 @@ public:
     void cut(ServerId from, ServerId to);
     void mend(ServerId from, ServerId to);
     [[nodiscard]] bool is_cut(ServerId from, ServerId to) const;
+    /// Nothing was wrong with the path at any moment after that time.
+    [[nodiscard]] bool clear_since(ServerId from, ServerId to, Time time) const;
+    /// Attempts to connect to any quorum port get no answer. Links that exist go on.
+    void block_quorum_ports(Duration time) { blocked_until_ = stage_.queue.now() + time; }
     /// From now on bytes on quorum links wait until release(). Bytes sent before still arrive.
     void hold(ServerId from, ServerId to) { path(from, to).held = true; }
     void release(ServerId from, ServerId to);
@@ -90,6 +96,7 @@ private:
         Time lossy_until{0};
         Time narrow_until{0};
         std::uint64_t bytes_per_ms = 0;
+        Time troubled_until{0};  // by a fault, or by bytes that one has delayed
     };
     struct Piece {
         std::string bytes;
@@ -128,6 +135,7 @@ private:
     [[nodiscard]] static Pair pair_of(ServerId one, ServerId other) {
         return one < other ? Pair{one, other} : Pair{other, one};
     }
+    void trouble(ServerId from, ServerId to, Duration time);
     [[nodiscard]] bool passes(ServerId from, ServerId to);
     [[nodiscard]] Duration latency(ServerId from, ServerId to, std::uint64_t bytes);
 
@@ -165,6 +173,7 @@ private:
     std::map<Pair, Election> elections_;
     LinkNumber link_last_ = 0;
     std::uint64_t id_last_ = 0;
+    Time blocked_until_{0};
     std::uint64_t congested_bytes_ = 256 << 10;
 };
 

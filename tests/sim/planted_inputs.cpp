@@ -49,12 +49,19 @@ std::string vote_with_planted_bug(std::string payload, ServerId self, Planted pl
     return wire::encoded_notification(*notification);
 }
 
-zab::Membership membership_with_planted_bug(const zab::Membership& membership, ServerId self, Planted planted) {
-    const bool own_heavy = planted.is(Bug::kQuorumOfOne) && membership.votes(self);
-    if (!own_heavy) return membership;
-    std::map<ServerId, std::int64_t> groups;
-    for (const auto voter : membership.voters()) groups[voter] = 1;
-    return zab::Membership(groups, {{self, static_cast<std::int64_t>(groups.size())}}, membership.observers());
+core::Options options_with_planted_bug(core::Options options, Planted planted) {
+    const auto& membership = options.membership;
+    const bool votes = membership.votes(options.server);
+    if (planted.is(Bug::kElectedWaits)) options.silence = Millis(0);
+    if (planted.is(Bug::kObserverPatient) && !votes) options.sync_limit = 1'000'000;
+    if (planted.is(Bug::kSentWithoutEnd)) options.sends_max = 1'000'000;
+    if (planted.is(Bug::kQuorumOfOne) && votes) {
+        std::map<ServerId, std::int64_t> groups;
+        for (const auto voter : membership.voters()) groups[voter] = 1;
+        const auto weight = static_cast<std::int64_t>(groups.size());
+        options.membership = zab::Membership(groups, {{options.server, weight}}, membership.observers());
+    }
+    return options;
 }
 
 }  // namespace zabd::sim

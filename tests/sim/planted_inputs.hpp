@@ -1,10 +1,10 @@
-// Bugs planted between the simulated world and a core: in the frames of clients, in the core's votes, and in its view
-// of the membership.
+// Bugs planted between the simulated world and a core: in the frames of clients, in the core's votes, and in its
+// options.
 #pragma once
 
 #include "base/ids.hpp"
+#include "core/options.hpp"
 #include "tests/sim/planted_bugs.hpp"
-#include "zab/membership.hpp"
 
 #include <string>
 #include <string_view>
@@ -15,8 +15,6 @@ namespace zabd::sim {
 [[nodiscard]] std::string frame_with_planted_bug(std::string_view frame, Planted planted);
 /// The payload of a notification that `self` sends.
 [[nodiscard]] std::string vote_with_planted_bug(std::string payload, ServerId self, Planted planted);
-/// The membership as `self` gets it.
-[[nodiscard]] zab::Membership membership_with_planted_bug(const zab::Membership& membership, ServerId self,
-                                                          Planted planted);
+[[nodiscard]] core::Options options_with_planted_bug(core::Options options, Planted planted);
 
 }  // namespace zabd::sim

@@ -43,7 +43,7 @@ Server::Server(Stage& stage, const ServerOptions& options, Network& network, Mes
       oracle_(options.core.server, history, checkers),
       store_(stage, options.store),
       connection_last_(number(options.core.server) << 32) {
-    options_.core.membership = membership_with_planted_bug(options.core.membership, id(), stage.planted);
+    options_.core = options_with_planted_bug(options.core, stage.planted);
     mesh_.attach(id(), *this);
 }
 
@@ -54,6 +54,7 @@ Now Server::now() {
     const auto wall = kWallBegin + in_ms(time) + wall_offset_ms_;
     if (stalled_until_ > stalled_from_) {
         if (time >= stalled_until_) {
+            note_trouble(Duration(0));
             clock_behind_ += stalled_until_ - stalled_from_;
             stalled_until_ = stalled_from_;
         } else {
@@ -76,7 +77,14 @@ void Server::step_down() {
     input([this] { step(core::StepDown{}); });
 }
 
+Time Server::troubled_until() const {
+    const auto now = stage_.queue.now();
+    if (disk_hold_ != DiskHold::kNone || full_disk_.full() || !inputs_.empty()) return now;
+    return std::max({troubled_until_, paused_until_, slow_until_, stalled_until_, slow_syncs_until_});
+}
+
 void Server::heal() {
+    note_trouble(Duration(0));
     const auto now = stage_.queue.now();
     paused_until_ = slow_until_ = slow_syncs_until_ = std::min(now, paused_until_);
     if (stalled_until_ > stalled_from_) stalled_until_ = std::clamp(now, stalled_from_, stalled_until_);
@@ -100,7 +108,9 @@ Duration Server::sync_time() {
     if (stage_.queue.now() >= slow_syncs_until_)
         return stage_.random.mostly_short(options_.sync_min, options_.sync_max);
     stage_.faults.add(Fault::kSlowSync);
-    return stage_.random.between(slow_sync_min_, slow_sync_max_);
+    const auto time = stage_.random.between(slow_sync_min_, slow_sync_max_);
+    note_trouble(3 * time);  // the longest jobs have three syncs
+    return time;
 }
 
 void Server::after(Duration wait, std::function<void()> action) {
@@ -172,6 +182,7 @@ Start Server::start() {
         if (disk().cut()) sim::cut_power(disk(), stage_.random, stage_.faults);
         return reason_.code == ErrorKind::kDamaged ? Start::kRefused : Start::kDied;
     }
+    note_trouble(Duration(0));
     mesh_.server_up(id());
     tick();
     return Start::kServing;
@@ -221,6 +232,7 @@ Result<void> Server::recover() {
 void Server::disk_was_lost(bool empty) {
     generation_ = 0;
     replacing_.reset();
+    set_back_ = !empty;
     if (empty) disk_facts_ = {};
     oracle_.tell([&](Checker& checker) { checker.on_disk_lost(id(), empty); });
 }
@@ -417,6 +429,16 @@ void Server::carry_out(core::PutCheckpoint& output) {
     } else {
         store_.checkpoint().add(std::move(output.images), now().monotonic);
     }
+}
+
+/// As server/self_repair.cpp does.
+void Server::carry_out(core::DistrustData& output) {
+    stage_.trace.event("server {} distrusts its data: {}", number(id()), Message{output.why});
+    if (!set_back_) violated("I-DUR", fmt::format("server {} puts sound data aside: {}", number(id()), output.why));
+    after(Duration(0), [this, why = output.why] {
+        store_.distrust();
+        die({ErrorKind::kDamaged, why});
+    });
 }
 
 void Server::carry_out(core::Event& output) {

@@ -76,6 +76,7 @@ public:
     [[nodiscard]] bool accepts() const { return up() && !draining_; }
     [[nodiscard]] ServerId id() const { return options_.core.server; }
     [[nodiscard]] bool votes() const { return options_.core.membership.votes(id()); }
+    [[nodiscard]] const core::Options& options() const { return options_.core; }
     [[nodiscard]] bool member() const { return options_.store.member; }
     /// The process ended by itself. `power`: because its machine lost power.
     std::function<void(bool power)> on_death;
@@ -92,7 +93,15 @@ public:
     /// Which writes and syncs are held back: none, those of the hard state, or all.
     enum class DiskHold : std::uint8_t { kNone, kHardState, kAll };
     void hold_disk(DiskHold hold);
-    void pause(Duration time) { paused_until_ = std::max(paused_until_, stage_.queue.now() + time); }
+    void pause(Duration time) {
+        paused_until_ = std::max(paused_until_, stage_.queue.now() + time);
+        note_trouble(time);  // jobs that were due meanwhile wait that long, even if it is healed before
+    }
+    [[nodiscard]] bool paused() const { return stage_.queue.now() < paused_until_; }
+    /// The end of the last fault of its process, clock or disk, as far as it is known now; or its start.
+    [[nodiscard]] Time troubled_until() const;
+    /// For faults that the server cannot see.
+    void note_trouble(Duration time) { troubled_until_ = std::max(troubled_until_, stage_.queue.now() + time); }
     void slow_down(Duration time, Duration per_input);
     void slow_syncs(Duration time, Duration low, Duration high);
     void stall_clock(Duration time);
@@ -170,6 +179,7 @@ private:
     void carry_out(core::PutInstall& output);
     void carry_out(core::FinishInstall& output);
     void carry_out(core::DropInstall& output);
+    void carry_out(core::DistrustData& output);
     void carry_out(core::Event& output);
     void carry_out(const core::MembersChanged&);
     void carry_out(const core::Audited&) {}
@@ -229,7 +239,9 @@ private:
     Time slow_syncs_until_{0};
     Duration slow_sync_min_{0};
     Duration slow_sync_max_{0};
+    Time troubled_until_{0};
 
+    bool set_back_ = false;          // its disk is an older one than it had
     std::uint64_t generation_ = 0;   // of the storage, as last read
     std::optional<Zxid> replacing_;  // the zxid of the state that the next generation begins with
 

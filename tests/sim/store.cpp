@@ -78,7 +78,7 @@ Result<Store::Opened> Store::open() {
     hard_state_ = std::move(*file);
     generation_ = hard_state_->current().generation;
     if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
-    auto opened = open_generation();
+    auto opened = std::exchange(distrusted_, false) ? failure(ErrorKind::kDamaged, "distrusted") : open_generation();
     if (!opened && opened.error().code == ErrorKind::kDamaged && options_.member) {
         const auto why = opened.error().where;
         if (auto aside = quarantine(); !aside) return std::unexpected(aside.error());

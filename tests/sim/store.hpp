@@ -41,6 +41,8 @@ public:
     [[nodiscard]] Disk& disk() { return disk_; }
     /// Empties the disk.
     void wipe();
+    /// The next open() puts log and checkpoint aside.
+    void distrust() { distrusted_ = true; }
     /// Saves a copy of the disk, to be put back later.
     void take_image();
     [[nodiscard]] bool has_image() const { return image_.has_value(); }
@@ -97,6 +99,7 @@ private:
         std::map<std::uint64_t, Images> twins;
     };
     std::optional<Image> image_;
+    bool distrusted_ = false;
     std::optional<std::string> quarantined_;  // set by a start that failed later
 
     std::unique_ptr<storage::HardStateFile> hard_state_;

@@ -1,5 +1,6 @@
 #include "tests/sim/scenario/describe.hpp"
 
+#include "wire/attachment.hpp"
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
 
@@ -159,6 +160,9 @@ std::string text_of_txn(std::string_view txn, const Names& names) {
     wire::Decoder in(txn);
     wire::TxnHeader header;
     wire::decode(in, header);
+    const auto error = wire::decoded<wire::ErrorTxn>(in.rest()).value_or(wire::ErrorTxn{}).error;
+    if (const auto member = wire::attached_member(header, error))
+        return fmt::format("attachment of {} at {}", text_of(header.session, names), static_cast<int>(*member));
     auto text = text_of_body(header.type, in.rest());
     if (header.type == OpCode::kCreateSession || header.type == OpCode::kCloseSession)
         text += " of " + text_of(header.session, names);

@@ -190,7 +190,7 @@ TEST_CASE("what is held of a client is bounded", "[core][ensemble][failover][bou
     CHECK(follower.pending(session) == 10);
 }
 
-TEST_CASE("a snapshot under a follower's clients: who watches or waits comes again, others stay",
+TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have moved, so they come again",
           "[core][ensemble][failover]") {
     auto options = patient_options();
     options.window_bytes_max = 0;
@@ -230,12 +230,14 @@ TEST_CASE("a snapshot under a follower's clients: who watches or waits comes aga
     CHECK(ensemble.same_state());
     CHECK(follower.closed(watcher));
     CHECK(follower.closed(waiter));
-    REQUIRE_FALSE(follower.closed(idle));
-    CHECK(follower.data_of(idle, "/a/acl") == "data");
-    CHECK(follower.data_of(idle, "/gone") == std::nullopt);
+    CHECK(follower.closed(idle));
+    const auto again = follower.reattach(idle);
+    REQUIRE(again.id == idle.id);
+    CHECK(follower.data_of(again, "/a/acl") == "data");
+    CHECK(follower.data_of(again, "/gone") == std::nullopt);
     CHECK(follower.reattach(watcher).id == watcher.id);
 
-    REQUIRE(follower.create(idle, "/after") == ErrorCode::kOk);
+    REQUIRE(follower.create(again, "/after") == ErrorCode::kOk);
     ensemble.pass(100ms);
     ensemble.restart(at);
     REQUIRE(ensemble.elect());

@@ -165,11 +165,14 @@ TEST_CASE("Z-64: a leader that hears no quorum ends no sessions", "[core][ensemb
     REQUIRE(follower.create(session, "/a", CreateMode::kEphemeral) == ErrorCode::kOk);
     // Less than syncLimit: its followers' words come late, and nobody leaves.
     for (const auto n : {1, 2, 3}) ensemble.delay(n, lead, n != lead);
-    live(ensemble, follower, session, 8000ms);
+    ensemble.pass(8s);
+    CHECK(follower.closed(session));  // as nobody confirms the follower
     for (const auto n : {1, 2, 3}) ensemble.delay(n, lead, false);
     ensemble.pass(2s);
-    CHECK_FALSE(follower.closed(session));
-    CHECK(follower.data_of(session, "/a") != std::nullopt);
+    REQUIRE(ensemble.leader() == lead);
+    const auto again = follower.reattach(session);
+    REQUIRE(again.id == session.id);
+    CHECK(follower.data_of(again, "/a") != std::nullopt);
 }
 
 TEST_CASE("Z-62: a session closed through a follower goes everywhere, with all its ephemerals",

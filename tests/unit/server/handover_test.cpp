@@ -60,6 +60,15 @@ TEST_CASE("format 1 of a handover is written and read as ever", "[server][takeov
     CHECK(encoded_handover(*read) == format_1());
 }
 
+TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[server][takeover]") {
+    auto handover = example();
+    handover.recorded = {3, 5};
+    const auto bytes = encoded_handover(handover);
+    CHECK(bytes.starts_with(format_1()));
+    CHECK(decode_handover(bytes, files(2))->recorded == handover.recorded);
+    CHECK(decode_handover(format_1(), files(2))->recorded == wire::RecordedEpochs{});
+}
+
 TEST_CASE("a handover that is cut off, or of a later format, is an error", "[server][takeover]") {
     const auto whole = format_1();
     for (std::size_t size = 0; size < whole.size(); ++size)

@@ -177,6 +177,23 @@ TEST_CASE("revalidation asks with twelve bytes and answers with nine", "[wire][q
     CHECK_FALSE(decoded<SessionValidity>(unhex("0200000000000001")));
 }
 
+TEST_CASE("a claim and recorded epochs follow what earlier versions read", "[wire][quorum]") {
+    const SessionTouch touch{SessionId{7}, 4000};
+    const auto claimed = encoded_revalidation({touch, Revalidation::Claim{false, Zxid::of(2, 3)}});
+    CHECK(claimed.view().starts_with(encoded(touch)));
+    CHECK(decode_revalidation(claimed.view())->claim->since == Zxid::of(2, 3));
+    CHECK_FALSE(decode_revalidation(encoded(touch))->claim);
+
+    const RecordedEpochs epochs{3, 5};
+    const auto learner = decode_learner_info(encoded_info(LearnerInfo{.zabd = true, .recorded = epochs}).view());
+    CHECK((learner->ensemble == 0 && learner->recorded == epochs));
+    CHECK_FALSE(decode_learner_info(encoded_info(LearnerInfo{.zabd = true, .ensemble = 9}).view())->recorded);
+    for (const auto& secret : {std::optional<ClusterSecret>(), std::optional(ClusterSecret{})}) {
+        const LeaderInfo info{.secret = secret, .withholds_secret = !secret, .recorded = epochs};
+        CHECK(decode_leader_info(encoded_info(info).view())->recorded == epochs);
+    }
+}
+
 TEST_CASE("a table of touched sessions has no count", "[wire][quorum]") {
     const auto table = unhex("0100000000000001 00000fa0 0300000000000002 00009c40");
     const auto touches = decode_touches(table);

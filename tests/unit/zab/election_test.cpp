@@ -369,15 +369,15 @@ TEST_CASE("an observer takes part without a voice", "[zab][election]") {
     CHECK(booth.election.winner() == kThree);
 }
 
-TEST_CASE("votes are told again, less and less often", "[zab][election]") {
+TEST_CASE("votes are told again, often enough for a healed network to be noticed", "[zab][election]") {
     Booth booth;
     booth.begin(Zxid{});
     std::vector<std::int64_t> told;
-    for (int n = 0; n < 1000; ++n) {
+    for (int n = 0; n < 200; ++n) {
         booth.wait(Millis(10));
         if (booth.said()) told.push_back((booth.now - Instant(Millis(1000))).count());
     }
-    CHECK(told == std::vector<std::int64_t>{200, 600, 1400, 3000, 6200, 9400});
+    CHECK(told == std::vector<std::int64_t>{200, 600, 1000, 1400, 1800});
 }
 
 }  // namespace

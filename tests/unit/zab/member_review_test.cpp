@@ -1,9 +1,9 @@
-#include "backup/member_review.hpp"
+#include "zab/member_review.hpp"
 
 #include "tests/catch.hpp"
 #include "wire/election_packets.hpp"
 
-namespace zabd::backup {
+namespace zabd::zab {
 namespace {
 
 /// Each letter is a voter's tree; a capital has damaged files, and '-' does not serve. Returns an x for each member that
@@ -33,7 +33,7 @@ std::string repairs(const std::string& members, Counter lag) {
 
 }  // namespace
 
-TEST_CASE("a member repairs itself only if a majority without it is well", "[backup]") {
+TEST_CASE("a member repairs itself only if a majority without it is well", "[zab]") {
     const auto [members, expected] = GENERATE(table<std::string, std::string>({
         {"aaa", "..."},
         {"aba", ".x."},
@@ -53,7 +53,7 @@ TEST_CASE("a member repairs itself only if a majority without it is well", "[bac
     CHECK(repairs(members, lag) == expected);
 }
 
-TEST_CASE("a member that starts with less than it had is an old copy", "[backup]") {
+TEST_CASE("a member that starts with less than it had is an old copy", "[zab]") {
     MemberReview other(ServerId{1});
     other.on_report(ServerId{2}, {.sender = {7, 3, Zxid::of(3, 5)}});
     other.on_report(ServerId{2}, {});  // it has started again
@@ -65,17 +65,17 @@ TEST_CASE("a member that starts with less than it had is an old copy", "[backup]
     CHECK_FALSE(is_old_copy({}, other.report_for(ServerId{3})));
 }
 
-TEST_CASE("a report leaves its notification as it is, also for servers that know none", "[backup]") {
+TEST_CASE("a report leaves its notification as it is, also for servers that know none", "[zab]") {
     const wire::Notification vote{.leader = 1, .zabd = wire::NotificationExtension{.ensemble = 7}};
     const auto plain = wire::encoded_notification(vote);
-    const auto bytes = plain + report_trailer({.digest = 9});
+    const auto bytes = plain + wire::report_trailer({.digest = 9});
     CHECK(wire::decode_notification(bytes) == vote);
     for (std::size_t cut = 0; cut <= bytes.size(); ++cut) {
         auto frame = std::string_view(bytes).substr(cut);
-        const auto report = cut_report(frame);
+        const auto report = wire::cut_report(frame);
         REQUIRE(report.has_value() == (cut <= plain.size()));
         if (report) CHECK((report->digest == 9 && frame == plain.substr(cut)));
     }
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::zab

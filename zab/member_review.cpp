@@ -1,37 +1,15 @@
-#include "backup/member_review.hpp"
-
-#include "wire/jute.hpp"
+#include "zab/member_review.hpp"
 
 #include <algorithm>
 
-namespace zabd::backup {
-namespace {
+namespace zabd::zab {
 
-constexpr std::string_view kReportMark = "zabd-rep";
-constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
-
-}  // namespace
-
-std::string report_trailer(const MemberReport& report) {
-    const auto bytes = wire::encoded(report);
-    return bytes + wire::encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
-}
-
-std::optional<MemberReport> cut_report(std::string_view& frame) {
-    if (frame.size() < kReportEndBytes || !frame.ends_with(kReportMark)) return std::nullopt;
-    const auto end = frame.size() - kReportEndBytes;
-    const auto length = load_big_endian<std::uint32_t>(frame.data() + end);
-    auto report = length <= end ? wire::decoded<MemberReport>(frame.substr(end - length, length)) : std::nullopt;
-    if (report) frame = frame.substr(0, end - length);
-    return report;
-}
-
-bool is_old_copy(const Standing& start, const MemberReport& report) {
+bool is_old_copy(const wire::Standing& start, const wire::MemberReport& report) {
     const auto& known = report.receiver;
     return known.ensemble == start.ensemble && std::pair(start.epoch, start.zxid) < std::pair(known.epoch, known.zxid);
 }
 
-void MemberReview::on_report(ServerId from, const MemberReport& report) {
+void MemberReview::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
     if (report.sender.epoch == 0) {
         peer.agrees.reset();  // it may come back with another tree
@@ -64,7 +42,7 @@ bool MemberReview::serves_with_us(const Peer& peer) const {
 }
 
 void MemberReview::compare(Peer& peer, Zxid zxid, std::int64_t digest) const {
-    const auto own = std::ranges::lower_bound(own_.digests, zxid, {}, &core::DigestSample::zxid);
+    const auto own = std::ranges::lower_bound(own_.digests, zxid, {}, &DigestSample::zxid);
     if (own == own_.digests.end() || own->zxid != zxid || (peer.agrees && zxid < peer.compared_at)) return;
     peer.compared_at = zxid;
     peer.agrees = own->digest == static_cast<std::uint64_t>(digest);
@@ -77,8 +55,8 @@ bool MemberReview::is_majority(bool (*counts)(const Peer&), std::size_t own_vote
     return 2 * votes > own_.voters.size();
 }
 
-MemberReport MemberReview::report_for(ServerId receiver) const {
-    MemberReport report{.sender = own_.standing, .damaged = own_.damaged};
+wire::MemberReport MemberReview::report_for(ServerId receiver) const {
+    wire::MemberReport report{.sender = own_.standing, .damaged = own_.damaged};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];
@@ -89,11 +67,16 @@ MemberReport MemberReview::report_for(ServerId receiver) const {
     return report;
 }
 
-std::map<ServerId, Zxid> MemberReview::compared(bool agrees) const {
+std::size_t MemberReview::count(bool agreeing) const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(peers_, [&](const auto& entry) { return entry.second.agrees == agreeing; }));
+}
+
+std::map<ServerId, Zxid> MemberReview::differing() const {
     std::map<ServerId, Zxid> found;
     for (const auto& [server, peer] : peers_)
-        if (peer.agrees == agrees) found[server] = peer.compared_at;
+        if (peer.agrees == false) found[server] = peer.compared_at;
     return found;
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::zab

@@ -1,0 +1,58 @@
+// At which member each session's client has last reconnected (hazard Z-66).
+//
+// Source    the leader proposes a record (wire/attachment.hpp) for each reconnect, and the client is greeted when that is
+//           applied. So the history says which attachment is the newest, also after the leader has changed.
+// Unknown   a session has no entry until its client reconnects, and none from before this process's start or its last
+//           snapshot. That is enough: a member that had the session before closes its connection when it applies the record,
+//           and it applies all earlier epochs before it serves.
+// Memory    one entry for each open session at most.
+#pragma once
+
+#include "base/assert.hpp"
+#include "base/ids.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+namespace zabd::core {
+
+class Attachments {
+public:
+    struct Attachment {
+        ServerId member{};
+        Zxid zxid;  // of its record
+    };
+
+    /// Leader: it counts from now on, unless it is discarded.
+    void propose(SessionId session, Attachment attachment) {
+        ZABD_ASSERT(!latest(session) || latest(session)->zxid < attachment.zxid);
+        proposed_.insert_or_assign(session, attachment);
+    }
+    void discard_proposals() { proposed_.clear(); }
+    void apply(SessionId session, Attachment attachment) {
+        applied_.insert_or_assign(session, attachment);
+        const auto proposed = proposed_.find(session);
+        if (proposed != proposed_.end() && proposed->second.zxid <= attachment.zxid) proposed_.erase(proposed);
+    }
+    /// The session has ended.
+    void remove(SessionId session) { applied_.erase(session); }
+    /// Transactions were skipped.
+    void clear() { *this = {}; }
+
+    /// The session's newest attachment is at another member than this one, and was recorded after `since`.
+    [[nodiscard]] bool elsewhere(SessionId session, ServerId member, Zxid since = {}) const {
+        const auto* attachment = latest(session);
+        return attachment && attachment->member != member && attachment->zxid > since;
+    }
+
+private:
+    [[nodiscard]] const Attachment* latest(SessionId session) const {
+        for (const auto* table : {&proposed_, &applied_})
+            if (const auto found = table->find(session); found != table->end()) return &found->second;
+        return nullptr;
+    }
+
+    boost::unordered_flat_map<SessionId, Attachment> applied_;
+    boost::unordered_flat_map<SessionId, Attachment> proposed_;
+};
+
+}  // namespace zabd::core

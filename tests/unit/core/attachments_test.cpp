@@ -1,0 +1,119 @@
+// Z-66: a session belongs to its newest connection, whatever older ones still hold or receive.
+#include "tests/catch.hpp"
+#include "tests/unit/core/ensemble.hpp"
+
+namespace zabd::core::test {
+namespace {
+
+using namespace std::chrono_literals;
+using wire::ErrorCode;
+using wire::OpCode;
+
+void ask_set(Server& server, const Server::Session& session, Xid xid, std::string_view data) {
+    server.ask(session, xid, OpCode::kSetData, wire::SetDataRequest{"/x", data, -1});
+}
+
+TEST_CASE("Z-66: a member that comes back sends no write of a session that has moved", "[core][ensemble][session]") {
+    const bool moves_to_leader = GENERATE(false, true);
+    const bool leader_changes = GENERATE(false, true);
+    CAPTURE(moves_to_leader, leader_changes);
+    auto options = default_options();
+    options.hold_max = 30s;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    auto& old = ensemble[at];
+    auto& other = ensemble[moves_to_leader ? lead : ensemble.follower(at)];
+    const auto first = old.connect(40'000);
+    const auto stays = old.connect(40'000);
+    REQUIRE(old.create(first, "/x", {}, "first") == ErrorCode::kOk);
+
+    ensemble.delay(at, lead, true);
+    ask_set(old, first, 2, "old");
+    ensemble.isolate(at);
+    ensemble.delay(at, lead, false);
+    const auto second = other.reattach(first);
+    REQUIRE(second.id == first.id);
+    if (leader_changes) ensemble[lead].step(StepDown{});
+    REQUIRE(ensemble.elect());
+    REQUIRE((ensemble.leader() != lead) == leader_changes);
+    CHECK(other.data_of(second, "/x") == "first");  // so the client takes its write for lost
+
+    ensemble.rejoin(at);
+    REQUIRE(ensemble.elect());
+    ensemble.pass(100ms);
+    CHECK(old.closed(first));
+    REQUIRE_FALSE(other.closed(second));
+    CHECK(other.data_of(second, "/x") == "first");
+    CHECK(old.create(stays, "/y") == ErrorCode::kOk);
+}
+
+TEST_CASE("Z-66: a client that returns to a member ends its old connection there at once",
+          "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    const auto first = ensemble[at].connect();
+    REQUIRE(ensemble[at].create(first, "/x") == ErrorCode::kOk);
+    ensemble.delay(lead, at, true);
+    const auto second = ensemble[at].reattach(first);
+    CHECK(second.id == SessionId::kNone);  // not answered yet
+    CHECK(ensemble[at].closed(first));
+    ensemble.delay(lead, at, false);
+    CHECK(ensemble[at].connect_reply(second.connection)->session == first.id);
+}
+
+TEST_CASE("Z-66: a read after a reconnect sees the write that was lost before it", "[core][session]") {
+    Server server;
+    const auto first = server.connect();
+    REQUIRE(server.create(first, "/x", {}, "first") == ErrorCode::kOk);
+    server.set_disk_syncs(false);
+    ask_set(server, first, 2, "lost");
+    const auto second = server.reattach(first);
+    REQUIRE(second.id == first.id);
+    server.ask(second, 3, OpCode::kGetData, wire::ReadRequest{"/x", false});
+    CHECK(server.pending(second) == 0);
+    server.set_disk_syncs(true);
+    CHECK(server.next(second).as<wire::DataReply>().data == "lost");
+}
+
+TEST_CASE("a reconnect that the leader has no room to record is closed, not expired", "[core][ensemble][session]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& leader = ensemble[ensemble.leader()];
+    auto& follower = ensemble[ensemble.follower()];
+    const auto first = leader.connect();
+    leader.set_log_room(0);
+    const auto refused = follower.reattach(first);
+    CHECK(follower.closed(refused));
+    CHECK(follower.pending(refused) == 0);
+    CHECK_FALSE(leader.closed(first));
+    leader.set_log_room(kUnlimitedRoom);
+    CHECK(follower.reattach(first).id == first.id);
+}
+
+TEST_CASE("Z-84: a write after which the link breaks each time costs only its client", "[core][ensemble][failover]") {
+    auto options = default_options();
+    options.packet_bytes_max = 1000;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    auto& follower = ensemble[at];
+    const auto careless = follower.connect(), other = follower.connect();
+    const auto lookings = follower.core().status().counters.lookings;
+    ensemble.delay(at, lead, true);
+    follower.ask(careless, 1, OpCode::kCreate, Server::create_request("/large", {}, std::string(2000, 'x')));
+    follower.ask(other, 1, OpCode::kCreate, Server::create_request("/small"));
+    ensemble.delay(at, lead, false);
+    ensemble.pass(1s);
+    CHECK(follower.closed(careless));
+    CHECK(follower.core().status().counters.lookings - lookings == options.sends_max);
+    REQUIRE_FALSE(follower.closed(other));
+    CHECK(follower.next(other).header.error == ErrorCode::kOk);
+}
+
+}  // namespace
+}  // namespace zabd::core::test

@@ -1,0 +1,120 @@
+// A member under a ZooKeeper 3.9 leader, with writes that the leader cannot parse.
+#include "tests/catch.hpp"
+#include "tests/unit/core/server.hpp"
+#include "wire/packet_splitter.hpp"
+
+namespace zabd::core::test {
+namespace {
+
+using wire::ErrorCode;
+using wire::OpCode;
+using wire::PacketType;
+
+/// Server 1 of three, up to date under server 2, which the test plays. One client has a session.
+class UnderZooKeeper {
+public:
+    UnderZooKeeper() {
+        for (const auto& [from, state] :
+             {std::pair(2, wire::PeerState::kLeading), std::pair(3, wire::PeerState::kFollowing)}) {
+            const auto vote =
+                wire::encoded_notification({.state = state, .leader = 2, .zxid = 0, .round = 1, .epoch = 1});
+            server.step(ElectionFrame{ServerId(from), vote});
+        }
+        server.step(PeerOpened{kLeaderLink, true});
+        say(PacketType::kLeaderInfo, Zxid::of(1, 0), encoded_info(wire::LeaderInfo{}));
+        say(PacketType::kDiff, Zxid{});
+        say(PacketType::kNewLeader, Zxid::of(1, 0));
+        say(PacketType::kUpToDate, kZxidUnknown);
+        client = server.connect();
+        client.id = wire::decode_request(sent.back().data.view())->session;
+        commit(0, Zxid::of(1, 1), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
+        REQUIRE(server.connect_reply(client.connection));
+    }
+
+    void propose(Xid xid, Zxid zxid, OpCode type, const std::string& body) {
+        const wire::TxnHeader header{.session = client.id, .xid = xid, .zxid = zxid, .time_ms = 0, .type = type};
+        say(PacketType::kProposal, zxid, Bytes::copy_of(wire::encoded(header) + body));
+    }
+    void commit(Xid xid, Zxid zxid, OpCode type, const std::string& body) {
+        propose(xid, zxid, type, body);
+        say(PacketType::kCommit, zxid);
+    }
+
+    std::vector<wire::QuorumPacket> sent;  // to the leader
+
+private:
+    static constexpr LinkId kLeaderLink{1};
+
+    static Options options() {
+        auto options = default_options();
+        options.membership = zab::Membership({ServerId{1}, ServerId{2}, ServerId{3}});
+        return options;
+    }
+    void say(PacketType type, Zxid zxid, Bytes data = {}) {
+        std::string bytes;
+        wire::encode(bytes, wire::QuorumPacket{type, zxid, std::move(data)});
+        server.step(PeerBytes{kLeaderLink, bytes});
+    }
+    void listen(Output& output, const std::string& bytes) {
+        const auto* send = std::get_if<SendToPeer>(&output);
+        if (send) splitter_.feed(std::string_view(bytes).substr(send->begin, send->size));
+        while (auto packet = splitter_.next()) sent.push_back(std::move(*packet));
+    }
+
+    wire::PacketSplitter splitter_{1 << 20};
+
+public:
+    Server server{
+        options(),
+        {Instant(Millis(1000)), WallTime{}},
+        {.elsewhere = [this](Output& output, const std::string& bytes) { listen(output, bytes); }, .stepped = {}}};
+    Server::Session client;
+};
+
+TEST_CASE("an error that repeats the last zxid is answered in its turn, and not logged", "[core][ensemble][mixed]") {
+    UnderZooKeeper member;
+    auto& server = member.server;
+    for (const Xid xid : {1, 2, 3}) server.ask(member.client, xid, OpCode::kDelete, wire::VersionedRequest{"/x", -1});
+    member.commit(1, Zxid::of(1, 2), OpCode::kError, wire::encoded(ErrorCode::kNoNode));
+    member.sent.clear();
+    member.propose(2, Zxid::of(1, 2), OpCode::kError, wire::encoded(ErrorCode::kMarshallingError));
+    REQUIRE(member.sent.size() == 1);
+    CHECK(std::pair(member.sent[0].type, member.sent[0].zxid) == std::pair(PacketType::kAck, Zxid::of(1, 2)));
+    member.commit(3, Zxid::of(1, 3), OpCode::kError, wire::encoded(ErrorCode::kNoNode));
+
+    for (const auto error : {ErrorCode::kNoNode, ErrorCode::kMarshallingError, ErrorCode::kNoNode})
+        CHECK(server.next(member.client).header.error == error);
+    CHECK(server.core().status().serving);
+    CHECK(server.core().status().counters.proposals_received == 3);
+}
+
+TEST_CASE("no other transaction may repeat a zxid, and no error an earlier one", "[core][ensemble][mixed]") {
+    UnderZooKeeper member;
+    member.commit(1, Zxid::of(1, 2), OpCode::kError, wire::encoded(ErrorCode::kNoNode));
+    SECTION("another transaction") {
+        member.propose(0, Zxid::of(1, 2), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
+    }
+    SECTION("an earlier zxid") { member.propose(2, Zxid::of(1, 1), OpCode::kError, wire::encoded(ErrorCode::kNoNode)); }
+    CHECK_FALSE(member.server.core().status().serving);
+}
+
+TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensemble][mixed]") {
+    UnderZooKeeper member;
+    member.sent.clear();
+    const auto ask = [&](OpCode op, const std::string& body) {
+        member.server.send(member.client.connection, wire::encoded(wire::RequestHeader{1, op}) + body);
+    };
+    SECTION("a multi whose create has no ACL") {
+        ask(OpCode::kMulti, wire::encoded(wire::MultiHeader{OpCode::kCreate, false, ErrorCode::kSystemError}) +
+                                wire::encoded(wire::CreateRequest{"/x", "", std::nullopt, {}}) +
+                                wire::encoded(wire::kMultiEnd));
+    }
+    SECTION("a request that is cut short") {
+        ask(GENERATE(OpCode::kCreate, OpCode::kSetData, OpCode::kMulti, OpCode::kReconfig), "ab");
+    }
+    CHECK(member.sent.empty());
+    CHECK(member.server.next(member.client).header.error == ErrorCode::kMarshallingError);
+}
+
+}  // namespace
+}  // namespace zabd::core::test

@@ -1,0 +1,57 @@
+// Which voters still stand behind a server that was elected and does not serve yet.
+//
+// Why       an election ends at each voter by itself, from votes that may be out of date. So a winner may wait for voters
+//           that have begun the next round or follow another server, and a voter for a winner that never took itself for
+//           one. Until they are connected, both ask the others, and give up after a second instead of init_limit.
+// Counting  a zabd server counts if it has lately said that it follows that server, or leads. A ZooKeeper server does not
+//           answer, so its vote in the deciding round counts until it says something else.
+// Effects   none. Time is an argument.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/events.hpp"
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+namespace zabd::zab {
+
+class Backing {
+public:
+    static constexpr Millis kAskEvery{200};
+
+    /// `patience`: how long an answer counts, and how long the first one may take.
+    explicit Backing(Millis patience) : patience_(patience) {}
+
+    /// What another server says about itself, at any time.
+    void on(Instant now, const ElectionMessage& message);
+    /// Our election has ended.
+    void begin(Instant now, ServerId winner, std::int64_t round);
+
+    /// Whether to ask now. True at most every kAskEvery.
+    [[nodiscard]] bool asks(Instant now);
+    /// The others have had the time to answer.
+    [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > patience_; }
+    [[nodiscard]] std::set<ServerId> backers(Instant now) const;
+    /// By its last message.
+    [[nodiscard]] bool is_zabd(ServerId server) const;
+
+private:
+    struct Said {
+        Instant at{};
+        bool zabd = false;
+        bool decided = false;  // it follows or leads
+        std::int64_t leader = 0;
+        std::int64_t round = 0;
+    };
+    Millis patience_;
+    std::map<ServerId, Said> said_;
+    ServerId winner_{};
+    std::int64_t round_ = 0;
+    Instant begun_at_{};
+    Instant ask_at_{};
+};
+
+}  // namespace zabd::zab

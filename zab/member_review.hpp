@@ -1,0 +1,68 @@
+// What members tell each other of their states, and what one concludes about its own (docs/zab.md).
+//
+// Old copy  What a member has applied is committed and on its disk, so it never has less again. If it starts with less
+//           than another member remembers of it, its directory was set back, and it may have lost transactions that it
+//           acknowledged (hazard Z-15).
+// Odd one   A member whose digest differs from that of a majority, which agrees within itself, has the wrong tree.
+// Effects   none. Time passes in rounds.
+#pragma once
+
+#include "base/ids.hpp"
+#include "wire/member_report.hpp"
+#include "zab/events.hpp"
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace zabd::zab {
+
+/// `start`: the current epoch and the end of the log when this member started.
+[[nodiscard]] bool is_old_copy(const wire::Standing& start, const wire::MemberReport& report);
+
+class MemberReview {
+public:
+    static constexpr int kFreshRounds = 4;     // an older report does not count
+    static constexpr int kPatienceRounds = 6;  // longer, so that two members with damage hear of each other first
+
+    struct Own {
+        wire::Standing standing{};            // empty while this member does not serve
+        std::vector<DigestSample> digests{};  // ascending; the last one is of the present
+        bool damaged = false;
+        std::set<ServerId> voters{};  // empty: a majority may be no quorum, so nothing is repaired
+    };
+
+    explicit MemberReview(ServerId self) : self_(self) {}
+
+    void on_report(ServerId from, const wire::MemberReport& report);
+    void next_round(Own own);
+    [[nodiscard]] wire::MemberReport report_for(ServerId receiver) const;
+
+    /// How many members had our digest, or another one, at the last zxid that could be compared.
+    [[nodiscard]] std::size_t count(bool agreeing) const;
+    /// The latter, each with that zxid.
+    [[nodiscard]] std::map<ServerId, Zxid> differing() const;
+    /// This member is damaged or the odd one, and a majority without it is well.
+    [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
+
+private:
+    struct Peer {
+        wire::Standing remembered;
+        wire::MemberReport report;
+        int age_rounds = 0;
+        Zxid compared_at;
+        std::optional<bool> agrees;
+    };
+
+    [[nodiscard]] bool serves_with_us(const Peer& peer) const;
+    void compare(Peer& peer, Zxid zxid, std::int64_t digest) const;
+    [[nodiscard]] bool is_majority(bool (*counts)(const Peer&), std::size_t own_votes = 0) const;
+
+    ServerId self_;
+    Own own_;
+    std::map<ServerId, Peer> peers_;
+    int rounds_to_repair_ = kPatienceRounds;
+};
+
+}  // namespace zabd::zab
