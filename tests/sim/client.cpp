@@ -101,7 +101,9 @@ void Client::lose(std::string_view why) {
     stage_.trace.event("client {} is away: {}", id_, why);
     tell([&](Checker& checker) { checker.on_client_disconnected(id_); });
     const auto lost = std::ranges::find_if(asked_, [](const Waiting& one) { return is_write(one.request.op); });
-    if (lost != asked_.end() && lost->request.op != OpCode::kCloseSession && stage_.random.coin()) {
+    locker_.on_connection_lost();
+    if (lost != asked_.end() && lost->request.op != OpCode::kCloseSession && lost->request.path != Locker::kPath &&
+        stage_.random.coin()) {
         again_ = lost->request;
         stage_.faults.add(Fault::kResent);
     }
@@ -123,6 +125,7 @@ void Client::forget_session() {
     session_ = SessionId::kNone;
     password_ = {};
     watches_.clear();
+    locker_ = {};
     timeout_ms_ = options_.timeout_ms;
     tell([&](Checker& checker) { checker.on_client_lost_session(id_); });
 }
@@ -166,8 +169,10 @@ void Client::think() {
     });
     if (closing_ || resting_ || asked_.size() >= options_.pipeline_max) return;
     const bool wanders = servers_.size() > 1 && !options_.pinned && !probing_ && phase_ == Phase::kOpen;
-    if (wanders && stage_.random.per_mille(kWanders)) return lose("it moves on");
-    ask(probing_ ? Workload::probe() : workload_.next());
+    if (wanders && stage_.random.per_mille(kWanders)) return move_on();
+    if (probing_) return ask(Workload::probe());
+    const auto about_lock = stage_.random.per_mille(options_.mix.locks) ? locker_.next(stage_.random) : std::nullopt;
+    ask(about_lock ? *about_lock : workload_.next());
 }
 
 void Client::ask_if_open(const ClientRequest& request) {
@@ -238,6 +243,7 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
 }
 
 void Client::learn(const ClientRequest& asked, ErrorCode error, std::string_view body) {
+    if (asked.path == Locker::kPath) return locker_.on_reply(session_, asked.op, error, body);
     watches_.learn(asked, error);
     if (error != ErrorCode::kOk) return;
     switch (asked.op) {

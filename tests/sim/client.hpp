@@ -5,6 +5,7 @@
 
 #include "tests/sim/client_protocol.hpp"
 #include "tests/sim/link.hpp"
+#include "tests/sim/locker.hpp"
 #include "tests/sim/oracle.hpp"
 #include "tests/sim/workload.hpp"
 #include "wire/frame.hpp"
@@ -35,6 +36,8 @@ public:
     /// The client gives up its session without closing it, and then opens a new one. `silently`: its connection is not
     /// closed either.
     void abandon(bool silently);
+    /// Leaves its server, and keeps its session.
+    void move_on() { lose("it moves on"); }
     /// Makes closing the session its next request.
     void close_session();
 
@@ -93,6 +96,7 @@ private:
     Checkers& checkers_;
     Link link_;
     Workload workload_;
+    Locker locker_;
 
     Phase phase_ = Phase::kAway;
     std::uint64_t attempt_ = 0;

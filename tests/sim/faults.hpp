@@ -1,4 +1,4 @@
-// The 32 kinds of faults that the simulator injects, with counters, and with the minimum number of times that each must
+// The kinds of faults that the simulator injects, with counters, and with the minimum number of times that each must
 // occur.
 #pragma once
 
@@ -23,6 +23,9 @@ enum class Fault : std::uint8_t {
     kMajorityCut,
     kHalfOpen,
     kResetMidFrame,
+    kCutFromPeers,
+    kCutFromClients,
+    kPortBlocked,
     // process
     kKill,
     kKillAll,
@@ -39,6 +42,7 @@ enum class Fault : std::uint8_t {
     kReadError,
     kDiskFull,
     kSlowSync,
+    kHungDisk,
     kBitFlip,
     kWrongBlock,
     // time
@@ -47,10 +51,11 @@ enum class Fault : std::uint8_t {
     // client and operator
     kResent,
     kReconnectStorm,
+    kPoison,
     kReconfiguration,
 };
 
-inline constexpr std::size_t kFaultKinds = 32;
+inline constexpr std::size_t kFaultKinds = 37;
 static_assert(static_cast<std::size_t>(Fault::kReconfiguration) + 1 == kFaultKinds);
 
 struct FaultKind {

@@ -57,8 +57,33 @@ void Nemesis::act() {
     if (action >= Action::kKillAll && action < Action::kDelay) return act_on_all(action);
     if (action >= Action::kDelay && action != Action::kDamage) return act_on_client(action);
     auto* target = world_.servers()[stage_.random.below(world_.servers().size())].get();
-    if (auto* leader = world_.leader(); leader && stage_.random.coin()) target = leader;
+    auto* leader = world_.leader();
+    if (leader && stage_.random.coin()) target = leader;
+    // An election is too short for faults that come by themselves.
+    if (target == leader && stage_.random.per_mille(300))
+        act_after(stage_.random.mostly_short(Duration(0), seconds(1)));
     act_on(*target, action);
+}
+
+Duration Nemesis::length(Duration low, Duration high) {
+    auto& random = stage_.random;
+    if (random.coin()) return random.mostly_short(low, high);
+    const auto& options = world_.servers().front()->options();
+    const auto session =
+        std::clamp(Millis(random.coin() ? 4000 : 10'000), options.session_timeout_min, options.session_timeout_max);
+    const auto sync_limit = options.tick * options.sync_limit;
+    const Duration timeouts[] = {options.silence,
+                                 2 * options.silence,
+                                 options.hold_max,
+                                 options.silence + options.hold_max,
+                                 sync_limit,
+                                 sync_limit + options.hold_max,
+                                 options.tick * options.init_limit,
+                                 session / 2,
+                                 session * 2 / 3,
+                                 session};
+    const auto timeout = random.pick(timeouts);
+    return random.between(timeout * 3 / 4, timeout * 5 / 4);
 }
 
 void Nemesis::act_on(Server& server, Action action) {
@@ -69,16 +94,14 @@ void Nemesis::act_on(Server& server, Action action) {
         case Action::kKill:
             faults.add(Fault::kKill);
             server.kill();
-            return world_.restart(server, random.mostly_short(kDownMin, kDownMax));
+            return world_.restart(server, length(kDownMin, kDownMax));
         case Action::kCutPower:
             faults.add(Fault::kKill);
             server.cut_power();
-            return world_.restart(server, random.mostly_short(kDownMin, kDownMax));
+            return world_.restart(server, length(kDownMin, kDownMax));
         case Action::kCutPowerSoon: return server.disk().cut_after(random.below(30));
         case Action::kStop: return server.stop([this, &server] { world_.restart(server, seconds(1)); });
-        case Action::kPause:
-            faults.add(Fault::kPause);
-            return server.pause(random.mostly_short(milliseconds(50), minutes(2)));
+        case Action::kPause: faults.add(Fault::kPause); return server.pause(length(milliseconds(50), minutes(2)));
         case Action::kSlowCpu: {
             faults.add(Fault::kSlowCpu);
             const auto time = random.between(seconds(1), seconds(20));
@@ -95,6 +118,9 @@ void Nemesis::act_on(Server& server, Action action) {
         }
         case Action::kFailSync: ++syncs_to_fail_; return;
         case Action::kFillDisk: return fill(server);
+        case Action::kHangDisk: return hang_disk(server);
+        case Action::kCutFromPeers: return cut_from_peers(server);
+        case Action::kCutFromClients: return cut_from_clients(server);
         case Action::kDamage: return damage(server);
         case Action::kEmptyDisk: return empty_disk(server);
         case Action::kOldImage: return put_old_image_back(server);
@@ -111,6 +137,10 @@ void Nemesis::act_on_all(Action action) {
         case Action::kCutPowerOfAll: return kill_all(true);
         case Action::kRollingRestart: stage_.faults.add(Fault::kReconfiguration); return restart_in_turn(0);
         case Action::kPartition: return partition();
+        case Action::kPoison: return poison();
+        case Action::kBlockPorts:
+            stage_.faults.add(Fault::kPortBlocked);
+            return world_.mesh().block_quorum_ports(length(milliseconds(200), seconds(20)));
         default: break;
     }
     const auto& servers = world_.servers();
@@ -151,7 +181,7 @@ void Nemesis::partition() {
     auto cuts = cuts_of(shape, ids, leader ? leader->id() : random.pick(std::span(ids)), random);
     stage_.faults.add(fault_of(shape));
     const auto spread = random.coin() ? Duration(0) : random.mostly_short(milliseconds(10), seconds(5));
-    const auto time = random.mostly_short(milliseconds(200), seconds(40));
+    const auto time = length(milliseconds(200), seconds(40));
     for (const auto& [from, to] : cuts) {
         stage_.trace.event("the path from {} to {} is to be cut", number(from), number(to));
         stage_.queue.after(random.between(Duration(0), spread), [this, one = from, other = to] {
@@ -160,6 +190,42 @@ void Nemesis::partition() {
         const auto mended = spread + time + random.between(Duration(0), spread);
         stage_.queue.after(mended, [this, one = from, other = to] { world_.mesh().mend(one, other); });
     }
+}
+
+/// Its clients may follow soon, with requests that it has just received.
+void Nemesis::cut_from_peers(Server& server) {
+    auto& random = stage_.random;
+    stage_.faults.add(Fault::kCutFromPeers);
+    const auto time = length(milliseconds(200), seconds(40));
+    stage_.trace.event("server {} is cut from its peers for {} ms", number(server.id()), time.count() / 1000);
+    for (const auto& peer : world_.servers()) {
+        if (peer.get() == &server) continue;
+        for (const auto& cut : {Cut{server.id(), peer->id()}, Cut{peer->id(), server.id()}}) {
+            world_.mesh().cut(cut.first, cut.second);
+            stage_.queue.after(time, [this, cut] { world_.mesh().mend(cut.first, cut.second); });
+        }
+    }
+    if (random.coin()) return;
+    stage_.queue.after(random.between(Duration(0), std::min<Duration>(time, seconds(2))), [this, &server] {
+        if (!healed_) cut_from_clients(server);
+    });
+}
+
+/// The server learns nothing of it. Some clients do, and move at once.
+void Nemesis::cut_from_clients(const Server& server) {
+    stage_.faults.add(Fault::kCutFromClients);
+    stage_.trace.event("server {} is cut from its clients", number(server.id()));
+    for (auto& client : world_.clients()) {
+        if (!client->link().leads_to(server) || !client->link().connected()) continue;
+        client->link().cut(Link::Cut::kBoth);
+        if (stage_.random.coin()) client->move_on();
+    }
+}
+
+void Nemesis::poison() {
+    stage_.faults.add(Fault::kPoison);
+    auto& client = *world_.clients()[stage_.random.below(world_.clients().size())];
+    client.ask_if_open(Workload::poison());
 }
 
 void Nemesis::kill_all(bool power) {
@@ -283,8 +349,17 @@ void Nemesis::fill(Server& server) {
     stage_.faults.add(Fault::kDiskFull);
     auto& disk = server.disk();
     disk.capacity = disk.used_bytes() + stage_.random.below(40'000);
-    stage_.queue.after(stage_.random.mostly_short(seconds(1), minutes(2)),
-                       [&disk] { disk.capacity = std::numeric_limits<std::uint64_t>::max(); });
+    const auto time = length(seconds(1), minutes(2));
+    server.note_trouble(time + seconds(1));  // until it tries again
+    stage_.queue.after(time, [&disk] { disk.capacity = std::numeric_limits<std::uint64_t>::max(); });
+}
+
+void Nemesis::hang_disk(Server& server) {
+    stage_.faults.add(Fault::kHungDisk);
+    const auto time = length(seconds(1), minutes(2));
+    stage_.trace.event("the disk of server {} hangs for {} ms", number(server.id()), time.count() / 1000);
+    server.hold_disk(Server::DiskHold::kAll);
+    stage_.queue.after(time, [&server] { server.hold_disk(Server::DiskHold::kNone); });
 }
 
 void Nemesis::damage(Server& server) {
@@ -325,7 +400,10 @@ void Nemesis::before_start(Server& server) {
 void Nemesis::heal() {
     healed_ = true;
     syncs_to_fail_ = reads_to_fail_ = 0;
-    for (auto& server : world_.servers()) server->heal();
+    for (auto& server : world_.servers()) {
+        server->hold_disk(Server::DiskHold::kNone);
+        server->heal();
+    }
     for (auto& client : world_.clients()) client->link().heal();
 }
 

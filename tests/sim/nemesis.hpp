@@ -1,6 +1,7 @@
 // The nemesis: injects faults at random times and ends them again. Which kinds, and how often, differs from seed to
 // seed, because rare faults meet states that frequent faults would never let arise.
 //
+// Lengths   half of the faults last about as long as one of the servers' timeouts, where a little more or less matters.
 // Disks     of an ensemble are lost or damaged only for a minority of the voters. A disk is lost again only after a
 //           leader has restored its history; otherwise no server could promise anything. A disk is set back to an older
 //           image only while all other disks hold what it held. Then no new fault begins until that server has caught
@@ -45,8 +46,11 @@ private:
         kSlowSyncs,
         kFailSync,
         kFillDisk,
+        kHangDisk,
         kEmptyDisk,
         kOldImage,
+        kCutFromPeers,
+        kCutFromClients,
         // of the whole ensemble
         kKillAll,
         kCutPowerOfAll,
@@ -57,6 +61,8 @@ private:
         kNarrow,
         kSilence,
         kResetPeers,
+        kBlockPorts,
+        kPoison,
         // of a client
         kDelay,
         kClog,
@@ -76,6 +82,12 @@ private:
     void act_on_all(Action action);
     void act_between(ServerId one, ServerId other, Action action);
     void partition();
+    void cut_from_peers(Server& server);
+    void cut_from_clients(const Server& server);
+    void hang_disk(Server& server);
+    void poison();
+    /// Of a fault: mostly short within these bounds, or near a timeout.
+    [[nodiscard]] Duration length(Duration low, Duration high);
     void kill_all(bool power);
     void restart_in_turn(std::size_t next);
     void empty_disk(Server& server);

@@ -1,5 +1,6 @@
 #include "tests/sim/packet_tap.hpp"
 
+#include "tests/sim/workload.hpp"
 #include "wire/jute.hpp"
 #include "wire/opcodes.hpp"
 #include "zab/configuration.hpp"
@@ -37,6 +38,12 @@ bool one_session(const QuorumPacket& one, const QuorumPacket& other) {
            second->op != OpCode::kSync;
 }
 
+bool is_poison(const QuorumPacket& packet) {
+    static const auto poison = Workload::poison();
+    return packet.type == PacketType::kRequest && asks_for(packet, poison.op) &&
+           packet.data.view().ends_with(poison.body);
+}
+
 QuorumPacket expiry_of(SessionId session) {
     return {.type = PacketType::kRequest,
             .zxid = kZxidUnknown,
@@ -52,7 +59,9 @@ PacketTap::Passed PacketTap::pass(std::string_view bytes, Planted planted, Rando
     while (auto packet = splitter_.next()) {
         see(*packet);
         if (packet->type == PacketType::kNewLeader) new_leader_sent_ = true;
+        if (packet->type == PacketType::kAck) acknowledged_ = true;
         if (packet->type == PacketType::kUpToDate) up_to_date_ = true;
+        if (is_poison(*packet)) packet->type = PacketType::kCommit;  // for which a leader closes the link
         plant(std::move(*packet), planted, random, passed);
     }
     return passed;
@@ -153,6 +162,21 @@ void PacketTap::plant_in_requests(QuorumPacket packet, Bug bug, Random& random, 
             }
             break;
         case Bug::kSyncBeforeCommits: return put_behind_sync(std::move(packet), out);
+        case Bug::kAttachmentUnrecorded:
+            if (const auto asked =
+                    type == PacketType::kRevalidate ? wire::decode_revalidation(packet.data.view()) : std::nullopt;
+                asked && asked->claim) {
+                packet.data = wire::encoded_revalidation({asked->touch, wire::Revalidation::Claim{.resumes = true}});
+            }
+            break;
+        case Bug::kEchoesFaked:
+            if (const auto own =
+                    type == PacketType::kAlive ? wire::decoded<wire::Alive>(packet.data.view()) : std::nullopt;
+                own && acknowledged_) {
+                const wire::Alive echo{.clock_ms = own->echo_ms, .echoes = true, .echo_ms = own->clock_ms};
+                wire::encode(out.heard, {.type = type, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded(echo))});
+            }
+            break;
         case Bug::kTouchesDropped:
             if (type == PacketType::kPing) packet.data = {};
             break;

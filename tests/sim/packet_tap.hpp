@@ -33,6 +33,7 @@ private:
     void put_behind_sync(wire::QuorumPacket packet, Passed& out);
 
     wire::PacketSplitter splitter_{std::size_t{64} << 20};
+    bool acknowledged_ = false;  // this end is a learner, and has got past any snapshot
     // The state of the learner at the other end, if there is one.
     bool new_leader_sent_ = false;
     bool up_to_date_ = false;

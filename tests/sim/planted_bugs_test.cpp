@@ -140,6 +140,11 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kTouchesDropped, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kExpiredByFollower, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kWatchesSetAnew, 30, {"I-WATCH"}, "Z-73", 3},
+        {Bug::kAttachmentUnrecorded, 100, {"I-ORDER", "I-LOCK"}, "Z-66", 3},
+        {Bug::kEchoesFaked, 400, {"I-BELIEF", "I-LOCK"}, "Z-81", 3},
+        {Bug::kElectedWaits, 40, {"I-SOON"}, "Z-82", 3},
+        {Bug::kObserverPatient, 400, {"I-STUCK"}, "Z-83", 3},
+        {Bug::kSentWithoutEnd, 100, {"I-STUCK"}, "Z-84", 3},
     }));
     expect_found(c);
 }

@@ -33,6 +33,10 @@ ClientRequest Workload::probe() {
     return request(OpCode::kSetData, "/", wire::SetDataRequest{.path = "/", .data = "probe"});
 }
 
+ClientRequest Workload::poison() {
+    return request(OpCode::kSetData, "/poison", wire::SetDataRequest{.path = "/poison", .data = ""});
+}
+
 void Workload::learn_path(std::string path) {
     if (learnt_.size() < kLearntMax) {
         learnt_.push_back(std::move(path));

@@ -26,6 +26,7 @@ struct Mix {
     std::uint64_t writes = 30;
     std::uint64_t multis = 4;
     std::uint64_t watches = 300;  // reads in a thousand that set a watch
+    std::uint64_t locks = 0;      // requests in a thousand that are about the lock (locker.hpp)
     std::uint64_t data_bytes_max = 200;
     bool open_acls = false;  // all permit everything
 };
@@ -37,6 +38,8 @@ public:
     ClientRequest next();
     /// A write that succeeds in every state.
     static ClientRequest probe();
+    /// A write that no leader can read: it closes the link on which a learner forwards it.
+    static ClientRequest poison();
 
     /// What replies have shown: the name of a sequential node, and versions of nodes.
     void learn_path(std::string path);

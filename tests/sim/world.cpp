@@ -24,6 +24,15 @@ std::int64_t drawn(Random& random, std::initializer_list<std::int64_t> among) {
     return *(among.begin() + random.below(among.size()));
 }
 
+void set_default_times(core::Options& options) {
+    const core::Options defaults;
+    for (const auto time : {&core::Options::tick, &core::Options::session_timeout_min,
+                            &core::Options::session_timeout_max, &core::Options::hold_max})
+        options.*time = defaults.*time;
+    options.init_limit = defaults.init_limit;
+    options.sync_limit = defaults.sync_limit;
+}
+
 ServerOptions drawn_server(Random& random) {
     ServerOptions options;
     auto& core = options.core;
@@ -56,6 +65,7 @@ ServerOptions drawn_server(Random& random) {
     core.sync_limit = static_cast<int>(drawn(random, {3, 5}));
     core.hold_max = Millis(drawn(random, {100, 2000, 10'000}));
     core.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
+    if (random.per_mille(250)) set_default_times(core);
     return options;
 }
 
@@ -75,6 +85,7 @@ ClientOptions drawn_client(Random& random, Duration course) {
     options.mix.watches = static_cast<std::uint64_t>(drawn(random, {0, 300, 800}));
     options.mix.writes = static_cast<std::uint64_t>(drawn(random, {5, 30, 100}));
     options.mix.data_bytes_max = static_cast<std::uint64_t>(drawn(random, {50, 200, 3000}));
+    options.mix.locks = static_cast<std::uint64_t>(drawn(random, {0, 100, 500}));
     return options;
 }
 
@@ -115,7 +126,7 @@ void World::make_servers(std::size_t voters) {
         options.core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", number(id), 2888 + number(id));
     options.core.config_text += "version=0";
 
-    checkers_ = checkers_of_world(stage_.queue, options.core.tick);
+    checkers_ = checkers_of_world(stage_, options.core.tick);
     wire::EnsembleLines first_members;
     if (options_.reconfigures) {
         options.core.reconfig_enabled = true;
@@ -145,6 +156,7 @@ void World::make_servers(std::size_t voters) {
 void World::run() {
     for (auto& client : clients_) client->start();
     look_now_and_then();
+    if (ensemble() && !operator_) liveness_.start();
     begin();
     if (options_.faults) nemesis_->start();
     if (operator_ && !options_.faults) nemesis_->heal();

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "tests/sim/client.hpp"
+#include "tests/sim/liveness.hpp"
 #include "tests/sim/nemesis.hpp"
 #include "tests/sim/operator.hpp"
 #include "tests/sim/server.hpp"
@@ -93,6 +94,7 @@ private:
     Mesh mesh_;
     std::vector<std::unique_ptr<Server>> servers_;
     std::vector<std::unique_ptr<Client>> clients_;
+    Liveness liveness_{stage_, servers_, mesh_};
     std::unique_ptr<Nemesis> nemesis_;
     std::unique_ptr<Operator> operator_;
     Duration course_{0};

@@ -61,7 +61,7 @@ void Scene::set_up(const Setup& setup) {
     }
     core.log_reserve_bytes = options.store.segment_bytes / 4;
 
-    checkers_ = checkers_of_world(stage_.queue, core.tick);
+    checkers_ = checkers_of_world(stage_, core.tick);
     checkers_.push_back(std::make_unique<Listener>(
         [this](ServerId from, ServerId to, const wire::QuorumPacket& packet) { on_packet(from, to, packet); }));
     for (std::size_t n = 1; n <= setup.voters + setup.observers; ++n) {

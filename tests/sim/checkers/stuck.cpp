@@ -1,0 +1,27 @@
+#include "tests/sim/checkers/stuck.hpp"
+
+#include <fmt/format.h>
+
+namespace zabd::sim {
+
+void StuckChecker::on_batch_end(const BatchEnd& end, const Model&) {
+    const bool progress = std::exchange(durable_, end.disk.log_durable) != end.disk.log_durable;
+    const bool member = end.status.state != core::ServerState::kStandalone;
+    if (progress || !member || !end.status.serving || durable_ >= end.status.zxid_proposed)
+        return stalled_since_.reset();
+    if (!stalled_since_) stalled_since_ = end.now.monotonic;
+    if (const auto stalled = end.now.monotonic - *stalled_since_; stalled > 2 * sync_limit_ + Millis(1000))
+        violated("I-STUCK", fmt::format("server {} serves, and its disk has taken no record for {} ms",
+                                        number(end.server), stalled.count()));
+}
+
+void StuckChecker::on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) {
+    constexpr int kTimesMax = 50;  // a write that waits behind others that break the link is sent with each of them
+    if (packet.type != wire::PacketType::kRequest) return;
+    const auto request = wire::decode_request(packet.data.view());
+    if (request->op != wire::OpCode::kSync && ++forwarded_[{request->session, request->xid}] > kTimesMax)
+        violated("I-STUCK", fmt::format("server {} sends xid {} of session {:#x} more than {} times", number(server),
+                                        request->xid, number(request->session), kTimesMax));
+}
+
+}  // namespace zabd::sim

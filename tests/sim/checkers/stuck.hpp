@@ -1,0 +1,29 @@
+// I-STUCK: a server does not go on for ever with what cannot work.
+//   1. A member whose disk takes no more records stops serving: after syncLimit, and at the latest after twice that.
+//   2. A learner sends one write to its leader a few times at most.
+#pragma once
+
+#include "tests/sim/checkers/checker.hpp"
+
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace zabd::sim {
+
+class StuckChecker final : public Checker {
+public:
+    explicit StuckChecker(const core::Options& options) : sync_limit_(options.tick * options.sync_limit) {}
+
+    void on_batch_end(const BatchEnd& end, const Model& model) override;
+    void on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) override;
+    void on_down(ServerId) override { stalled_since_.reset(); }
+
+private:
+    const Millis sync_limit_;
+    Zxid durable_;
+    std::optional<Instant> stalled_since_;  // by the server's clock
+    std::map<std::pair<SessionId, Xid>, int> forwarded_;
+};
+
+}  // namespace zabd::sim

@@ -1,0 +1,80 @@
+#include "tests/sim/liveness.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::sim {
+namespace {
+
+constexpr Duration kLookEvery = milliseconds(100);
+
+bool serves_in(const Server& server, const std::vector<const Server*>& group) {
+    const auto status = server.status();
+    return status.serving && std::ranges::any_of(group, [&](const Server* leader) {
+               return leader->id() == status.leader && leader->status().serving;
+           });
+}
+
+}  // namespace
+
+void Liveness::start() {
+    stage_.queue.after(kLookEvery, [this] { start(); });
+    look();
+}
+
+void Liveness::look() {
+    if (auto group = judged_group(); group != group_) {
+        group_ = std::move(group);
+        waits_since_.clear();
+    }
+    for (const auto* server : group_) {
+        if (serves_in(*server, group_)) {
+            waits_since_.erase(server->id());
+            continue;
+        }
+        const auto since = waits_since_.try_emplace(server->id(), stage_.queue.now()).first->second;
+        if (stage_.queue.now() - since >= kBound)
+            violated("I-SOON", fmt::format("server {} can reach a quorum, and has not served since {} ms",
+                                           number(server->id()), since.count() / 1000));
+    }
+}
+
+Liveness::Group Liveness::judged_group() const {
+    for (const auto& first : servers_) {
+        if (!well(*first)) continue;
+        Group group;
+        for (const auto& server : servers_)
+            if (server == first || (well(*server) && reach(*first, *server))) group.push_back(server.get());
+        if (is_judged(group)) return group;
+    }
+    return {};
+}
+
+bool Liveness::is_judged(const Group& group) const {
+    std::set<ServerId> ids;
+    for (const auto* server : group) ids.insert(server->id());
+    if (!group.front()->core().members().committed().membership.has_quorum(ids)) return false;
+    return std::ranges::all_of(servers_, [&](const auto& other) {
+        const bool inside = ids.contains(other->id());
+        if (!inside && (!other->votes() || !other->up() || other->paused())) return true;
+        return std::ranges::all_of(group, [&](const Server* one) {
+            if (inside) return one == other.get() || reach(*one, *other);
+            return mesh_.is_cut(one->id(), other->id()) && mesh_.is_cut(other->id(), one->id());
+        });
+    });
+}
+
+/// A fault must be over for one look at least, so that the shortest ones change the group too.
+bool Liveness::well(const Server& server) const {
+    return server.accepts() && server.hard_state().has_history &&
+           server.troubled_until() + kLookEvery < stage_.queue.now();
+}
+
+bool Liveness::reach(const Server& one, const Server& other) const {
+    const auto before = stage_.queue.now() - kLookEvery;
+    return mesh_.clear_since(one.id(), other.id(), before) && mesh_.clear_since(other.id(), one.id(), before);
+}
+
+}  // namespace zabd::sim
