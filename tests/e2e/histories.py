@@ -6,10 +6,10 @@
         load.await_answers()
     load.judge()
 
-Each Client is a thread with one session at a time on the servers it was given; when a connection breaks it goes to the
-next, with the same session as long as there is one. judge() holds what all of them saw against one server that does one
-thing after the other (linear.py); on its way each client sees to what a session is promised: answers in the order of
-the requests, no zxid that goes back.
+Each Client is a thread with one session at a time on the servers it was given; when a connection breaks or falls silent
+it goes to the next, with the same session as long as there is one (roaming.py). judge() holds what all of them saw
+against one server that does one thing after the other (linear.py), in the order of each session (session_order.py); on
+its way each client sees to what a session is promised: answers in the order of the requests, no zxid that goes back.
 
 Calls on a node are writes, writes and deletes of a version (compare and set), creates, and reads behind a sync; a few
 are sent together, before the first is answered.
@@ -22,14 +22,15 @@ import threading
 import time
 
 import linear
+import session_order
 import wire
 from linear import BAD_VERSION, EXISTS, NO_NODE, UNKNOWN, Call
+from roaming import Lost, Session
 from wire import Err, Op
 
 KEYS = [f"/k{i}" for i in range(6)]
 PAUSE_SECONDS = 0.01        # between calls: the order of calls that overlap is what makes a judge's work long
 RETRY_SECONDS = 0.02
-ANSWER_SECONDS = 30
 JOIN_SECONDS = 60
 
 ANSWERS = {Err.NODE_EXISTS: EXISTS, Err.NO_NODE: NO_NODE, Err.BAD_VERSION: BAD_VERSION}
@@ -46,12 +47,9 @@ class Client(threading.Thread):
         self.closed = []
         self.sessions = set()
         self.failure = None
-        self._servers = itertools.cycle(servers)
         self._rng = rng
         self._synced = synced
-        self._timeout_ms = timeout_ms
-        self._session = None
-        self._zxid = 0
+        self._session = Session(servers, timeout_ms)
         self._versions = {}
         self._values = (f"{name}.{i}" for i in itertools.count())
         self._stopping = threading.Event()
@@ -66,42 +64,29 @@ class Client(threading.Thread):
     def run(self):
         try:
             while not self._stopping.is_set():
-                self._use(next(self._servers))
+                self._use_next_server()
         except Exception as failure:
             self.failure = failure
 
-    def _use(self, server):
+    def _use_next_server(self):
         try:
-            connection = self._connect(server)
-        except (OSError, wire.ConnectionClosed):
+            self._session.connect()
+        except Lost:
             self._stopping.wait(RETRY_SECONDS)
             return
-        with connection:
-            try:
-                while not self._stopping.is_set():
-                    self._ask_some(connection)
-                    self._stopping.wait(PAUSE_SECONDS * self._rng.random() * 2)
-            except (OSError, wire.ConnectionClosed):
-                self.closed.append(time.monotonic())
-
-    def _connect(self, server):
-        resumed = {"session_id": self._session.session_id, "password": self._session.password} if self._session else {}
-        connection = wire.RawConnection(server.host, server.port, ANSWER_SECONDS)
+        self.sessions.add(self._session.id)
         try:
-            session = connection.connect(timeout_ms=self._timeout_ms, last_zxid=self._zxid, **resumed)
-            if session.timeout_ms <= 0:
-                self._session = None
-                raise wire.ConnectionClosed("session expired")
-        except Exception:
-            connection.close()
-            raise
-        self._session = session
-        self.sessions.add(session.session_id)
-        return connection
+            while not self._stopping.is_set():
+                self._ask_some()
+                self._stopping.wait(PAUSE_SECONDS * self._rng.random() * 2)
+        except Lost:
+            self.closed.append(time.monotonic())
+        finally:
+            self._session.disconnect()
 
     # --- calls ---
 
-    def _ask_some(self, connection):
+    def _ask_some(self):
         """One call, or a few together; all of them are in `calls` afterwards, whatever happens."""
         waiting = []
         try:
@@ -109,12 +94,14 @@ class Client(threading.Thread):
                 key, op, args = self._rng.choice(KEYS), *self._choose()
                 if op in ("set", "delete"):
                     args = (*args, self._rng.choice((-1, self._versions.get(key, 0), self._versions.get(key, 0))))
-                waiting.append((Call(self.name, key, op, args, time.monotonic(), None, UNKNOWN), []))
-                for code, body in requests(key, op, args, self._synced):
-                    waiting[-1][1].append(connection.send(code, body))
+                messages = requests(key, op, args, self._synced)
+                call = Call(self.name, key, op, args, time.monotonic(), None, UNKNOWN, self._session.id)
+                waiting.append((call, messages))
+                for code, body in messages:
+                    self._session.send(code, body)
             while waiting:
-                call, xids = waiting[0]
-                replies = [self._receive(connection, xid) for xid in xids]
+                call, messages = waiting[0]
+                replies = [self._session.receive() for _ in messages]
                 waiting.pop(0)
                 self._keep(call, replies[-1])
         finally:
@@ -124,13 +111,6 @@ class Client(threading.Thread):
     def _choose(self):
         op = self._rng.choices(("read", "set", "create", "delete"), (4, 4, 1, 1))[0]
         return op, (next(self._values),) if op in ("set", "create") else ()
-
-    def _receive(self, connection, xid):
-        reply = connection.receive_reply()
-        assert reply.xid == xid, f"{self.name}: the answer to {reply.xid} came before that to {xid}"
-        assert reply.zxid >= self._zxid, f"{self.name}: zxid {reply.zxid:#x} after {self._zxid:#x}"
-        self._zxid = reply.zxid
-        return reply
 
     def _keep(self, call, reply):
         if reply.err == Err.SYSTEM_ERROR:
@@ -191,8 +171,9 @@ class Load:
     def close(self):
         for client in self.clients.values():
             client.stop()
+        deadline = time.monotonic() + JOIN_SECONDS
         for client in self.clients.values():
-            client.join(JOIN_SECONDS)
+            client.join(deadline - time.monotonic())
         self._ended = True
 
     def __getitem__(self, name):
@@ -214,10 +195,8 @@ class Load:
             assert not client.is_alive(), f"{client.name} still waits for an answer"
             assert client.failure is None, f"{client.name}: {client.failure!r}"
         calls = [call for client in self.clients.values() for call in client.calls] + list(more)
-        if problem := linear.check(calls):
-            for call in sorted((c for c in calls if c.key == problem.key), key=lambda c: c.invoked):
-                print(*call)
-            raise AssertionError(f"not linearizable: {problem}")
+        if problem := session_order.check(calls):
+            raise AssertionError(problem)
 
 
 @contextlib.contextmanager

@@ -8,7 +8,8 @@ asked stands before it. Nodes do not touch each other here, so each is judged al
 linearizable if each object is). The search is Wing and Gong's, with Lowe's memory of what was tried.
 
 The answer of a call whose connection was lost is UNKNOWN: it may take effect at any time after it was asked, or never.
-What the server refused to carry out, such as for a full disk, is no call.
+If it has a `deadline`, it takes effect before that or never. Calls with the same `session` take effect in the order in
+which they were asked. What the server refused to carry out, such as for a full disk, is no call.
 """
 
 import collections
@@ -26,7 +27,8 @@ STEPS_MAX = 1_000_000
 # op: create (value), set (value, version), delete (version), read (); arguments are a tuple.
 # result: create OK or EXISTS; set the new version, NO_NODE or BAD_VERSION; delete OK, NO_NODE or BAD_VERSION;
 #         read (value, version) or NO_NODE. A version of -1 in an argument is any.
-Call = collections.namedtuple("Call", "client key op args invoked returned result")
+Call = collections.namedtuple("Call", "client key op args invoked returned result session deadline",
+                              defaults=(None, FOREVER))
 
 
 class Problem(collections.namedtuple("Problem", "key stuck state")):
@@ -98,6 +100,23 @@ def _with_open_ends(calls):
     return [opened(call) for call in calls]
 
 
+def _earlier_of_session(calls):
+    """For each call, the set of calls that its session asked before it."""
+    so_far, earlier = collections.defaultdict(int), []
+    for number, call in enumerate(calls):
+        earlier.append(so_far[call.session])
+        if call.session is not None:
+            so_far[call.session] |= 1 << number
+    return earlier
+
+
+def _overtaken(calls, earlier, answered):
+    """For each call, the set of unknown calls that cannot take effect after it."""
+    limited = [(number, call.deadline) for number, call in enumerate(calls) if call.deadline != FOREVER]
+    return [before & ~answered | sum(1 << number for number, deadline in limited if deadline < call.invoked)
+            for call, before in zip(calls, earlier)]
+
+
 class _Search:
     """Orders the calls of one node, a prefix at a time: those that may come next were asked before any that is not yet
     in the order was answered. Calls are their numbers by time of asking; sets of them are bits."""
@@ -107,26 +126,25 @@ class _Search:
         self._calls = calls
         self._steps_left = steps_max
         self._answered = sum(1 << i for i, call in enumerate(calls) if call.returned != FOREVER)
+        self._earlier = _earlier_of_session(calls)
+        self._overtaken = _overtaken(calls, self._earlier, self._answered)
         self._node = None
-        self._done = 0              # those that are in the order
+        self._done = 0              # those that are in the order, or unknown and too late for it
         self._first = 0             # all before it are in the order
         self._tried = {}            # (answered ones done, node) -> sets of unknown ones with which this was looked at
         self._best = (0, [], None)  # how long, what could not be next, the node
 
     def run(self):
         """None if there is an order."""
-        way_back = []               # (call, the node before it, those to try instead)
+        way_back = []               # (the state before a call was taken, those to try instead)
         candidates = self._candidates()
         while self._done & self._answered != self._answered:
-            before = self._node
-            taken = self._take_one(candidates)
-            if taken is not None:
-                way_back.append((taken, before, candidates))
+            before = self._node, self._done, self._first
+            if self._take_one(candidates) is not None:
+                way_back.append((before, candidates))
                 candidates = self._candidates()
             elif way_back:
-                call, self._node, candidates = way_back.pop()
-                self._done &= ~(1 << call)
-                self._first = min(self._first, call)
+                (self._node, self._done, self._first), candidates = way_back.pop()
             else:
                 return Problem(self._key, self._best[1], self._best[2])
         return None
@@ -143,8 +161,9 @@ class _Search:
                     continue        # the same as if it never took effect
             elif call.result != result:
                 continue
-            if self._is_new(self._done | 1 << number, node):
-                self._done |= 1 << number
+            done = self._done | 1 << number | self._overtaken[number]
+            if self._is_new(done, node):
+                self._done = done
                 self._node = node
                 return number
         return None
@@ -168,12 +187,14 @@ class _Search:
             call = self._calls[number]
             if call.invoked > answered_first:
                 break
-            if self._done >> number & 1 or (call.result == UNKNOWN and (call.op, call.args) in alike):
+            if self._done >> number & 1 or (call.result == UNKNOWN and (call.op, call.args, call.session) in alike):
+                continue
+            if self._earlier[number] & self._answered & ~self._done:
                 continue
             may.append(number)
             answered_first = min(answered_first, call.returned)
             if call.result == UNKNOWN:
-                alike.add((call.op, call.args))
+                alike.add((call.op, call.args, call.session))
         may = [n for n in may if self._calls[n].invoked <= answered_first]
         may.sort(key=lambda n: self._calls[n].returned, reverse=True)
         length = (self._done & self._answered).bit_count()

@@ -10,6 +10,7 @@ Traffic    RawConnection: one TCP connection, blocking, frames in order. It keep
 import collections
 import enum
 import itertools
+import select
 import socket
 import struct
 
@@ -68,6 +69,7 @@ class Err(enum.IntEnum):
     SESSION_EXPIRED = -112
     INVALID_ACL = -114
     AUTH_FAILED = -115
+    SESSION_MOVED = -118
     NO_WATCHER = -121
     RECONFIG_DISABLED = -123
     QUOTA_EXCEEDED = -125
@@ -426,6 +428,12 @@ class RawConnection:
         xid = next(self._xids) if xid is None else xid
         self.send_frame(header(xid, op) + body)
         return xid
+
+    def readable(self, seconds):
+        """Waits at most so long for a byte or the end of the stream, and takes nothing."""
+        poll = select.poll()
+        poll.register(self.socket, select.POLLIN)
+        return bool(self._received or poll.poll(max(0, seconds) * 1000))
 
     def receive_frame(self):
         size = struct.unpack(">i", self.receive_bytes(4))[0]
