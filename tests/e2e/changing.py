@@ -84,7 +84,7 @@ class ChangingEnsemble(MixedEnsemble):
         hosts = self.hosts(*(number for number, mode in self.modes().items() if mode))
         command = [os.environ["ZABCTL_BINARY"], "--server", hosts, "--auth", f"digest:{SUPER_AUTH.decode()}"]
         done = subprocess.run([*command, *map(str, words)], capture_output=True, text=True, timeout=120)
-        assert done.returncode == code, f"{done.stdout}{done.stderr}\n{self._logs()}"
+        assert done.returncode == code, f"{done.stdout}{done.stderr}\n{self.logs()}"
         return done.stdout + done.stderr
 
     def grow_and_shrink(self, lines: dict[int, str], seed: int, writes_at: int) -> tuple[Load, Writer]:

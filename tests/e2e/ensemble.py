@@ -23,6 +23,7 @@ from wire import Op
 SECONDS = 60
 LOG_TAIL = 2000
 TIMES = {"tickTime": 200, "initLimit": 50, "syncLimit": 10, "maxSessionTimeout": 20000}
+DEFAULT_TIMES = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5}     # as in most users' zoo.cfg
 WORDS = {"4lw.commands.whitelist": "*"}
 
 
@@ -124,6 +125,9 @@ class Ensemble:
             assert self[number].running(), f"{number} ended by itself:\n{self[number].log_text()[-LOG_TAIL:]}"
         return sorted(self._started - self._paused)
 
+    def others(self, *numbers):
+        return [n for n in self.members if n not in numbers]
+
     def paused(self):
         return sorted(self._paused)
 
@@ -167,6 +171,10 @@ class Ensemble:
                 paths += [f"{path.rstrip('/')}/{name}" for name in children if (path, name) != ("/", "zookeeper")]
             connection.result(Op.CLOSE_SESSION)
             return nodes
+
+    def logs(self):
+        """The end of each member's log."""
+        return "\n".join(f"--- {n}:\n{member.log_text()[-LOG_TAIL:]}" for n, member in self.members.items())
 
     def hosts(self, *numbers):
         """A connect string, of all members by default."""
@@ -214,7 +222,7 @@ class Ensemble:
         """The first true value of condition()."""
         deadline = time.monotonic() + timeout
         while not (value := condition()):
-            assert time.monotonic() < deadline, f"{what} after {timeout} s: {self.modes()}\n{self._logs()}"
+            assert time.monotonic() < deadline, f"{what} after {timeout} s: {self.modes()}\n{self.logs()}"
             time.sleep(0.02)
         return value
 
@@ -250,6 +258,3 @@ class Ensemble:
     def _same_digest(self):
         states = [self.figures(n) for n in self.awake() if self.kind_of(n) == "zabd"]
         return len({(one.get("zk_zabd_zxid"), one.get("zk_zabd_digest")) for one in states}) <= 1
-
-    def _logs(self):
-        return "\n".join(f"--- {n}:\n{member.log_text()[-LOG_TAIL:]}" for n, member in self.members.items())

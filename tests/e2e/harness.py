@@ -195,6 +195,10 @@ class Server:
         """What runs when it is started next, such as another version."""
         self._command[0] = str(path)
 
+    def add_environment(self, **variables):
+        """For when it is started next."""
+        self._environment.update(variables)
+
     def move_into(self, namespace, host):
         """Where it runs when it is started next: a network namespace (a file of /proc), and its address there."""
         self.host = host

@@ -5,13 +5,21 @@
         ensemble.heal()
 
 SplitEnsemble has proxies between its members (proxy.py): each has server lines of its own, in which the others' ports
-are those of proxies. Clients reach every member all the time.
+are those of proxies. Clients reach every member all the time, unless they use its door().
 """
 
+import collections
 import itertools
 
 from ensemble import Ensemble
-from proxy import Mesh
+from proxy import HOST, Mesh
+
+CLIENTS = "clients"     # in the place of a member's number: all clients that use doors
+# A ZooKeeper leader opens its quorum port only after its election. Learners retry if they are refused, but a proxy
+# has accepted them already, so it retries for them.
+LISTEN_SECONDS = 3
+
+Door = collections.namedtuple("Door", "host port")
 
 
 class Partitions:
@@ -30,9 +38,6 @@ class Partitions:
     def isolate(self, number):
         self.partition([number], self.others(number))
 
-    def others(self, *numbers):
-        return [n for n in self.members if n not in numbers]
-
 
 class SplitEnsemble(Partitions, Ensemble):
     def hold(self, source, target):
@@ -40,6 +45,19 @@ class SplitEnsemble(Partitions, Ensemble):
 
     def cut(self, one, other):
         self._mesh.cut(one, other)
+
+    def half_open(self, knows, unaware):
+        self._mesh.half_open(knows, unaware)
+
+    def refuse_learners(self, number):
+        self._mesh.refuse(self._quorum_ports[number])
+
+    def swallow_learners(self, number):
+        self._mesh.swallow(self._quorum_ports[number])
+
+    def door(self, number):
+        """An address of the member for clients, behind a proxy: separate(CLIENTS, number) cuts them off."""
+        return Door(HOST, self._mesh.add(CLIENTS, number, self[number].port))
 
     def delay(self, source, target, seconds):
         self._mesh.delay(source, target, seconds)
@@ -61,9 +79,12 @@ class SplitEnsemble(Partitions, Ensemble):
         super()._configure()
 
     def _server_lines(self, seen_by, ports):
+        self._quorum_ports = {number: quorum for number, (quorum, _, _) in ports.items()}
+        patience = LISTEN_SECONDS if "zookeeper" in map(self.kind_of, ports) else 0
         lines = {}
         for number, (quorum, election, client) in ports.items():
             if number != seen_by:
-                quorum, election = (self._mesh.add(seen_by, number, port) for port in (quorum, election))
+                quorum = self._mesh.add(seen_by, number, quorum, patience)
+                election = self._mesh.add(seen_by, number, election)
             lines[f"server.{number}"] = self._server_line(number, quorum, election, client)
         return lines
