@@ -1,51 +1,89 @@
 """Ensembles to which anything is done at random, while clients' histories are recorded: --rounds N --seed S."""
 
+import math
 import random
+import time
 
 import pytest
 
+import liveness
+from bad_disks import DISK_FAULTS, BadDiskEnsemble
+from ensemble import DEFAULT_TIMES
+from fault_lengths import FaultLengths
 from histories import Load, finish
-from split import SplitEnsemble
+from split import CLIENTS, SplitEnsemble
+from tenants import HABITS, Tenants
 
 ROUNDS = 4
+FAULT_SECONDS = 8           # of all rounds with one ensemble, unless --rounds is given
+TIMEOUTS_MS = (4000, 6000, 10000)
+GAP_SECONDS = 0.3           # the longest between two faults that come shortly after each other
+
+
+class StrickenEnsemble(BadDiskEnsemble, SplitEnsemble):
+    pass
 
 
 class Nemesis:
     """Does one thing, lets the clients feel it, and takes it back; some things are done on top of others."""
 
-    def __init__(self, ensemble, rng):
+    def __init__(self, ensemble, rng, lengths):
         self._ensemble = ensemble
         self._rng = rng
+        self._lengths = lengths
+        self._wiped = False
         self._members = list(ensemble.members)
         self._deeds = [self.kill_some, self.kill_all, self.kill_the_leader, self.wipe_one, self.pause_some,
                        self.pause_the_leader, self.partition, self.isolate_the_leader, self.bridge, self.one_way,
-                       self.cut_some, self.slow_down]
+                       self.cut_some, self.slow_down, self.half_open, self.hinder_learners]
+        # For one member of any role, so that observers get all that followers get.
+        self._strikes = [ensemble.kill, self._pause, ensemble.isolate, self.cut_from_clients, self.cut_from_both,
+                         self.cut_from_both, self.half_open_to_all, self.spoil_disk]
 
-    def play(self, load):
-        for deed in self._rng.sample(self._deeds, self._rng.choice((1, 1, 2))):
-            print(deed.__name__)
-            deed()
-        if self._rng.random() < 0.7:
-            self._wait_for_some(load)
+    def play(self):
+        for _ in range(self._rng.choice((1, 1, 2))):
+            self._do_something()
+        seconds = self._lengths.draw()
+        print(f"for {seconds:.2f} s")
+        time.sleep(seconds)
         self.take_back()
 
     def take_back(self):
         ensemble = self._ensemble
+        if self._rng.random() < 0.3:
+            self._break_links()
         ensemble.heal()
+        ensemble.mend_disks()
         for number in ensemble.paused():
             ensemble.resume(number)
         ensemble.launch(*(n for n in ensemble.members if n not in ensemble.awake()))
-        if self._rng.random() < 0.7:
+        if self._wiped:         # the bound is for members with a history
             ensemble.await_all_in()
+            self._wiped = False
+        elif self._rng.random() < 0.7:
+            liveness.demand(ensemble, self._members)
 
-    def _wait_for_some(self, load):
-        """Not for all: there may be no quorum."""
-        before = sum(len(client.answered()) for client in load.clients.values())
-        try:
-            self._ensemble.eventually(
-                lambda: sum(len(client.answered()) for client in load.clients.values()) > before + 100, "", timeout=3)
-        except AssertionError:
-            pass
+    def _do_something(self):
+        if self._rng.random() < 0.5:
+            deed = self._rng.choice(self._deeds)
+            print(f"{time.monotonic():.3f} {deed.__name__}")
+            deed()
+        else:
+            strike, number = self._rng.choice(self._strikes), self._one_of_any_role()
+            print(f"{time.monotonic():.3f} {strike.__name__} {number}")
+            strike(number)
+
+    def _break_links(self):
+        """What waited on the links of one member is lost, and does not arrive late."""
+        number = self._one_of_any_role()
+        print(f"{time.monotonic():.3f} the links of {number} break")
+        for other in self._ensemble.others(number):
+            self._ensemble.cut(number, other)
+
+    def _one_of_any_role(self):
+        leader = self._leader()
+        roles = [[leader], [n for n in self._ensemble.voters if n != leader], self._ensemble.observers]
+        return self._rng.choice(self._rng.choice([members for members in roles if members]))
 
     def _some(self):
         """A minority, most of the time."""
@@ -72,6 +110,7 @@ class Nemesis:
         number = self._rng.choice(self._members)
         self._ensemble.kill(number)
         self._ensemble.wipe(number)
+        self._wiped = True
 
     def pause_some(self):
         self._pause(*self._some())
@@ -105,25 +144,65 @@ class Nemesis:
         for _ in self._members:
             self._ensemble.delay(*self._rng.sample(self._members, 2), self._rng.random() / 10)
 
+    def half_open(self):
+        self._ensemble.half_open(*self._rng.sample(self._members, 2))
 
-def play_some_rounds(directory, rounds, rng, **members):
+    def half_open_to_all(self, number):
+        knows = self._rng.random() < 0.5
+        for other in self._ensemble.others(number):
+            self._ensemble.half_open(*((number, other) if knows else (other, number)))
+
+    def hinder_learners(self):
+        """There is an election, and its winner's quorum port does not work."""
+        hinder = self._rng.choice((self._ensemble.refuse_learners, self._ensemble.swallow_learners))
+        for number in self._ensemble.voters:
+            hinder(number)
+        self.kill_the_leader()
+
+    def cut_from_clients(self, number):
+        self._ensemble.separate(CLIENTS, number)
+
+    def cut_from_both(self, number):
+        """From its peers and its clients, in either order: requests or answers are stuck on it."""
+        first, second = self._rng.sample((self._ensemble.isolate, self.cut_from_clients), 2)
+        first(number)
+        time.sleep(self._rng.random() * GAP_SECONDS)
+        second(number)
+
+    def spoil_disk(self, number):
+        self._ensemble.spoil_disk(number, self._rng.choice(DISK_FAULTS))
+
+
+def play_some_rounds(directory, rounds, rng, fault_seconds, **members):
     """Short histories: the judge's work grows faster than they do."""
-    with SplitEnsemble(directory, **members) as ensemble:
-        servers = list(ensemble.members.values())
-        clients = {n: [server] for n, server in ensemble.members.items()}
-        with Load({**clients, "rover1": servers, "rover2": servers[::-1]}, rng.random()) as load:
+    times = {**DEFAULT_TIMES, "syncLimit": rng.choice((2, 5))}
+    print(times)
+    with StrickenEnsemble(directory, config=times, **members) as ensemble:
+        doors = {n: ensemble.door(n) for n in ensemble.members}
+        servers = list(doors.values())
+        clients = {n: [door] for n, door in doors.items()}
+        load = Load({**clients, "rover1": servers, "rover2": servers[::-1]}, rng.random())
+        with load, Tenants(doors) as tenants:
+            for habit in (*HABITS, "locks", "locks"):
+                tenants.add(habit, rng.sample(list(doors), len(doors)), rng.choice(TIMEOUTS_MS))
             load.await_answers()
-            nemesis = Nemesis(ensemble, rng)
+            tenants.await_answers()
+            nemesis = Nemesis(ensemble, rng, FaultLengths(rng, times, TIMEOUTS_MS, fault_seconds))
             for _ in range(rounds):
-                nemesis.play(load)
+                nemesis.play()
+            tenants.await_answers()
+            tenants.close()
+            tenants.judge()
             finish(ensemble, load)
 
 
 @pytest.mark.parametrize("voters, observers", [(3, 0), (5, 0), (3, 2)])
 def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, tmp_path, seed, voters, observers):
     rng = random.Random(seed)
-    left = request.config.getoption("--rounds") or ROUNDS
+    asked = request.config.getoption("--rounds")
+    left = asked or ROUNDS
     while left > 0:
         directory = tmp_path / f"with{left}left"
-        play_some_rounds(directory, min(ROUNDS, left), rng, voters=voters, observers=observers)
+        play_some_rounds(directory, min(ROUNDS, left), rng, math.inf if asked else FAULT_SECONDS, voters=voters,
+                         observers=observers)
         left -= ROUNDS

@@ -1,20 +1,30 @@
-"""Ensembles of zabd and Apache ZooKeeper servers in which anyone dies, stands still or is replaced at random.
+"""Ensembles of zabd and Apache ZooKeeper servers in which anyone dies, stands still, is cut off or is replaced at random.
 
     --rounds N --seed S; with --rounds, ensembles of five and observers are played too
 """
 
 import random
+import time
 
 import pytest
 
 import mixed
+from ensemble import TIMES
+from fault_lengths import FaultLengths
 from histories import Load, finish
 from jumble import Jumble
 from mixed import KINDS, ZABD, MixedEnsemble
+from split import CLIENTS, SplitEnsemble
 
 pytestmark = [mixed.needs_java, mixed.second_try]
 
 ROUNDS = 5
+FAULT_SECONDS = 8           # of all faults of the network in one ensemble
+SESSION_TIMEOUT_MS = 10000  # of histories.Client
+
+
+class SplitMixedEnsemble(SplitEnsemble, MixedEnsemble):
+    pass
 
 
 class Fate:
@@ -24,7 +34,9 @@ class Fate:
         self._ensemble = ensemble
         self._rng = rng
         self._deeds = [self.kill_some, self.kill_the_leader, self.kill_the_leader, self.kill_all, self.pause_one,
-                       self.pause_the_leader, self.replace_one, self.replace_one, self.empty_one]
+                       self.pause_the_leader, self.replace_one, self.replace_one, self.empty_one,
+                       self.cut_off_a_learner, self.cut_off_a_learner, self.half_open]
+        self._lengths = FaultLengths(rng, TIMES, [SESSION_TIMEOUT_MS], FAULT_SECONDS)
 
     def play(self, load):
         deed = self._rng.choice(self._deeds)
@@ -45,6 +57,7 @@ class Fate:
             pass
 
     def _take_back(self):
+        self._ensemble.heal()
         for number in self._ensemble.paused():
             self._ensemble.resume(number)
         self._ensemble.launch(*(n for n in self._ensemble.members if n not in self._ensemble.awake()))
@@ -74,6 +87,25 @@ class Fate:
         if number != self._ensemble.await_leader() or self._ensemble.kind_of(number) == ZABD:
             self._ensemble.pause(number)
 
+    def cut_off_a_learner(self):
+        """From its peers, from its clients, or from both in turn. What waited on its links may be lost afterwards."""
+        ensemble = self._ensemble
+        number = self._rng.choice(ensemble.others(ensemble.await_leader()))
+        for side in self._rng.sample((ensemble.others(number), [CLIENTS]), self._rng.randint(1, 2)):
+            ensemble.partition([number], side)
+            time.sleep(self._rng.random() / 10)
+        time.sleep(self._lengths.draw())
+        if self._rng.random() < 0.5:
+            for other in ensemble.others(number):
+                ensemble.cut(number, other)
+        ensemble.heal()
+
+    def half_open(self):
+        """The leader knows it, so that it never takes a quorum for granted."""
+        leader = self._ensemble.await_leader()
+        self._ensemble.half_open(leader, self._rng.choice(self._ensemble.others(leader)))
+        time.sleep(self._lengths.draw())
+
     def replace_one(self):
         number = self._one()
         self._ensemble.become(number, mixed.other_than(self._ensemble.kind_of(number)))
@@ -98,10 +130,11 @@ def some_kinds(rng, count):
 
 
 def play_some_rounds(directory, rounds, rng, voters, observers):
-    with MixedEnsemble(directory, some_kinds(rng, voters + observers), observers) as ensemble:
+    with SplitMixedEnsemble(directory, some_kinds(rng, voters + observers), observers) as ensemble:
         members = list(ensemble.members.values())
-        of_one = {number: [member] for number, member in ensemble.members.items()}
-        clients = {**of_one, "rover1": members, "rover2": members[::-1]}
+        doors = {number: ensemble.door(number) for number in ensemble.members}
+        servers = list(doors.values())
+        clients = {**{number: [door] for number, door in doors.items()}, "rover1": servers, "rover2": servers[::-1]}
         with Load(clients, rng.random()) as load:
             load.await_answers()
             fate = Fate(ensemble, rng)
