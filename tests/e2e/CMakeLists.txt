@@ -61,4 +61,5 @@ set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
 set_tests_properties(install e2e/mixed_failures e2e/mixed e2e/migrate e2e/recipes e2e/kill9 PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/ensemble_rollover e2e/reconfig_mixed
-    e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig PROPERTIES COST 100)
+    e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
+    e2e/cut_off_members PROPERTIES COST 100)
