@@ -12,6 +12,7 @@ import mixed
 import wire
 from histories import Load, finish
 from mixed import KINDS, ZABD, ZOOKEEPER, MixedEnsemble
+from test_ensemble_sessions import Session
 from wire import Op
 
 pytestmark = [mixed.needs_java, mixed.second_try]
@@ -84,12 +85,15 @@ def test_the_leader_dies_and_one_of_the_other_kind_takes_over(make, load_on, lea
     assert [len(load[n].sessions) for n in (1, 2)] == [1, 1], "clients of those that lived lost their sessions"
 
 
-def test_clients_of_zabd_keep_their_connections_while_zookeeper_servers_elect(make):
-    ensemble = make({1: ZOOKEEPER, 2: ZABD, 3: ZOOKEEPER}, config={"zabd.holdMs": 1})
-    with wire.open_session(ensemble[2], timeout_ms=20000) as link:
-        ensemble.kill(3)
-        assert link.call(Op.CREATE, wire.create("/held")).err == wire.Err.OK
-        assert ensemble.await_leader(other_than=3) in (1, 2)
+def test_clients_of_zabd_keep_their_sessions_but_not_their_connections_when_a_zookeeper_leader_dies(make):
+    """ZooKeeper does not log where sessions attach, so the member cannot prove that it still has them."""
+    ensemble = make({1: ZOOKEEPER, 2: ZABD, 3: ZOOKEEPER})
+    session = Session(ensemble[2], timeout_ms=20000)
+    ensemble.kill(3)
+    assert session.link.closed_by_server()
+    assert ensemble.await_leader(other_than=3) in (1, 2)
+    session.come_back(ensemble[2], ensemble)
+    session.call(Op.CREATE, wire.create("/again"))
 
 
 @leaders
