@@ -35,10 +35,9 @@ def test_it_stops_serving_until_its_disk_is_back(only_zabd: None, tmp_path: path
             tenants.await_answers()
             ensemble.spoil_disk(victim, fault)
             spoiled = time.monotonic()
-            ensemble.eventually(lambda: ensemble.mode(victim) is None, f"the {role} still serves",
-                                SYNC_LIMIT_SECONDS + SLACK_SECONDS)
+            ensemble.eventually(lambda: ensemble.mode(victim) is None and not ensemble.ready(victim),
+                                f"the {role} still serves or is ready", SYNC_LIMIT_SECONDS + SLACK_SECONDS)
             print(f"stopped serving after {time.monotonic() - spoiled:.2f} s")
-            assert not ensemble.ready(victim)
             assert link.closed_by_server()
             zxid = ensemble.zxid(others[0])
             ensemble.eventually(lambda: all(mover.session.zxid > zxid for mover in movers), "its clients do not move")
