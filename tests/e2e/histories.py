@@ -32,6 +32,7 @@ KEYS = [f"/k{i}" for i in range(6)]
 PAUSE_SECONDS = 0.01        # between calls: the order of calls that overlap is what makes a judge's work long
 RETRY_SECONDS = 0.02
 JOIN_SECONDS = 60
+TIMEOUT_MS = 10000
 
 ANSWERS = {Err.NODE_EXISTS: EXISTS, Err.NO_NODE: NO_NODE, Err.BAD_VERSION: BAD_VERSION}
 
@@ -41,7 +42,7 @@ class Client(threading.Thread):
     closed   when connections that had a session ended by themselves
     """
 
-    def __init__(self, name, servers, rng, synced=True, timeout_ms=10000):
+    def __init__(self, name, servers, rng, synced=True, timeout_ms=TIMEOUT_MS):
         super().__init__(name=name, daemon=True)
         self.calls = []
         self.closed = []
@@ -149,11 +150,13 @@ def result_of(op, reply):
 
 
 class Load:
-    """Clients by name, each with the servers (harness.Server) that it may use."""
+    """Clients by name, each with the servers (harness.Server) that it may use. `timeouts_ms` gives single clients
+    another session timeout than TIMEOUT_MS."""
 
-    def __init__(self, clients, seed, synced=True):
+    def __init__(self, clients, seed, synced=True, timeouts_ms=None):
         rng = random.Random(seed)
-        self.clients = {name: Client(name, servers, random.Random(rng.random()), synced)
+        self.clients = {name: Client(name, servers, random.Random(rng.random()), synced,
+                                     (timeouts_ms or {}).get(name, TIMEOUT_MS))
                         for name, servers in clients.items()}
         self._ended = False
 

@@ -109,12 +109,13 @@ class Mesh:
         """For each piece that goes this way."""
         self._change(lambda: setattr(self._ways[source, target], "delay", seconds))
 
-    def heal(self):
-        """All ways are free and swift again."""
+    def heal(self, but=None):
+        """All ways are free and swift again, except those from and to `but`."""
         def apply():
-            for way in self._ways.values():
-                way.free.set()
-                way.cut, way.delay = False, 0
+            for pair, way in self._ways.items():
+                if but not in pair:
+                    way.free.set()
+                    way.cut, way.delay = False, 0
             while self._orphans:
                 _reset(self._orphans.pop())
             self._refusing.clear()

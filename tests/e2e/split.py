@@ -62,8 +62,8 @@ class SplitEnsemble(Partitions, Ensemble):
     def delay(self, source, target, seconds):
         self._mesh.delay(source, target, seconds)
 
-    def heal(self):
-        self._mesh.heal()
+    def heal(self, but=None):
+        self._mesh.heal(but)
 
     def close(self):
         self.kill_all()

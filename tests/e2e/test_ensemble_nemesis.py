@@ -17,7 +17,7 @@ from tenants import HABITS, Tenants
 ROUNDS = 4
 FAULT_SECONDS = 8           # of all rounds with one ensemble, unless --rounds is given
 TIMEOUTS_MS = (4000, 6000, 10000)
-GAP_SECONDS = 0.3           # the longest between two faults that come shortly after each other
+GAP_SECONDS = 0.3           # between two faults, or their ends, that come shortly after each other
 
 
 class StrickenEnsemble(BadDiskEnsemble, SplitEnsemble):
@@ -32,6 +32,7 @@ class Nemesis:
         self._rng = rng
         self._lengths = lengths
         self._wiped = False
+        self._struck = None         # the member that this round's latest strike was for
         self._members = list(ensemble.members)
         self._deeds = [self.kill_some, self.kill_all, self.kill_the_leader, self.wipe_one, self.pause_some,
                        self.pause_the_leader, self.partition, self.isolate_the_leader, self.bridge, self.one_way,
@@ -50,8 +51,12 @@ class Nemesis:
 
     def take_back(self):
         ensemble = self._ensemble
-        if self._rng.random() < 0.3:
-            self._break_links()
+        if self._rng.random() < 0.5:
+            self._break_links(self._struck or self._one_of_any_role())
+        self._struck = None
+        if self._rng.random() < 0.7:    # a member is back before it learns which of its clients have left
+            ensemble.heal(but=CLIENTS)
+            time.sleep(GAP_SECONDS)
         ensemble.heal()
         ensemble.mend_disks()
         for number in ensemble.paused():
@@ -72,10 +77,10 @@ class Nemesis:
             strike, number = self._rng.choice(self._strikes), self._one_of_any_role()
             print(f"{time.monotonic():.3f} {strike.__name__} {number}")
             strike(number)
+            self._struck = number
 
-    def _break_links(self):
+    def _break_links(self, number):
         """What waited on the links of one member is lost, and does not arrive late."""
-        number = self._one_of_any_role()
         print(f"{time.monotonic():.3f} the links of {number} break")
         for other in self._ensemble.others(number):
             self._ensemble.cut(number, other)
@@ -181,7 +186,9 @@ def play_some_rounds(directory, rounds, rng, fault_seconds, **members):
         doors = {n: ensemble.door(n) for n in ensemble.members}
         servers = list(doors.values())
         clients = {n: [door] for n, door in doors.items()}
-        load = Load({**clients, "rover1": servers, "rover2": servers[::-1]}, rng.random())
+        # One begins at each member, and leaves a silent one before most faults are over.
+        rovers = {f"rover{i + 1}": servers[i:] + servers[:i] for i in range(len(servers))}
+        load = Load({**clients, **rovers}, rng.random(), timeouts_ms=dict.fromkeys(rovers, min(TIMEOUTS_MS)))
         with load, Tenants(doors) as tenants:
             for habit in (*HABITS, "locks", "locks"):
                 tenants.add(habit, rng.sample(list(doors), len(doors)), rng.choice(TIMEOUTS_MS))

@@ -11,7 +11,7 @@ import pytest
 import mixed
 from ensemble import TIMES
 from fault_lengths import FaultLengths
-from histories import Load, finish
+from histories import TIMEOUT_MS, Load, finish
 from jumble import Jumble
 from mixed import KINDS, ZABD, MixedEnsemble
 from split import CLIENTS, SplitEnsemble
@@ -20,7 +20,6 @@ pytestmark = [mixed.needs_java, mixed.second_try]
 
 ROUNDS = 5
 FAULT_SECONDS = 8           # of all faults of the network in one ensemble
-SESSION_TIMEOUT_MS = 10000  # of histories.Client
 
 
 class SplitMixedEnsemble(SplitEnsemble, MixedEnsemble):
@@ -36,7 +35,7 @@ class Fate:
         self._deeds = [self.kill_some, self.kill_the_leader, self.kill_the_leader, self.kill_all, self.pause_one,
                        self.pause_the_leader, self.replace_one, self.replace_one, self.empty_one,
                        self.cut_off_a_learner, self.cut_off_a_learner, self.half_open]
-        self._lengths = FaultLengths(rng, TIMES, [SESSION_TIMEOUT_MS], FAULT_SECONDS)
+        self._lengths = FaultLengths(rng, TIMES, [TIMEOUT_MS], FAULT_SECONDS)
 
     def play(self, load):
         deed = self._rng.choice(self._deeds)
