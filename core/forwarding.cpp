@@ -184,7 +184,7 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
-            sessions_.touch_through(from.link, request->session, timeout, core_.now.monotonic);
+            sessions_.expect_through(from.link, request->session, timeout, core_.now.monotonic);
         }
         return propose(asker, request->op, request->body, out);
     }

@@ -53,8 +53,12 @@ std::vector<SessionId> SharedSessions::expired(Instant now) {
 }
 
 void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeout, Instant now) {
-    ZABD_ASSERT(leading_);
     expiry_.touch(session, timeout, now);
+    expect_through(link, session, timeout, now);
+}
+
+void SharedSessions::expect_through(LinkId link, SessionId session, Millis timeout, Instant now) {
+    ZABD_ASSERT(leading_);
     reported_.insert_or_assign(session, Reported{link, timeout});
     reported_at_.try_emplace(link, now);
 }
@@ -62,7 +66,8 @@ void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeou
 void SharedSessions::miss(LinkId link, Instant now) {
     if (reported_at_.erase(link) == 0) return;
     erase_if(reported_, [&](const auto& entry) {
-        if (entry.second.link == link) expiry_.touch(entry.first, entry.second.timeout, now);
+        if (entry.second.link == link && expiry_.contains(entry.first))
+            expiry_.touch(entry.first, entry.second.timeout, now);
         return entry.second.link == link;
     });
 }

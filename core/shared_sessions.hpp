@@ -41,6 +41,8 @@ public:
     [[nodiscard]] const session::Expiry& expiry() const { return expiry_; }
     /// The learner on this link has heard the session's client.
     void touch_through(LinkId link, SessionId session, Millis timeout, Instant now);
+    /// The same for a session that is being opened, whose timeout does not run yet.
+    void expect_through(LinkId link, SessionId session, Millis timeout, Instant now);
     /// It has told us all that it had heard.
     void note_report(LinkId link, Instant now) { reported_at_[link] = now; }
     /// No report may come from it any more.

@@ -36,6 +36,7 @@ public:
 
     /// Buckets and their deadlines, for the four-letter word dump.
     [[nodiscard]] const std::map<Instant, std::set<SessionId>>& buckets() const { return buckets_; }
+    [[nodiscard]] bool contains(SessionId session) const { return entries_.contains(session); }
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
 
 private:
