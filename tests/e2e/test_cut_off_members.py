@@ -1,4 +1,4 @@
-"""Clients of a member that loses contact move in time and keep their sessions. Clients that cannot move are not
+"""Z-81: Clients of a member that loses contact move in time and keep their sessions. Clients that cannot move are not
 answered when their sessions may have ended. All settings are the defaults."""
 
 import pathlib

@@ -12,7 +12,7 @@ from small_disk import SmallDisk
 from wire import Err, Mode, Op
 
 DISK_MEBIBYTES = 32
-SEGMENT_KIB = 1024
+SEGMENT_KIB = 4096      # half of it must last until the log's other thread has found the disk full
 DATA = b"x" * 1000
 RECOVERS_SECONDS = 15
 

@@ -1,5 +1,5 @@
-"""A server whose disk has no blocks or no inodes left waits at whichever step it is, says so once, obeys SIGTERM, and
-goes on by itself when there is room."""
+"""S-14: A server whose disk has no blocks or no inodes left waits at whichever step it is, says so once, obeys
+SIGTERM, and goes on by itself when there is room."""
 
 import pathlib
 import re

@@ -224,6 +224,9 @@ def test_a_client_of_an_isolated_follower_writes_nothing_that_counts(play):
     await_without_leader(ensemble, follower)
     load.await_answers(*ensemble.others(follower))
     assert load[follower].answered(isolated) == []
+    # Until then the writes are on their way, and may still count.
+    ensemble.eventually(lambda: int(ensemble.figures(ensemble.await_leader())["zk_synced_followers"]) == 1,
+                        "the leader keeps its link")
     ensemble.heal()
     finish(ensemble, load)
     assert_nobody_has(ensemble, "lost-")

@@ -1,4 +1,4 @@
-"""A write that is stuck on a member is never executed after its client has moved on and written again.
+"""Z-66: A write that is stuck on a member is never executed after its client has moved on and written again.
 
 The client's old connection stays open in these tests, as when the client's close does not reach the member.
 """

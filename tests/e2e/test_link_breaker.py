@@ -1,4 +1,4 @@
-"""A request that makes a ZooKeeper leader close its link to a zabd follower costs only its own connection.
+"""Z-84: A request that makes a ZooKeeper leader close its link to a zabd follower costs only its own connection.
 
 The request is too large for the leader, because only the follower has a higher jute.maxbuffer.
 """

@@ -1,4 +1,5 @@
-"""A learner whose disk is full or hangs cannot stay up to date, so it stops serving. An observer is no exception."""
+"""Z-83: A learner whose disk is full or hangs cannot stay up to date, so it stops serving. An observer is no
+exception."""
 
 import pathlib
 import time

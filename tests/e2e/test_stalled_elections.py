@@ -1,4 +1,4 @@
-"""Elections that a fault of the network has disturbed end soon after it, and not after initLimit.
+"""Z-82: Elections that a fault of the network has disturbed end soon after it, and not after initLimit.
 
 All settings are the defaults. All members have the same history, so the highest number wins an election.
 """

@@ -1,4 +1,4 @@
-// A member under a ZooKeeper 3.9 leader, with writes that the leader cannot parse.
+// Z-84: a member under a ZooKeeper 3.9 leader, with writes that the leader cannot parse.
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 #include "wire/packet_splitter.hpp"
