@@ -74,8 +74,7 @@ public:
     /// Before the first client: which session ids are free.
     void begin_session_ids();
     void leader_lost();
-    /// `attachments_seen`: see Member::begin_serving().
-    void leader_found(std::optional<bool> attachments_seen, Outputs& out);
+    void leader_found(AttachmentsSeen seen, Outputs& out);
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
     void time_passed(Outputs& out);

@@ -149,7 +149,7 @@ void Member::change_role(const zab::RoleChanged& changed, Outputs& out) {
     out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed)});
 }
 
-std::optional<bool> Member::begin_serving() {
+AttachmentsSeen Member::begin_serving() {
     ZABD_ASSERT(!serving_);
     ZABD_ASSERT(role_ != zab::Role::kLooking);
     ZABD_ASSERT(leads() == (leader_link_ == LinkId::kNone));
@@ -163,10 +163,12 @@ std::optional<bool> Member::begin_serving() {
     } else {
         sessions_.begin_following();
     }
-    if (core_.pipeline.alone()) return true;
+    using enum AttachmentsSeen;
+    if (core_.pipeline.alone()) return kAll;
     const auto before = std::exchange(epoch_served_, core_.zab().hard_state().current_epoch);
-    if (!records_attachments()) return false;
-    return before == 0 ? std::nullopt : std::optional(core_.zab().recorded().first <= before);
+    if (!records_attachments()) return kNotAll;
+    if (before == 0) return kNeverServed;
+    return core_.zab().recorded().first <= before ? kAll : kNotAll;
 }
 
 void Member::stop_serving() {

@@ -40,6 +40,13 @@ struct ClientsSide {
     std::function<void(SessionId, Xid, wire::ErrorCode, Outputs&)> write_refused;
 };
 
+/// What a member that begins to serve knows of the attachments since it last served.
+enum class AttachmentsSeen : std::uint8_t {
+    kAll,
+    kNotAll,       // a leader in between, or the present one, records none
+    kNeverServed,  // the present leader records them
+};
+
 class Member {
 public:
     Member(const CoreContext& core, ClientsSide clients);
@@ -77,8 +84,7 @@ public:
     void start();
     void stop_serving();
     void change_role(const zab::RoleChanged& changed, Outputs& out);
-    /// Returns whether every attachment is in the history since we last served. nullopt: this is the first time.
-    std::optional<bool> begin_serving();
+    [[nodiscard]] AttachmentsSeen begin_serving();
     /// Whether requests are answered, as far as the role goes.
     [[nodiscard]] bool serving() const { return serving_; }
     [[nodiscard]] bool has_served() const { return epoch_served_ != 0; }

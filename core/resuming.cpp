@@ -44,14 +44,15 @@ void ClientSessions::leader_lost() {
     }
 }
 
-void ClientSessions::leader_found(std::optional<bool> attachments_seen, Outputs& out) {
+void ClientSessions::leader_found(AttachmentsSeen seen, Outputs& out) {
     begin_session_ids();
     end_read_only(out);
-    if (attachments_seen != true) drop_unproven(attachments_seen.has_value(), out);
+    if (seen != AttachmentsSeen::kAll) drop_unproven(seen == AttachmentsSeen::kNotAll, out);
     for (const auto id : connections_in_order()) resume(*find(id), out);
 }
 
-/// A session that is just being opened is known to no client yet.
+/// A session that is just being opened is known to no client yet. Requests to reconnect stay after a start, when all
+/// clients wait for some member: a stale one can cost its client a connection, but it carries no write.
 void ClientSessions::drop_unproven(bool connecting_too, Outputs& out) {
     using enum Client::Phase;
     for (const auto id : connections_in_order()) {
@@ -105,7 +106,11 @@ void ClientSessions::time_passed(Outputs& out) {
     if (!read_only_ && !(member_.serving() && lease_.covers_all())) {
         const bool no_leader =
             !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
-        no_leader&& core_.options.read_only_enabled ? begin_read_only(out) : turn_away_waiting(out);
+        if (no_leader && core_.options.read_only_enabled) {
+            begin_read_only(out);
+        } else {
+            turn_away_waiting(out);
+        }
     }
     forget_silent_readers(out);
     renew_passwords(out);

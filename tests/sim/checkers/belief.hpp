@@ -1,5 +1,5 @@
-// I-BELIEF: what a client may conclude from an answer. ZooKeeper's clients take their session for alive until they have
-// heard nothing for two thirds of its timeout. So:
+// I-BELIEF: what a client may conclude from an answer (hazards Z-64, Z-81). ZooKeeper's clients take their session for
+// alive until they have heard nothing for two thirds of its timeout. So:
 //   1. If a request is answered, its session does not expire within that time from the request's arrival.
 //   2. A member that does not serve keeps no connection for more than half of the timeout, so that the client has time
 //      to find another member.
