@@ -37,7 +37,9 @@ public:
     /// closed either.
     void abandon(bool silently);
     /// Leaves its server, and keeps its session.
-    void move_on() { lose("it moves on"); }
+    void move_on() {
+        if (phase_ == Phase::kOpen) lose("it moves on");
+    }
     /// Makes closing the session its next request.
     void close_session();
 

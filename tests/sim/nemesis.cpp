@@ -137,6 +137,7 @@ void Nemesis::act_on_all(Action action) {
         case Action::kCutPowerOfAll: return kill_all(true);
         case Action::kRollingRestart: stage_.faults.add(Fault::kReconfiguration); return restart_in_turn(0);
         case Action::kPartition: return partition();
+        case Action::kStrandWrite: return strand_write();
         case Action::kPoison: return poison();
         case Action::kBlockPorts:
             stage_.faults.add(Fault::kPortBlocked);
@@ -206,7 +207,7 @@ void Nemesis::cut_from_peers(Server& server) {
         }
     }
     if (random.coin()) return;
-    stage_.queue.after(random.between(Duration(0), std::min<Duration>(time, seconds(2))), [this, &server] {
+    stage_.queue.after(random.mostly_short(milliseconds(5), seconds(2)), [this, &server] {
         if (!healed_) cut_from_clients(server);
     });
 }
@@ -219,6 +220,21 @@ void Nemesis::cut_from_clients(const Server& server) {
         if (!client->link().leads_to(server) || !client->link().connected()) continue;
         client->link().cut(Link::Cut::kBoth);
         if (stage_.random.coin()) client->move_on();
+    }
+}
+
+/// A write stays behind at a server that is cut off, and its client goes on elsewhere.
+void Nemesis::strand_write() {
+    auto& client = *world_.clients()[stage_.random.below(world_.clients().size())];
+    for (auto& server : world_.servers()) {
+        if (!client.link().leads_to(*server) || !client.link().connected()) continue;
+        cut_from_peers(*server);
+        client.ask_if_open(Workload::probe());
+        stage_.queue.after(milliseconds(10), [this, &client] {
+            if (healed_) return;
+            client.link().cut(Link::Cut::kBoth);
+            client.move_on();
+        });
     }
 }
 

@@ -62,6 +62,7 @@ private:
         kSilence,
         kResetPeers,
         kBlockPorts,
+        kStrandWrite,
         kPoison,
         // of a client
         kDelay,
@@ -85,6 +86,7 @@ private:
     void cut_from_peers(Server& server);
     void cut_from_clients(const Server& server);
     void hang_disk(Server& server);
+    void strand_write();
     void poison();
     /// Of a fault: mostly short within these bounds, or near a timeout.
     [[nodiscard]] Duration length(Duration low, Duration high);

@@ -38,10 +38,15 @@ bool one_session(const QuorumPacket& one, const QuorumPacket& other) {
            second->op != OpCode::kSync;
 }
 
-bool is_poison(const QuorumPacket& packet) {
-    static const auto poison = Workload::poison();
-    return packet.type == PacketType::kRequest && asks_for(packet, poison.op) &&
-           packet.data.view().ends_with(poison.body);
+QuorumPacket claim_for(const QuorumPacket& request) {
+    const wire::SessionTouch touch{wire::decode_request(request.data.view())->session, 0};
+    return {.type = PacketType::kRevalidate, .zxid = kZxidUnknown, .data = wire::encoded_revalidation({touch})};
+}
+
+QuorumPacket echo_of(const QuorumPacket& alive) {
+    const auto own = wire::decoded<wire::Alive>(alive.data.view()).value();
+    const wire::Alive echo{.clock_ms = own.echo_ms, .echoes = true, .echo_ms = own.clock_ms};
+    return {.type = PacketType::kAlive, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded(echo))};
 }
 
 QuorumPacket expiry_of(SessionId session) {
@@ -51,6 +56,12 @@ QuorumPacket expiry_of(SessionId session) {
 }
 
 }  // namespace
+
+bool is_poison(const QuorumPacket& packet) {
+    static const auto poison = Workload::poison();
+    return packet.type == PacketType::kRequest && asks_for(packet, poison.op) &&
+           packet.data.view().ends_with(poison.body);
+}
 
 PacketTap::Passed PacketTap::pass(std::string_view bytes, Planted planted, Random& random,
                                   const std::function<void(const QuorumPacket&)>& see) {
@@ -162,20 +173,12 @@ void PacketTap::plant_in_requests(QuorumPacket packet, Bug bug, Random& random, 
             }
             break;
         case Bug::kSyncBeforeCommits: return put_behind_sync(std::move(packet), out);
-        case Bug::kAttachmentUnrecorded:
-            if (const auto asked =
-                    type == PacketType::kRevalidate ? wire::decode_revalidation(packet.data.view()) : std::nullopt;
-                asked && asked->claim) {
-                packet.data = wire::encoded_revalidation({asked->touch, wire::Revalidation::Claim{.resumes = true}});
-            }
+        case Bug::kSessionTakenBack:
+            if (type == PacketType::kRequest && asks_for(packet, OpCode::kSetData))
+                wire::encode(out.sent, claim_for(packet));
             break;
         case Bug::kEchoesFaked:
-            if (const auto own =
-                    type == PacketType::kAlive ? wire::decoded<wire::Alive>(packet.data.view()) : std::nullopt;
-                own && acknowledged_) {
-                const wire::Alive echo{.clock_ms = own->echo_ms, .echoes = true, .echo_ms = own->clock_ms};
-                wire::encode(out.heard, {.type = type, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded(echo))});
-            }
+            if (type == PacketType::kAlive && acknowledged_) wire::encode(out.heard, echo_of(packet));
             break;
         case Bug::kTouchesDropped:
             if (type == PacketType::kPing) packet.data = {};

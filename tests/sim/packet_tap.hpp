@@ -14,6 +14,9 @@
 
 namespace zabd::sim {
 
+/// It forwards Workload::poison().
+[[nodiscard]] bool is_poison(const wire::QuorumPacket& packet);
+
 class PacketTap {
 public:
     struct Passed {

@@ -66,12 +66,12 @@ enum class Bug : std::uint8_t {
     kSyncBeforeCommits,  // the answer overtakes COMMITs that were sent before it
     kTouchesDropped,     // of a learner's sessions
     kExpiredByFollower,
-    kWatchesSetAnew,        // as if nothing had happened while the client was away
-    kAttachmentUnrecorded,  // a learner lets a client reconnect, and the history does not say so
-    kEchoesFaked,           // a learner takes itself for confirmed for as long as it has a link
-    kElectedWaits,          // servers that were elected and their voters wait for each other until initLimit
-    kObserverPatient,       // with its own disk, without end
-    kSentWithoutEnd,        // a write that breaks the link to the leader
+    kWatchesSetAnew,    // as if nothing had happened while the client was away
+    kSessionTakenBack,  // a learner claims a session before it forwards its write, wherever the client is by now
+    kEchoesFaked,       // a learner takes itself for confirmed for as long as it has a link
+    kElectedWaits,      // servers that were elected and their voters wait for each other until initLimit
+    kObserverPatient,   // with its own disk, without end
+    kSentWithoutEnd,    // a write that breaks the link to the leader
     // of changes of the members
     kNewQuorumAssumed,  // a reconfig counts as acknowledged once it is sent (ZOOKEEPER-1699)
     kVersionIgnored,    // of two changes of one version, both succeed (ZOOKEEPER-2212)
@@ -137,7 +137,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kTouchesDropped, "touches-dropped"},
     BugName{Bug::kExpiredByFollower, "expired-by-follower"},
     BugName{Bug::kWatchesSetAnew, "watches-set-anew"},
-    BugName{Bug::kAttachmentUnrecorded, "attachment-unrecorded"},
+    BugName{Bug::kSessionTakenBack, "session-taken-back"},
     BugName{Bug::kEchoesFaked, "echoes-faked"},
     BugName{Bug::kElectedWaits, "elected-waits"},
     BugName{Bug::kObserverPatient, "observer-patient"},

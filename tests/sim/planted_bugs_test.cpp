@@ -110,7 +110,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kInstallNotAtomic, 100, {"I-DUR", "I-LIVE"}, "Z-08", 3},
         {Bug::kAmnesiacCounted, 80, {"I-DISK"}, "Z-15", 3},
         {Bug::kReadSkipsRecord, 10, {"assertion"}, "Z-22", 3},
-        {Bug::kLogThreadDies, 10, {"I-LIVE"}, "Z-47", 3},
+        {Bug::kLogThreadDies, 10, {"I-LIVE", "I-SOON"}, "Z-47", 3},
         {Bug::kStateWrong, 10, {"I-DET"}, "Z-45", 3},
         {Bug::kEphemeralKept, 20, {"assertion"}, "Z-63", 3},
         {Bug::kVoteInflated, 400, {"I-LIVE"}, "Z-07", 3},
@@ -124,7 +124,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kSnapshotOlder, 20, {"I-DET"}, "Z-77", 3},
         {Bug::kNewLeaderEarly, 20, {"I-DISK"}, "Z-23", 3},
         {Bug::kNewLeaderAckedEarly, 30, {"I-LIVE"}, "Z-26", 3},
-        {Bug::kUpToDateEarly, 5, {"I-LIVE"}, "Z-04", 3},
+        {Bug::kUpToDateEarly, 5, {"I-LIVE", "I-SOON"}, "Z-04", 3},
         {Bug::kProposalAltered, 10, {"I-PREFIX"}, "Z-41", 3},
         {Bug::kAckInflated, 60, {"I-LIVE"}, "Z-02", 3},
         {Bug::kAckOfDead, 80, {"I-DUR", "I-PREFIX"}, "Z-27", 3},
@@ -140,11 +140,11 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kTouchesDropped, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kExpiredByFollower, 10, {"I-SESS"}, "Z-64", 3},
         {Bug::kWatchesSetAnew, 30, {"I-WATCH"}, "Z-73", 3},
-        {Bug::kAttachmentUnrecorded, 100, {"I-ORDER", "I-LOCK"}, "Z-66", 3},
+        {Bug::kSessionTakenBack, 200, {"I-ORDER", "I-LOCK"}, "Z-66", 3},
         {Bug::kEchoesFaked, 400, {"I-BELIEF", "I-LOCK"}, "Z-81", 3},
         {Bug::kElectedWaits, 40, {"I-SOON"}, "Z-82", 3},
         {Bug::kObserverPatient, 400, {"I-STUCK"}, "Z-83", 3},
-        {Bug::kSentWithoutEnd, 100, {"I-STUCK"}, "Z-84", 3},
+        {Bug::kSentWithoutEnd, 200, {"I-STUCK"}, "Z-84", 3},
     }));
     expect_found(c);
 }

@@ -80,6 +80,7 @@ void Server::carry_out(core::SendToPeer& output) {
     auto passed = found->second.tap.pass(bytes, stage_.planted, stage_.random, [&](const wire::QuorumPacket& packet) {
         stage_.trace.event("server {} sends {} packet {} {:#x}", number(id()), number(found->second.server),
                            static_cast<int>(packet.type), packet.zxid.value);
+        if (is_poison(packet)) note_trouble(Duration(0));
         oracle_.tell([&](Checker& checker) { checker.on_packet_sent(id(), to, packet, disk_facts_); });
     });
     send_to_peer(output.link, std::move(passed.sent));

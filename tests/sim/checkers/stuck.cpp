@@ -1,5 +1,7 @@
 #include "tests/sim/checkers/stuck.hpp"
 
+#include "tests/sim/packet_tap.hpp"
+
 #include <fmt/format.h>
 
 namespace zabd::sim {
@@ -16,10 +18,12 @@ void StuckChecker::on_batch_end(const BatchEnd& end, const Model&) {
 }
 
 void StuckChecker::on_packet_sent(ServerId server, ServerId, const wire::QuorumPacket& packet, const DiskFacts&) {
-    constexpr int kTimesMax = 50;  // a write that waits behind others that break the link is sent with each of them
-    if (packet.type != wire::PacketType::kRequest) return;
+    constexpr int kTimesMax = 10;  // it is not suspected while a write before it is lost as well
+    if (packet.type == wire::PacketType::kFollowerInfo || packet.type == wire::PacketType::kObserverInfo)
+        link_broken_ = false;
+    if (!is_poison(packet) || std::exchange(link_broken_, true)) return;
     const auto request = wire::decode_request(packet.data.view());
-    if (request->op != wire::OpCode::kSync && ++forwarded_[{request->session, request->xid}] > kTimesMax)
+    if (++forwarded_[{request->session, request->xid}] > kTimesMax)
         violated("I-STUCK", fmt::format("server {} sends xid {} of session {:#x} more than {} times", number(server),
                                         request->xid, number(request->session), kTimesMax));
 }

@@ -1,6 +1,6 @@
 // I-STUCK: a server does not go on for ever with what cannot work.
 //   1. A member whose disk takes no more records stops serving: after syncLimit, and at the latest after twice that.
-//   2. A learner sends one write to its leader a few times at most.
+//   2. One write breaks a learner's link to its leader a few times at most.
 #pragma once
 
 #include "tests/sim/checkers/checker.hpp"
@@ -23,6 +23,7 @@ private:
     const Millis sync_limit_;
     Zxid durable_;
     std::optional<Instant> stalled_since_;  // by the server's clock
+    bool link_broken_ = false;
     std::map<std::pair<SessionId, Xid>, int> forwarded_;
 };
 
