@@ -43,9 +43,7 @@ public:
 private:
     static constexpr Millis kLengthMin{1000};
 
-    [[nodiscard]] Millis length(Millis timeout) const {
-        return std::max({kLengthMin, core_.options.silence, timeout / 4});
-    }
+    [[nodiscard]] static Millis length(Millis timeout) { return std::max(kLengthMin, timeout / 4); }
 
     CoreContext core_;
     const Member& member_;
