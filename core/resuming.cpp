@@ -106,7 +106,8 @@ void ClientSessions::time_passed(Outputs& out) {
     if (!read_only_ && !(member_.serving() && lease_.covers_all())) {
         const bool no_leader =
             !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
-        if (no_leader && core_.options.read_only_enabled) {
+        // An empty tree would tell readers that everything has been deleted.
+        if (no_leader && core_.options.read_only_enabled && core_.zab().hard_state().has_history) {
             begin_read_only(out);
         } else {
             turn_away_waiting(out);

@@ -245,6 +245,16 @@ Server::Session connect_read_only(Server& server, bool read_only, const Server::
 
 }  // namespace
 
+TEST_CASE("a member without a history shows no reader its empty tree", "[core][ensemble][read-only]") {
+    auto options = default_options();
+    options.read_only_enabled = true;
+    Ensemble ensemble(3, options);
+    ensemble.isolate(1);
+    ensemble.pass(5s);
+    CHECK(ensemble[1].core().status().state == core::ServerState::kLooking);
+    CHECK(ensemble[1].closed(connect_read_only(ensemble[1], true)));
+}
+
 TEST_CASE("without a leader clients that asked for it may read", "[core][ensemble][read-only]") {
     auto options = default_options();
     options.read_only_enabled = true;
