@@ -117,7 +117,7 @@ void Nemesis::act_on(Server& server, Action action) {
             return server.slow_syncs(time, milliseconds(50), high);
         }
         case Action::kFailSync: ++syncs_to_fail_; return;
-        case Action::kFillDisk: return fill(server);
+        case Action::kFillDisk: return fill_disks(server);
         case Action::kHangDisk: return hang_disk(server);
         case Action::kCutFromPeers: return cut_from_peers(server);
         case Action::kCutFromClients: return cut_from_clients(server);
@@ -361,11 +361,16 @@ void Nemesis::set_clock(Server& server) {
     server.set_wall_clock(stage_.random.coin() ? step : -step);
 }
 
-void Nemesis::fill(Server& server) {
+void Nemesis::fill_disks(Server& server) {
     stage_.faults.add(Fault::kDiskFull);
+    const auto time = length(seconds(1), minutes(2));
+    if (!world_.ensemble() || !stage_.random.per_mille(300)) return fill(server, time);
+    for (auto& each : world_.servers()) fill(*each, time);
+}
+
+void Nemesis::fill(Server& server, Duration time) {
     auto& disk = server.disk();
     disk.capacity = disk.used_bytes() + stage_.random.below(40'000);
-    const auto time = length(seconds(1), minutes(2));
     server.note_trouble(time + seconds(1));  // until it tries again
     stage_.queue.after(time, [&disk] { disk.capacity = std::numeric_limits<std::uint64_t>::max(); });
 }

@@ -101,7 +101,9 @@ private:
     void act_on_client(Action action);
     void damage(Server& server);
     void set_clock(Server& server);
-    void fill(Server& server);
+    /// Its disk, or at times those of all members, which fill at the same pace.
+    void fill_disks(Server& server);
+    void fill(Server& server, Duration time);
     [[nodiscard]] std::optional<ErrorKind> judge(DiskCall call);
 
     World& world_;
