@@ -2,6 +2,7 @@
 //
 // Source    the leader proposes a record (wire/attachment.hpp) for each reconnect, and the client is greeted when that is
 //           applied. So the history says which attachment is the newest, also after the leader has changed.
+//           A leader whose log is short of room writes none, and its members know that (zab::LogShort).
 // Unknown   a session has no entry until its client reconnects, and none from before this process's start or its last
 //           snapshot. That is enough: a member that had the session before closes its connection when it applies the record,
 //           and it applies all earlier epochs before it serves.
@@ -27,6 +28,8 @@ public:
         ZABD_ASSERT(!latest(session) || latest(session)->zxid < attachment.zxid);
         proposed_.insert_or_assign(session, attachment);
     }
+    /// Leader of an epoch without records: it counts for as long as we lead.
+    void keep_unrecorded(SessionId session, Attachment attachment) { proposed_.insert_or_assign(session, attachment); }
     void discard_proposals() { proposed_.clear(); }
     void apply(SessionId session, Attachment attachment) {
         applied_.insert_or_assign(session, attachment);
@@ -34,7 +37,10 @@ public:
         if (proposed != proposed_.end() && proposed->second.zxid <= attachment.zxid) proposed_.erase(proposed);
     }
     /// The session has ended.
-    void remove(SessionId session) { applied_.erase(session); }
+    void remove(SessionId session) {
+        applied_.erase(session);
+        proposed_.erase(session);
+    }
     /// Transactions were skipped.
     void clear() { *this = {}; }
 

@@ -65,9 +65,9 @@ void ClientSessions::on(const ClientFrame& frame, Outputs& out) {
     const bool ready = (client->phase == kOpen || client->phase == kNew) && client->held.empty() && client->lost == 0;
     if (ready && answers(*client) && !must_wait(*client, frame.frame))
         return dispatch(*client, frame.frame, core_.now.monotonic, out);
-    if (!read_only_ && lease_.waited_enough(*client)) return close(*client, out);
-    // The client is alive, however long its frame waits.
+    // The client is alive, whatever becomes of its frame.
     if (client->phase == kOpen || (client->phase == kResuming && member_.serving())) (void)touch(*client);
+    if (!read_only_ && lease_.waited_enough(*client)) return close(*client, out);
     hold(*client, frame.frame, out);
 }
 
@@ -164,7 +164,7 @@ void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& 
 }
 
 void ClientSessions::open_session(Client& client, Outputs& out) {
-    const bool room = !member_.leads() || core_.pipeline.has_room(0, core_.options.log_reserve_bytes / 4);
+    const bool room = !member_.leads() || core_.pipeline.has_room(LogUse::kSession);
     // Thousands of sessions may expire in one tick, and their clients come back just then.
     const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.closing();
     if (!room || member_.in_flight() > in_flight_max) return close(client, out);

@@ -78,7 +78,7 @@ void Core::Impl::expire_sessions(Outputs& out) {
 }
 
 bool Core::Impl::may_reap() const {
-    return member_.available() && member_.leads() && pipeline_.has_room(0, options_.log_reserve_bytes);
+    return member_.available() && member_.leads() && pipeline_.has_room(LogUse::kWrite);
 }
 
 void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {

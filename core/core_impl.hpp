@@ -27,7 +27,7 @@ struct Core::Impl {
 
     void on(const TimeIs& time, Outputs& out);
     void on(const LogRecovered& recovered, Outputs& out);
-    void on(const LogRoom& room, Outputs&) { pipeline_.on(room); }
+    void on(const LogRoom& room, Outputs& out) { pipeline_.on(room, out); }
     void on(const FlushImages&, Outputs& out) { pipeline_.put_checkpoint(out); }
     void on(const LogDurable& durable, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);

@@ -25,7 +25,9 @@ void Member::submit(const Asker& asker, OpCode op, std::string_view body, Output
 }
 
 bool Member::has_room_for(OpCode op, std::size_t bytes) const {
-    return !leads() || op == OpCode::kCloseSession || core_.pipeline.has_room(bytes, core_.options.log_reserve_bytes);
+    if (op == OpCode::kCloseSession) return true;
+    if (leads()) return core_.pipeline.has_room(LogUse::kWrite, bytes);
+    return !(leader_refuses_ && core_.pipeline.log_space().limited());
 }
 
 // --- a learner asks --------------------------------------------------------------------------------------------------
@@ -161,9 +163,13 @@ bool Member::grant(const wire::Revalidation& question, ServerId member, Outputs&
     const auto& claim = question.claim;
     if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
     if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
-    if (!core_.pipeline.has_room(0, core_.options.log_reserve_bytes / 4)) return false;
-    attachments_.propose(session, {member, core_.zab().next_zxid()});
+    if (records_attachments() && !core_.pipeline.has_room(LogUse::kSession)) return false;
     if (member != core_.options.server) clients_.session_moved(session, out);
+    if (!records_attachments()) {
+        attachments_.keep_unrecorded(session, {member, core_.zxid_applied()});
+        return true;
+    }
+    attachments_.propose(session, {member, core_.zab().next_zxid()});
     const Asker asker{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
     core_.pipeline.submit_error(asker, wire::kAttachmentError, out);
     return true;
@@ -190,25 +196,24 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     }
     if (error == ErrorCode::kSystemError) ++core_.status.writes_refused;
     // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
-    if (!core_.pipeline.has_room(0, core_.options.log_reserve_bytes / 2))
+    if (!core_.pipeline.has_room(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
     core_.pipeline.submit_error(asker, error, out);
 }
 
 ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, ServerId member) {
     const auto& pipeline = core_.pipeline;
-    const auto reserve = core_.options.log_reserve_bytes;
     if (request.op == OpCode::kCreateSession) {
         if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
         const bool can_be = znode::kind_of(static_cast<std::int64_t>(request.session)) == znode::Kind::kEphemeral;
         if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
-        return pipeline.has_room(0, reserve / 4) ? ErrorCode::kOk : ErrorCode::kSystemError;
+        return pipeline.has_room(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
     if (!pipeline.accepts(request.session)) return ErrorCode::kSessionExpired;
     if (attachments_.elsewhere(request.session, member)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
-    return pipeline.has_room(request.body.size(), reserve) ? ErrorCode::kOk : ErrorCode::kSystemError;
+    return pipeline.has_room(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
 }
 
 void Member::propose(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {

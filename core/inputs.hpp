@@ -68,6 +68,7 @@ inline constexpr std::uint64_t kUnlimitedRoom = std::numeric_limits<std::uint64_
 /// kUnlimitedRoom, which holds from the start: the disk is not full.
 struct LogRoom {
     std::uint64_t bytes = kUnlimitedRoom;
+    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the file that this room is in
 };
 
 /// Asks for the PutCheckpoint of all that is applied.

@@ -220,8 +220,12 @@ void Member::applied(const wire::TxnHeader& header, Outputs& out) {
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
         attachments_.remove(header.session);
-    } else if (header.type == wire::OpCode::kError && open.is_open(header.session)) {
-        if (const auto member = wire::attached_member(header, core_.pipeline.changes().results.front().error)) {
+    } else if (header.type != wire::OpCode::kError) {
+        leader_refuses_ = false;
+    } else if (open.is_open(header.session)) {
+        const auto error = core_.pipeline.changes().results.front().error;
+        leader_refuses_ = leader_refuses_ || error == wire::ErrorCode::kSystemError;
+        if (const auto member = wire::attached_member(header, error)) {
             attachments_.apply(header.session, {*member, header.zxid});
             if (member != core_.options.server) clients_.session_moved(header.session, out);
         }

@@ -99,7 +99,8 @@ public:
     void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
     /// Writes submitted here and not applied yet, whether or not their clients are still connected.
     [[nodiscard]] std::size_t in_flight() const { return std::max(core_.pipeline.in_flight(), forwarded_.size()); }
-    /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader.
+    /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader, until both disks are
+    /// full: each refusal of a forwarded write uses up some of their reserves.
     [[nodiscard]] bool has_room_for(wire::OpCode op, std::size_t bytes) const;
 
     void touch(SessionId session, Millis timeout) { sessions_.touch(session, timeout, core_.now.monotonic); }
@@ -178,8 +179,9 @@ private:
     Instant unserved_since_;
     Epoch epoch_served_ = 0;  // the last one, by this process or the one whose place it has taken
     Instant review_at_;
-    bool damaged_ = false;  // our files are
-    bool looking_ = false;  // no leader is known
+    bool leader_refuses_ = false;  // the last write in the history was refused for want of room
+    bool damaged_ = false;         // our files are
+    bool looking_ = false;         // no leader is known
     Instant looking_since_;
     Instant leader_known_at_;
 

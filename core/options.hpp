@@ -45,8 +45,7 @@ struct Options {
     std::uint32_t reaps_per_minute_max = 10'000;
     Millis never_used_container_max{0};  // delete containers that never had a child after this time; 0: never
     std::uint64_t log_overhead_bytes_max = 4096 + 80;  // what a record takes in the log beyond its transaction, at most
-    /// Bytes of LogRoom that writes leave free, so that sessions can still be opened and closed. The last quarter is
-    /// for closing them only.
+    /// Bytes of LogRoom that writes leave free, so that sessions can still be opened and closed (log_space.hpp).
     std::uint64_t log_reserve_bytes = 4 << 20;
     /// Changes are collected for so long before they go to the checkpoint, unless they are many.
     Millis image_interval{0};

@@ -52,6 +52,7 @@ Pipeline::Pipeline(const Options& options, Recovered recovered, OnApplied on_app
       on_applied_(std::move(on_applied)),
       on_output_(std::move(on_output)),
       zxid_applied_(recovered.zxid),
+      log_space_(options.log_reserve_bytes),
       log_overhead_bytes_max_(options.log_overhead_bytes_max),
       image_interval_(options.image_interval) {
     if (recovered.fresh) images_ = state_.images();
@@ -115,9 +116,14 @@ void Pipeline::discard_proposals() {
     in_flight_bytes_ = 0;
 }
 
-bool Pipeline::has_room(std::uint64_t txn_bytes, std::uint64_t reserve_bytes) const {
-    if (room_bytes_ == kUnlimitedRoom) return true;
-    return in_flight_bytes_ + txn_bytes + log_overhead_bytes_max_ + reserve_bytes <= room_bytes_;
+void Pipeline::on(const LogRoom& room, Outputs& out) {
+    const bool was_short = log_space_.is_short();
+    log_space_.on(room);
+    if (log_space_.is_short() != was_short) step_zab(zab::LogShort{!was_short}, out);
+}
+
+bool Pipeline::has_room(LogUse use, std::uint64_t txn_bytes) const {
+    return log_space_.fits(in_flight_bytes_ + txn_bytes + log_overhead_bytes_max_, use);
 }
 
 // --- from the log to the tree ----------------------------------------------------------------------------------------

@@ -12,6 +12,7 @@
 
 #include "base/ring.hpp"
 #include "core/core.hpp"
+#include "core/log_space.hpp"
 #include "core/snapshot_receiver.hpp"
 #include "session/table.hpp"
 #include "wire/txns.hpp"
@@ -64,11 +65,11 @@ public:
     void discard_proposals();
 
     void on(const LogRecovered& recovered, Outputs& out);
-    void on(const LogRoom& room) { room_bytes_ = room.bytes; }
+    void on(const LogRoom& room, Outputs& out);
 
-    /// Whether the log has room for all proposals in flight, one more transaction of `txn_bytes`, and `reserve_bytes`
-    /// beyond that.
-    [[nodiscard]] bool has_room(std::uint64_t txn_bytes, std::uint64_t reserve_bytes) const;
+    /// Whether the log has room for all proposals in flight and one more transaction of `txn_bytes`.
+    [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes = 0) const;
+    [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
     /// Transactions that this server has proposed and not yet applied.
     [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
     /// Those of them that end a session.
@@ -152,7 +153,7 @@ private:
     };
     Ring<InFlight> in_flight_;  // oldest first
     std::uint64_t in_flight_bytes_ = 0;
-    std::uint64_t room_bytes_ = kUnlimitedRoom;  // free space for records after the durable ones
+    LogSpace log_space_;
     std::uint64_t log_overhead_bytes_max_;
     Ring<Times> times_;              // records given to the log and not yet applied, in log order
     std::size_t durable_times_ = 0;  // the first so many of times_ are durable

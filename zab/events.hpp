@@ -66,6 +66,12 @@ struct LogTruncated {
 };
 /// The disk works, but the shell delays its LogDurable reports so that the checkpoint can catch up. Not a stalled disk.
 struct LogReportsDelayed {};
+/// The log has too little room to record where sessions are attached, or enough again. A leader that cannot hand over to
+/// a member with room ends its epoch, and one that begins in this state announces an epoch without records.
+struct LogShort {
+    bool is_short = false;
+};
+
 /// The disk has no room left for the log or the checkpoint, beyond what is reserved. Or it has again.
 struct DiskFull {
     bool full = true;
@@ -154,10 +160,11 @@ struct OwnData {
 };
 inline constexpr Millis kReviewRound{500};
 
-using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable,
-                           LogTruncated, LogReportsDelayed, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened,
-                           DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed,
-                           SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
+using Input =
+    std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable, LogTruncated,
+                 LogReportsDelayed, LogShort, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened, DialFailed,
+                 LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed, SnapshotProgress,
+                 SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 

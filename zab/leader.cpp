@@ -449,6 +449,8 @@ void Leader::check_disk(Instant now, Outputs& out) {
     if (!replica_.disk_full() || !accepts() || now < hand_over_at_) return;
     const bool others_have_room = std::ranges::any_of(
         learners_, [&](const auto& entry) { return could_succeed(entry.second) && !entry.second.disk_full; });
+    if (!others_have_room && replica_.log_short() && recorded_.first != 0)
+        return fail("the disks are full: beginning an epoch in which reconnects need no space");
     if (!others_have_room) return;
     hand_over_at_ = now + kHandOverPause;
     out.emplace_back(Note{"our disk is full, and a follower's is not: stepping down", true});

@@ -116,7 +116,7 @@ void Leader::choose_epoch(Outputs& out) {
         return fail("no epoch is left: a member has accepted " + std::to_string(accepted_max_));
     phase_ = Phase::kPromising;
     epoch_ = accepted_max_ + 1;
-    recorded_ = {first_recorded_epoch(), epoch_};
+    if (!replica_.log_short()) recorded_ = {first_recorded_epoch(), epoch_};
     auto state = replica_.hard_state();
     ZABD_ASSERT(epoch_ > state.accepted_epoch);
     ZABD_ASSERT(epoch_ > history_initial_.epoch());

@@ -81,6 +81,8 @@ public:
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.
     void note_epoch(Epoch accepted) { epoch_noted_ = std::max(epoch_noted_, accepted); }
     [[nodiscard]] Epoch epoch_noted() const { return epoch_noted_; }
+    void on(const LogShort& log) { log_short_ = log.is_short; }
+    [[nodiscard]] bool log_short() const { return log_short_; }
     void on(const DiskFull& disk) { disk_full_ = disk.full; }
     /// The disk works, but the shell delays its reports.
     void note_disk_alive(Instant now) { progress_at_ = now; }
@@ -119,6 +121,7 @@ private:
     int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
     int rewrites_pending_ = 0;  // truncations and installations. Until they are done, LogDurable is about the old log
     Instant progress_at_{};     // when the disk last finished a write, or got one after having none
+    bool log_short_ = false;
     bool disk_full_ = false;
     Epoch epoch_noted_ = 0;
     wire::RecordedEpochs recorded_;

@@ -33,7 +33,6 @@ core::Options core_options(const Config& config, WallTime start) {
     options.outstanding_max = config.outstanding_max;
     options.event_history_bytes_max = config.event_history_bytes_max;
     options.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
-    options.log_reserve_bytes = std::min<std::uint64_t>(options.log_reserve_bytes, config.log_segment_bytes / 4);
     options.reconfig_enabled = config.reconfig_enabled;
     options.voters_min = config.standalone_enabled ? 2 : 1;
     options.leader_priority = static_cast<std::uint8_t>(config.leader_priority);

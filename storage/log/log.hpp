@@ -61,6 +61,7 @@ struct LogProgress {
     std::uint64_t room_bytes = kUnlimitedRoom;
     Zxid zxid_begin{};              // records after this one can be read
     std::uint64_t truncations = 0;  // made durable since the start; zxid_durable is the value after the last of them
+    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the segment that room_bytes is in
     friend bool operator==(const LogProgress&, const LogProgress&) = default;
 };
 

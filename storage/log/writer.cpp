@@ -149,6 +149,7 @@ LogProgress LogWriter::progress() const {
     const bool waits = segments_->interrupted() || (space_unproven_ && !empty());
     if (waits) progress.room_bytes = 0;
     if (retry_at_ && !waits) progress.room_bytes = truncations_waiting_.empty() ? segments_->room_bytes() : 0;
+    if (progress.room_bytes != kUnlimitedRoom) progress.segment_bytes = segments_->current_bytes();
     return progress;
 }
 

@@ -40,9 +40,9 @@ def ensemble(disk: SmallDisk, tmp_path: pathlib.Path) -> Iterator[Ensemble]:
     ensemble.kill_all()
 
 
-def on_disk(member: harness.Server, disk: SmallDisk) -> harness.Server:
+def on_disk(member: harness.Server, disk: SmallDisk, name: str = "data") -> harness.Server:
     """Moves the data directory of a member that has not run yet."""
-    data_dir = disk.path / "data"
+    data_dir = disk.path / name
     data_dir.mkdir()
     (data_dir / "myid").write_text((member.data_dir / "myid").read_text())
     member.data_dir = data_dir
@@ -201,3 +201,29 @@ def test_the_dynamic_file_follows_when_there_is_space(disk: SmallDisk, ensemble:
     member.await_in_log("members' files has space again")
     dynamic_file = member.config_file.read_text().split("dynamicConfigFile=")[1].strip()
     assert "server.4" not in pathlib.Path(dynamic_file).read_text()
+
+
+def test_clients_reconnect_without_end_when_all_disks_are_full(disk: SmallDisk, tmp_path: pathlib.Path) -> None:
+    ensemble = Ensemble(tmp_path / "ensemble", preAllocSize=2048)
+    for number in ensemble.members:
+        on_disk(ensemble[number], disk, f"data{number}")
+    with ensemble:
+        with wire.open_session(ensemble[1], timeout_ms=30_000) as link:
+            again = {"session_id": link.session.session_id, "password": link.session.password, "timeout_ms": 30_000}
+            link.result(Op.CREATE, wire.create("/mine", flags=wire.Mode.EPHEMERAL))
+            disk.fill()
+            # Each write waits a little, as the log finds out in the background that there is no next segment.
+            while link.call(Op.SET_DATA, wire.set_data("/mine", bytes(20_000))).err == 0:
+                time.sleep(0.02)
+        closed = 0
+        for turn in range(300):  # their records would be larger than the log's first segment
+            try:
+                with wire.open_session(ensemble[turn % 3 + 1], **again) as link:
+                    assert link.call(Op.EXISTS, wire.exists("/mine")).err == 0
+            except wire.ConnectionClosed:
+                closed += 1
+                ensemble.await_all_in()
+        assert closed <= 10, ensemble.logs()  # around the elections, one for each member at most
+        disk.empty()
+        ensemble.eventually(lambda: all("has space again" in ensemble[n].log_text() for n in (1, 2, 3)), "still full")
+        write(ensemble[1], "/after")

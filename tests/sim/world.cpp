@@ -50,7 +50,6 @@ ServerOptions drawn_server(Random& random) {
     for (auto& byte : store.secret) byte = static_cast<unsigned char>(random.next());
     store.segment_bytes = static_cast<std::uint64_t>(drawn(random, {32 << 10, 64 << 10, 256 << 10}));
     store.retain_bytes = static_cast<std::uint64_t>(drawn(random, {0, 100'000, 64 << 20}));
-    core.log_reserve_bytes = store.segment_bytes / 4;
     core.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
     auto& checkpoint = store.checkpoint;
     checkpoint.transactions = static_cast<std::uint64_t>(drawn(random, {0, 20, 200}));

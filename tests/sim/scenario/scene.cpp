@@ -59,7 +59,6 @@ void Scene::set_up(const Setup& setup) {
     } else {
         options.store.retain_bytes = 64 << 20;
     }
-    core.log_reserve_bytes = options.store.segment_bytes / 4;
 
     checkers_ = checkers_of_world(stage_, core.tick);
     checkers_.push_back(std::make_unique<Listener>(

@@ -94,6 +94,71 @@ TEST_CASE("a reconnect that the leader has no room to record is closed, not expi
     CHECK(follower.reattach(first).id == first.id);
 }
 
+TEST_CASE("Z-66: on full disks reconnects take no space, and old writes still stay behind",
+          "[core][ensemble][session]") {
+    const bool leader_changes = GENERATE(false, true);
+    CAPTURE(leader_changes);
+    auto options = default_options();
+    options.hold_max = 30s;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    auto session = ensemble[ensemble.leader()].connect(40'000);
+    REQUIRE(ensemble[ensemble.leader()].create(session, "/x", {}, "first") == ErrorCode::kOk);
+    const auto set_room = [&](std::uint64_t bytes) {
+        for (const auto id : {1, 2, 3}) {
+            ensemble[id].step(DiskFull{bytes != kUnlimitedRoom});
+            ensemble[id].set_log_room(bytes);
+        }
+    };
+    set_room(options.log_reserve_bytes / 8);
+    ensemble.pass(1s);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader();
+    const auto at = ensemble.follower();
+    const auto zxid = ensemble[lead].core().status().zxid_proposed;
+    for (const auto id : {at, lead, ensemble.follower(at), lead, at}) {
+        const auto again = ensemble[id].reattach(session);
+        REQUIRE(again.id == session.id);
+        session = again;
+        CHECK(ensemble[id].data_of(session, "/x") == "first");
+    }
+    CHECK(ensemble[lead].core().status().zxid_proposed == zxid);
+
+    set_room(kUnlimitedRoom);
+    auto& other = ensemble[ensemble.follower(at)];
+    ensemble.delay(at, lead, true);
+    ask_set(ensemble[at], session, 2, "old");
+    const auto second = other.reattach(session);
+    REQUIRE(second.id == session.id);
+    if (leader_changes) {
+        ensemble.isolate(at);
+        ensemble[lead].step(StepDown{});
+        REQUIRE(ensemble.elect());
+        ensemble.rejoin(at);
+    }
+    ensemble.delay(at, lead, false);
+    REQUIRE(ensemble.elect());
+    ensemble.pass(100ms);
+    CHECK(ensemble[at].closed(session));
+    CHECK(other.data_of(other.reattach(second), "/x") == "first");
+}
+
+TEST_CASE("a longer patience with silent members does not lengthen a lease", "[core][ensemble][session]") {
+    auto options = default_options();
+    options.silence = 10s;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto at = ensemble.follower();
+    const auto session = ensemble[at].connect(4000);
+    ensemble.pass(500ms);
+    ensemble.delay(ensemble.leader(), at, true);
+    ensemble.pass(1200ms);
+    ensemble[at].ask(session, 1, OpCode::kExists, wire::ReadRequest{"/", false});
+    CHECK(ensemble[at].pending(session) == 0);
+    ensemble.pass(1s);
+    CHECK(ensemble[at].closed(session));
+}
+
 TEST_CASE("Z-84: a write after which the link breaks each time costs only its client", "[core][ensemble][failover]") {
     auto options = default_options();
     options.packet_bytes_max = 1000;

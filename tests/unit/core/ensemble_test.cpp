@@ -182,6 +182,13 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     ensemble[ensemble.leader()].set_log_room(default_options().log_reserve_bytes);
     CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
     CHECK(follower.data_of(session, "/b") == std::nullopt);
+
+    const auto refusal = follower.core().status().zxid_applied;
+    CHECK(follower.create(session, "/b") == ErrorCode::kSystemError);
+    CHECK(follower.core().status().zxid_applied == refusal);  // both disks are full, so it has not asked again
+    follower.set_log_room(kUnlimitedRoom);
+    ensemble[ensemble.leader()].set_log_room(kUnlimitedRoom);
+    CHECK(follower.create(session, "/b") == ErrorCode::kOk);
 }
 
 TEST_CASE("a follower pauses clients while too much of theirs is not answered", "[core][ensemble][bounds]") {

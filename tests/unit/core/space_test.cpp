@@ -25,6 +25,14 @@ void ask_create(Server& server, const Server::Session& session, Xid xid, std::st
 
 }  // namespace
 
+TEST_CASE("S-14: the reserve of a small segment is small, so sessions still open", "[core][space]") {
+    Server server;
+    server.step(LogRoom{.bytes = 200 << 10, .segment_bytes = 1 << 20});
+    const auto session = server.connect();
+    REQUIRE(session.id != SessionId::kNone);
+    CHECK(server.create(session, "/a") == ErrorCode::kSystemError);
+}
+
 TEST_CASE("S-14: on a full disk writes are refused, in their turn, and nothing of them is logged", "[core][space]") {
     Server server(options_with_reserve());
     const auto session = server.connect();
