@@ -7,6 +7,7 @@
 #include <boost/asio/deferred.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/experimental/parallel_group.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/system_error.hpp>
@@ -30,6 +31,14 @@ bool was_cancelled(const std::exception_ptr& failure) {
     } catch (...) {
         return false;
     }
+}
+
+/// Calls the callback only when the turn runs, which a cancelled run() prevents, so that on_stopped follows every call.
+asio::awaitable<void> take_turn(const LeaderCallbacks& callbacks, const Grant& grant, bool& started) {
+    // The group starts us at once, and passes on no cancellation until it has started all.
+    co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+    started = true;
+    co_await callbacks.on_started(grant);
 }
 
 }  // namespace
@@ -57,12 +66,13 @@ asio::awaitable<void> LeaderSelector::run() {
 asio::awaitable<void> LeaderSelector::run_once() {
     auto grant = co_await lock_.acquire();
     const auto executor = co_await asio::this_coro::executor;
-    auto turn =
-        asio::experimental::make_parallel_group(asio::co_spawn(executor, callbacks_.on_started(grant), asio::deferred),
-                                                asio::co_spawn(executor, until_stopped(grant), asio::deferred));
+    bool started = false;
+    auto turn = asio::experimental::make_parallel_group(
+        asio::co_spawn(executor, take_turn(callbacks_, grant, started), asio::deferred),
+        asio::co_spawn(executor, until_stopped(grant), asio::deferred));
     const auto [order, failure, unwatched] =
         co_await std::move(turn).async_wait(asio::experimental::wait_for_one(), asio::use_awaitable);
-    if (callbacks_.on_stopped) callbacks_.on_stopped();
+    if (started && callbacks_.on_stopped) callbacks_.on_stopped();
     const bool stopped = order[0] == 1;
     if (failure && !(stopped && was_cancelled(failure))) std::rethrow_exception(failure);
     co_await grant.release();

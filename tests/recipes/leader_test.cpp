@@ -29,8 +29,9 @@ public:
                            ended_ = true;
                        }));
     }
+    void cancel() { signal_.emit(asio::cancellation_type::terminal); }
     asio::awaitable<void> stop() {
-        signal_.emit(asio::cancellation_type::terminal);
+        cancel();
         co_await eventually([this] { return ended_; });
     }
     [[nodiscard]] bool ended() const { return ended_; }
@@ -122,6 +123,28 @@ TEST_CASE("leaders take fair turns, never two at once", "[leader]") {
         for (const auto& name : turns) ++counts[name];
         CHECK(counts.size() == 3);
         for (const auto& [name, count] : counts) CHECK(count >= 8);
+    });
+}
+
+TEST_CASE("a turn that is cancelled or fails as it begins is reported as stopped", "[leader]") {
+    const bool fails = GENERATE(false, true);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        std::unique_ptr<Running> running;
+        int stopped = 0;
+        LeaderCallbacks callbacks;
+        callbacks.on_started = [&](const Grant&) -> asio::awaitable<void> {
+            if (fails) throw std::runtime_error("no work");
+            running->cancel();
+            return sleep_for(1h);
+        };
+        callbacks.on_stopped = [&] { ++stopped; };
+        LeaderSelector selector(client, "/leader", callbacks);
+        running = std::make_unique<Running>(co_await asio::this_coro::executor, selector);
+        co_await eventually([&] { return running->ended(); });
+        CHECK(stopped == 1);
+        CHECK(running->failure());
     });
 }
 
