@@ -10,7 +10,7 @@
 
 namespace zabd::server {
 
-MembersExport::~MembersExport() {
+MembersExport::~MembersExport() {  // NOLINT(bugprone-exception-escape): throws only when memory is exhausted
     boost::asio::post(thread_, [this] {
         pending_.reset();
         retry_.cancel();
