@@ -123,7 +123,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kSnapshotAltered, 20, {"I-DET"}, "Z-45", 3},
         {Bug::kSnapshotOlder, 20, {"I-DET"}, "Z-77", 3},
         {Bug::kNewLeaderEarly, 20, {"I-DISK"}, "Z-23", 3},
-        {Bug::kNewLeaderAckedEarly, 30, {"I-LIVE"}, "Z-26", 3},
+        {Bug::kNewLeaderAckedEarly, 30, {"I-LIVE", "I-SOON"}, "Z-26", 3},
         {Bug::kUpToDateEarly, 5, {"I-LIVE", "I-SOON"}, "Z-04", 3},
         {Bug::kProposalAltered, 10, {"I-PREFIX"}, "Z-41", 3},
         {Bug::kAckInflated, 60, {"I-LIVE"}, "Z-02", 3},
