@@ -128,29 +128,13 @@ TEST_CASE("Z-12: a snapshot that broke off leaves nothing behind", "[storage][in
     CHECK(names_in(directory.path() / "zabd").size() == 5);
 }
 
-TEST_CASE("S-14: a snapshot waits for a full disk, or is given up", "[storage][install]") {
-    const TemporaryDirectory directory;
-    const auto options = installer_options(directory.path());
-    make_server(options, 9, 5);
-    StoredServer server(options);
-    server.start();
-    auto& installer = *server.storage.installer;
-    DiskCalls::instance().fail({.write = 0, .sync = 0, .allocate = ENOSPC, .rename = 0});
-    put_snapshot(installer, "given up");
-    installer.drop();
-    put_snapshot(installer, "whole");
-    DiskCalls::instance().fail({});
-    switch_over(server);
-    server.stop();
-    CHECK(server.storage.log->figures().size_bytes > 0);
-}
-
 TEST_CASE("S-14: a snapshot waits whichever call finds no space, and says where", "[storage][install]") {
     struct Case {
         const char* name;
         DiskCalls::Failures failures;
     };
     const auto c = GENERATE(values<Case>({
+        {"no blocks for a file", {.allocate = ENOSPC}},
         {"no inode for a directory", {.make_directory = ENOSPC}},
         {"a quota refuses syncs", {.sync = EDQUOT}},
     }));
@@ -171,6 +155,7 @@ TEST_CASE("S-14: a snapshot waits whichever call finds no space, and says where"
         switch_over(server);
         CHECK_FALSE(installer.lack_of_space());
         server.stop();
+        CHECK(server.storage.log->figures().size_bytes > 0);
     }
     const StoredServer server(options);
     CHECK(server.nodes.at(NodeId{3}) == "whole");
