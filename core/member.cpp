@@ -215,8 +215,9 @@ void Member::count_served() {
 void Member::applied(const wire::TxnHeader& header, Outputs& out) {
     const auto& open = core_.pipeline.sessions();
     if (header.type == wire::OpCode::kCreateSession) {
-        // Its timeout runs from here, not from the answer: the client may have left before that.
-        touch(header.session, open.all().at(header.session));
+        // Its timeout runs from here, not from the answer: the client may have left before that. A learner reports
+        // only its own clients, or the leader would miss the session with the wrong learner.
+        if (leads()) touch(header.session, open.all().at(header.session));
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
         attachments_.remove(header.session);

@@ -59,17 +59,19 @@ void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeou
 
 void SharedSessions::expect_through(LinkId link, SessionId session, Millis timeout, Instant now) {
     ZABD_ASSERT(leading_);
-    reported_.insert_or_assign(session, Reported{link, timeout});
+    auto& reported = reported_[session];
+    reported = {link, timeout, reported.link == link ? LinkId::kNone : reported.link};
     reported_at_.try_emplace(link, now);
 }
 
 void SharedSessions::miss(LinkId link, Instant now) {
     if (reported_at_.erase(link) == 0) return;
-    erase_if(reported_, [&](const auto& entry) {
-        if (entry.second.link == link && expiry_.contains(entry.first))
-            expiry_.touch(entry.first, entry.second.timeout, now);
-        return entry.second.link == link;
-    });
+    for (auto& [session, reported] : reported_) {
+        if (reported.link != link && reported.former != link) continue;
+        if (expiry_.contains(session)) expiry_.touch(session, reported.timeout, now);
+        reported = {reported.link == link ? reported.former : reported.link, reported.timeout};
+    }
+    erase_if(reported_, [](const auto& entry) { return entry.second.link == LinkId::kNone; });
 }
 
 Bytes SharedSessions::take_touches() {

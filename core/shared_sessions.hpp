@@ -77,6 +77,9 @@ private:
     struct Reported {
         LinkId link{};
         Millis timeout{0};
+        /// The one before, until `link` reports again. The last report of a learner that the client has left may come
+        /// after the first one of the next.
+        LinkId former{};
     };
     boost::unordered_flat_map<SessionId, Reported> reported_;
     std::map<LinkId, Instant> reported_at_;  // has every link of reported_
