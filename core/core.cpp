@@ -39,8 +39,11 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
 
 void Core::Impl::on(const TimeIs& time, Outputs& out) {
     ZABD_ASSERT(time.now.monotonic >= now_.monotonic);
-    // ctime and mtime never go back while we run, whatever the wall clock does.
-    now_ = {time.now.monotonic, std::max(now_.wall, time.now.wall)};
+    // A small correction does not make ctime and mtime go back. After a larger one they would stand still for as long
+    // as the clock was ahead, and nobody could find a moment of that time in the log.
+    constexpr std::int64_t kWaitedOutMs = 1000;
+    const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
+    now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
     if (!started_) start(out);
     pipeline_.step_zab(zab::Tick{}, out);
