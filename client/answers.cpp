@@ -38,6 +38,14 @@ bool decode_body(std::string_view body, NodeData& node) {
     return true;
 }
 
+bool decode_body(std::string_view body, NullableData& node) {
+    wire::DataReply reply;
+    if (!read(body, reply)) return false;
+    node.data = reply.data;
+    node.stat = reply.stat;
+    return true;
+}
+
 bool decode_body(std::string_view body, std::optional<Stat>& stat) { return read(body, stat.emplace()); }
 
 bool decode_body(std::string_view body, Children& children) {
@@ -177,6 +185,7 @@ std::error_code read_answer(std::error_code error, std::string_view body, const 
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, Created&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, Stat&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, NodeData&);
+template std::error_code read_answer(std::error_code, std::string_view, const std::string&, NullableData&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, std::optional<Stat>&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, Children&);
 template std::error_code read_answer(std::error_code, std::string_view, const std::string&, NodeAcl&);

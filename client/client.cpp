@@ -67,6 +67,7 @@ ZABD_SUBMITS(void);
 ZABD_SUBMITS(Created);
 ZABD_SUBMITS(Stat);
 ZABD_SUBMITS(NodeData);
+ZABD_SUBMITS(NullableData);
 ZABD_SUBMITS(std::optional<Stat>);
 ZABD_SUBMITS(Children);
 ZABD_SUBMITS(NodeAcl);

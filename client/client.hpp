@@ -196,6 +196,11 @@ public:
     auto get(std::string_view path, const ReadOptions& options = {}, Token&& token = {}) const {
         return start<NodeData>(maker().get(path, options), token);
     }
+    /// As get(), but tells null data from empty ones, as Java's client does.
+    template <boost::asio::completion_token_for<void(error_code, NullableData)> Token = Awaited>
+    auto get_nullable(std::string_view path, const ReadOptions& options = {}, Token&& token = {}) const {
+        return start<NullableData>(maker().get(path, options), token);
+    }
     /// The node's Stat. If there is no node, the result is nullopt, not an error.
     template <boost::asio::completion_token_for<void(error_code, std::optional<Stat>)> Token = Awaited>
     auto exists(std::string_view path, const ReadOptions& options = {}, Token&& token = {}) const {

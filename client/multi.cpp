@@ -12,7 +12,8 @@ Multi& Multi::create(std::string_view path, std::string_view data, const CreateO
                            .data = std::string(data),
                            .acl = options.acl ? *options.acl : open_acl(),
                            .mode = options.mode,
-                           .ttl_ms = options.ttl.count()});
+                           .ttl_ms = options.ttl.count(),
+                           .null_data = options.null_data});
     return *this;
 }
 

@@ -43,6 +43,7 @@ private:
         CreateMode mode{};
         std::int64_t ttl_ms = 0;
         std::int32_t version = kAnyVersion;
+        bool null_data = false;
     };
     std::vector<Operation> operations_;
 };

@@ -37,8 +37,8 @@ void encode_create(wire::Encoder& out, OpCode op, const wire::CreateRequest& cre
     }
 }
 
-std::optional<std::string_view> null_if_empty(const std::string& text) {
-    return text.empty() ? std::nullopt : std::optional<std::string_view>(text);
+std::optional<std::string_view> null_if_empty(std::string_view text, bool wanted = true) {
+    return wanted && text.empty() ? std::nullopt : std::optional<std::string_view>(text);
 }
 
 }  // namespace
@@ -91,8 +91,10 @@ Request RequestMaker::create(std::string_view path, std::string_view data, const
     if (request.op == OpCode::kError) request.error = Errc::kBadArguments;
     wire::Encoder out(request.frame);
     wire::encode(out, wire::RequestHeader{0, request.op});
-    encode_create(out, request.op, {request.path, data, options.acl ? *options.acl : open_acl(), options.mode},
-                  options.ttl.count());
+    encode_create(
+        out, request.op,
+        {request.path, null_if_empty(data, options.null_data), options.acl ? *options.acl : open_acl(), options.mode},
+        options.ttl.count());
     return request;
 }
 
@@ -100,7 +102,8 @@ Request RequestMaker::set(std::string_view path, std::string_view data, const Ve
     Request request{.op = OpCode::kSetData, .timeout = options.timeout};
     check_path(request, path);
     request.path = absolute(path);
-    request.frame = frame_of(0, request.op, wire::SetDataRequest{request.path, data, options.version});
+    request.frame = frame_of(
+        0, request.op, wire::SetDataRequest{request.path, null_if_empty(data, options.null_data), options.version});
     return request;
 }
 
@@ -135,7 +138,8 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
             case OpCode::kDelete:
             case OpCode::kCheck: wire::encode(out, wire::VersionedRequest{path, operation.version}); break;
             default:
-                encode_create(out, operation.op, {path, operation.data, operation.acl, operation.mode},
+                encode_create(out, operation.op,
+                              {path, null_if_empty(operation.data, operation.null_data), operation.acl, operation.mode},
                               operation.ttl_ms);
         }
         request.operations.emplace_back(operation.op, std::move(path));

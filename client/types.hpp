@@ -12,6 +12,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -56,15 +57,22 @@ struct CreateOptions {
     Millis ttl{0};                 // for kPersistentTtl and kPersistentSequentialTtl only: 1 to 2^40-1 ms
     const AclList* acl = nullptr;  // nullptr: open_acl()
     Millis timeout{0};
+    bool null_data = false;  // if the data are empty, the node gets Java's null instead
 };
 
 struct VersionOptions {
     std::int32_t version = kAnyVersion;
     Millis timeout{0};
+    bool null_data = false;  // for set(), as in CreateOptions
 };
 
 struct NodeData {
     std::string data;  // empty if the node's data is null
+    Stat stat;
+};
+
+struct NullableData {
+    std::optional<std::string> data;
     Stat stat;
 };
 

@@ -2,8 +2,8 @@
 //
 //     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
 //
-// Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Memory holds
-// one batch of nodes and the names that a Walk keeps, however large the tree is.
+// Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
+// empty, with "null": true. Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
 #include "client/as_value.hpp"
 #include "zabctl/acl_text.hpp"
 #include "zabctl/atomic_file.hpp"
@@ -46,7 +46,7 @@ bool hides_digests(const client::AclList& acl) {
 asio::awaitable<ExportedNode> exported(client::Client& client, std::string path, std::string relative) {
     const client::ReadOptions read;
     const client::CallOptions call;
-    const auto [data_error, node] = co_await client.get(path, read, kAsValue);
+    const auto [data_error, node] = co_await client.get_nullable(path, read, kAsValue);
     const auto [acl_error, node_acl] = co_await client.get_acl(path, call, kAsValue);
     const auto error = data_error ? data_error : acl_error;
     ExportedNode result{.path = path, .line = {}};
@@ -55,7 +55,8 @@ asio::awaitable<ExportedNode> exported(client::Client& client, std::string path,
     if (error) throw failure_of(error, path);
     if (node.stat.ephemeral_owner != 0) co_return result;
     auto& line = result.line.emplace(Json{{"path", relative}});
-    put_data(line, node.data);
+    put_data(line, node.data.value_or(""));
+    if (!node.data) line["null"] = true;
     if (node_acl.acl != client::open_acl()) line["acl"] = json_of(node_acl.acl);
     result.acl_hidden = hides_digests(node_acl.acl);
     co_return result;
@@ -152,6 +153,7 @@ enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
 struct ImportedNode {
     std::string path;
     std::string data;
+    bool null_data = false;
     client::AclList acl;
 };
 
@@ -162,6 +164,7 @@ ImportedNode parse_line(const std::string& text, const std::string& root, std::s
         const auto relative = line.at("path").get<std::string>();
         node.path = root == "/" ? (relative.empty() ? "/" : relative) : root + relative;
         node.data = parse_data(line);
+        node.null_data = line.value("null", false);
         node.acl = client::open_acl();
         if (line.contains("acl")) {
             node.acl.clear();
@@ -177,12 +180,14 @@ ImportedNode parse_line(const std::string& text, const std::string& root, std::s
 asio::awaitable<bool> import_node(client::Client& client, ImportedNode node, Existing existing) {
     client::CreateOptions options;
     options.acl = &node.acl;
+    options.null_data = node.null_data;
     const auto [error, created] = co_await client.create(node.path, node.data, options, kAsValue);
     if (!error) co_return true;
     const bool may_exist = existing != Existing::kFail || node.path == "/";
     if (error != client::Errc::kNodeExists || !may_exist) throw failure_of(error, node.path);
     if (existing != Existing::kOverwrite) co_return false;
-    co_await at(node.path, client.set(node.path, node.data));
+    const client::VersionOptions any_version{.null_data = node.null_data};
+    co_await at(node.path, client.set(node.path, node.data, any_version));
     co_await at(node.path, client.set_acl(node.path, node.acl));
     co_return true;
 }

@@ -374,6 +374,16 @@ def test_what_is_exported_can_be_imported_elsewhere(ask, zk, base, tmp_path):
     assert "line 2" in ask("import", base + "/bad", stdin=b'{"path": ""}\nnonsense\n', code=FAILED).err
 
 
+def test_null_data_stay_null_through_export_and_import(ask, zk, base, tmp_path):
+    zk.create(base + "/from/null", None, makepath=True)
+    zk.create(base + "/from/empty", b"")
+    zk.create(base + "/over/null", b"old", makepath=True)
+    ask("export", base + "/from", "-o", str(tmp_path / "tree"))
+    for target in ("/new", "/over"):
+        ask("import", base + target, "-f", str(tmp_path / "tree"), "--existing", "overwrite")
+        assert [zk.get(f"{base}{target}/{name}")[0] for name in ("null", "empty")] == [None, b""]
+
+
 @pytest.fixture
 def secret(zk: KazooClient, base: str) -> str:
     """A subtree with one node that only its owner may read."""
