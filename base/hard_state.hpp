@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/lineage.hpp"
 
 #include <array>
 #include <cstddef>
@@ -28,6 +29,7 @@ struct HardState {
     Zxid mixed_from{};
     Zxid mixed_until{};
     std::string members{};  // with dynamic reconfiguration: zab::Members::stored()
+    Lineage lineage{};      // without an id if the key's number says all: see zab::lineage_of()
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

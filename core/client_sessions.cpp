@@ -12,7 +12,9 @@ Millis clamped(std::int32_t wanted_ms, const Options& options) {
 }
 
 /// Signed, as clients send -1 for "nothing seen".
-bool ahead(Zxid seen, Zxid applied) {
+bool ahead(Zxid seen, Zxid applied, const HardState& state) {
+    // What the client has seen was given up by a restore, and our next transaction will be above it.
+    if (state.lineage.unused(applied) && seen.epoch() <= state.accepted_epoch) return false;
     return static_cast<std::int64_t>(seen.value) > static_cast<std::int64_t>(applied.value);
 }
 
@@ -146,7 +148,7 @@ SessionId ClientSessions::session_of(ConnectionId connection) const {
 void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& out) {
     const auto request = wire::decode_connect_request(frame);
     if (!request) return close(client, out);
-    if (ahead(request->last_zxid_seen, core_.zxid_applied())) {
+    if (ahead(request->last_zxid_seen, core_.zxid_applied(), core_.zab().hard_state())) {
         out.items.emplace_back(
             Event{Event::Kind::kClientAhead, request->session, request->last_zxid_seen, client.status.address});
         return close(client, out);

@@ -22,6 +22,10 @@ void Core::expect(std::string_view frames) const {
     prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.overlay());
 }
 
+void Core::for_each_images(const ImagesVisitor& visit) const {
+    visit_whole_images(impl_->pipeline_.state(), impl_->pipeline_.sessions(), zxid_applied(), visit);
+}
+
 Core::Impl::Impl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(

@@ -17,6 +17,7 @@
 #include "core/options.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
+#include "core/whole_images.hpp"
 #include "session/table.hpp"
 #include "znode/apply.hpp"
 
@@ -62,6 +63,8 @@ public:
     [[nodiscard]] std::string why_key_stays() const;
 
     [[nodiscard]] Inspector inspect() const;
+    /// The state at zxid_applied(). O(n).
+    void for_each_images(const ImagesVisitor& visit) const;
 
     /// O(n), for tests and the simulator.
     void check_invariants() const;

@@ -10,11 +10,6 @@
 #include <vector>
 
 namespace zabd::core {
-namespace {
-
-constexpr std::size_t kImagesAtOnce = 4096;
-
-}  // namespace
 
 bool ImportedState::take(wire::SnapshotElement&& element) {
     images_ = {};
@@ -48,7 +43,7 @@ void ImportedState::replay_session(const wire::TxnHeader& header, std::string_vi
         const auto created = wire::decoded<wire::CreateSessionTxn>(body);
         ZABD_ASSERT(created);
         sessions_.close(header.session);
-        sessions_.open(header.session, Millis(created->timeout_ms), true);
+        sessions_.open(header.session, Millis(created->timeout_ms), header.zxid <= zookeeper_until_);
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.close(header.session);
     }
@@ -94,26 +89,6 @@ void ImportedState::refresh_quota_statistics() {
         const auto usage = quotas.usage(tree, quota->quota_path);
         tree.refresh_data(stats, znode::usage_text(usage.count, usage.bytes));
     }
-}
-
-void ImportedState::for_each_images(const std::function<void(StateImages)>& visit) const {
-    const auto begun = [&] {
-        StateImages images;
-        images.zxid = zxid_;
-        images.digest = state_->tree.digest();
-        images.next_node = state_->tree.next_id();
-        return images;
-    };
-    auto images = begun();
-    images.acls = state_->acls.images();
-    for (const auto& [session, timeout] : sessions_.all())
-        images.sessions.push_back(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()), true));
-    const auto& tree = state_->tree;
-    tree.for_each_in_subtree(*tree.find(znode::kRootPath), [&](const znode::Node& node) {
-        if (images.nodes.size() == kImagesAtOnce) visit(std::exchange(images, begun()));
-        images.nodes.push_back({.record = tree.record_of(node), .data_changed = true, .data = node.data});
-    });
-    visit(std::move(images));
 }
 
 }  // namespace zabd::core

@@ -10,9 +10,9 @@
 
 #include "core/core.hpp"
 #include "core/snapshot_state.hpp"
+#include "core/whole_images.hpp"
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -26,6 +26,8 @@ public:
     [[nodiscard]] bool load(Zxid zxid);
     /// In place of the two above, for a state that is complete already.
     void load(znode::State state, session::Table sessions, Zxid zxid);
+    /// For transactions of zabd: only sessions that were opened up to `zxid` have ZooKeeper's passwords.
+    void limit_zookeeper_passwords(Zxid zxid) { zookeeper_until_ = zxid; }
     /// False: the bytes are not a transaction.
     [[nodiscard]] bool replay(const wire::TxnHeader& header, std::string_view body);
     /// Does what ZooKeeper does before it serves: deletes the ephemerals of sessions that are not open, and sets each
@@ -38,8 +40,7 @@ public:
     [[nodiscard]] const znode::State& state() const { return *state_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }
 
-    /// Passes the whole state to `visit` in parts. It is complete up to zxid() only when all parts are there.
-    void for_each_images(const std::function<void(StateImages)>& visit) const;
+    void for_each_images(const ImagesVisitor& visit) const { visit_whole_images(*state_, sessions_, zxid_, visit); }
 
 private:
     void replay_session(const wire::TxnHeader& header, std::string_view body);
@@ -49,6 +50,7 @@ private:
     std::optional<znode::State> state_;
     session::Table sessions_;
     Zxid zxid_;
+    Zxid zookeeper_until_ = kZxidUnknown;
     StateImages images_;      // scratch
     znode::Changes changes_;  // scratch
 };

@@ -114,6 +114,10 @@ void Member::carry_out(zab::Unserved& unserved, Outputs& out) {
         Event{Event::Kind::kUnserved, SessionId::kNone, core_.zxid_applied(), std::move(unserved.why)});
 }
 
+void Member::carry_out(zab::Alarm& alarm, Outputs& out) {
+    out.items.emplace_back(Event{Event::Kind::kAlarm, SessionId::kNone, core_.zxid_applied(), std::move(alarm.text)});
+}
+
 void Member::carry_out(zab::Note& note, Outputs& out) {
     const auto kind = note.warning ? Event::Kind::kWarning : Event::Kind::kPeer;
     out.items.emplace_back(Event{kind, SessionId::kNone, core_.zxid_applied(), std::move(note.text)});

@@ -77,6 +77,7 @@ public:
     void carry_out(zab::Confirmed& confirmed, Outputs& out);
     void carry_out(zab::LearnerChanged& changed, Outputs& out);
     void carry_out(zab::Unserved& unserved, Outputs& out);
+    void carry_out(zab::Alarm& alarm, Outputs& out);
     void carry_out(zab::Note& note, Outputs& out);
 
     // --- the role ---

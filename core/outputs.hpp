@@ -112,6 +112,7 @@ struct Event {
         kRole,
         kPeer,
         kWarning,   // about other servers, or the lack of them
+        kAlarm,     // the same, if writes may have been lost
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
         kReconfigRefused,  // `detail` says why

@@ -29,6 +29,7 @@ void log_event(const core::Event& event) {
         case kRole:
         case kPeer: return spdlog::info("{}", detail);
         case kWarning: return spdlog::warn("{}", detail);
+        case kAlarm: return spdlog::error("{}", detail);
         case kUnserved: return spdlog::warn("clients are not served: {}", event.detail);  // no text from outside
     }
 }

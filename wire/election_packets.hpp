@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/lineage.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -28,6 +29,7 @@ struct NotificationExtension {
     bool asks = false;           // the sender wants to know whether the receiver hears its leader
     bool disk_full = false;      // of the sender
     std::uint8_t priority = 0;   // the sender's zabd.leaderPriority
+    HistoryId history{};         // stored in the sender's hard state
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;
 };

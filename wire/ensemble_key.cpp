@@ -32,11 +32,15 @@ bool of_one_ensemble(const ClusterSecret& one, const ClusterSecret& other) {
     return std::equal(one.begin() + kMarkAt, one.end(), other.begin() + kMarkAt);
 }
 
-std::optional<std::uint64_t> ensemble_number(const ClusterSecret& key) {
-    if (!std::equal(kMark.begin(), kMark.end(), key.begin() + kMarkAt)) return std::nullopt;
+std::uint64_t key_number(const ClusterSecret& key) {
     std::uint64_t number = 0;
     for (std::size_t at = kNumberAt; at < key.size(); ++at) number = number << 8 | key[at];
     return number;
+}
+
+std::optional<std::uint64_t> ensemble_number(const ClusterSecret& key) {
+    if (!std::equal(kMark.begin(), kMark.end(), key.begin() + kMarkAt)) return std::nullopt;
+    return key_number(key);
 }
 
 }  // namespace zabd::wire

@@ -20,7 +20,9 @@ void mark_as_new(ClusterSecret& key, std::uint64_t number);
 [[nodiscard]] ClusterSecret renewed(ClusterSecret key, const ClusterSecret& random);
 /// Whether one key is the other, or was renewed from it.
 [[nodiscard]] bool of_one_ensemble(const ClusterSecret& one, const ClusterSecret& other);
-/// nullopt if the key has no mark.
+/// The last eight bytes, with or without a mark.
+[[nodiscard]] std::uint64_t key_number(const ClusterSecret& key);
+/// The same, but nullopt if the key has no mark.
 [[nodiscard]] std::optional<std::uint64_t> ensemble_number(const ClusterSecret& key);
 
 }  // namespace zabd::wire

@@ -39,6 +39,12 @@ void decode_if_present(Decoder& in, T& value) {
     if (in.rest().size() >= encoded_bytes_min<T>()) decode(in, value);
 }
 
+/// What follows the recorded epochs at the beginning of `bytes`; empty if nothing does.
+template <class T>
+T decoded_after_epochs(std::string_view bytes) {
+    return decoded<T>(bytes.substr(std::min(bytes.size(), 2 * sizeof(Epoch)))).value_or(T{});
+}
+
 }  // namespace
 
 void encode(std::string& out, const QuorumPacket& packet) {
@@ -78,6 +84,7 @@ Bytes encoded_info(const LearnerInfo& info) {
                                    info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
+        if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
     }
     return Bytes::copy_of(out);
 }
@@ -90,7 +97,9 @@ Bytes encoded_info(const LeaderInfo& info) {
         put_extension(encoder, kFlagZabd | (info.mixed ? kFlagMixed : 0) | (info.forms_new ? kFlagFormsNew : 0) |
                                    (info.withholds_secret ? kFlagNoSecret : 0));
     if (info.secret) encoder.put_raw({reinterpret_cast<const char*>(info.secret->data()), info.secret->size()});
-    if (info.recorded.first != 0) encode(out, info.recorded);
+    const bool names_history = info.secret && info.lineage != Lineage{};
+    if (info.recorded.first != 0 || names_history) encode(out, info.recorded);
+    if (names_history) encode(encoder, info.lineage);
     return Bytes::copy_of(out);
 }
 
@@ -112,7 +121,9 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
-    if ((flags & kFlagRecorded) != 0) info.recorded = decode_recorded_epochs(in.rest());
+    if ((flags & kFlagRecorded) == 0) return info;
+    info.recorded = decode_recorded_epochs(in.rest());
+    info.history = decoded_after_epochs<HistoryId>(in.rest());
     return info;
 }
 
@@ -128,7 +139,9 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
         info.forms_new = (flags & kFlagFormsNew) != 0;
         if (!info.withholds_secret)
             std::ranges::copy(in.rest().substr(0, kClusterSecretBytes), info.secret.emplace().begin());
-        info.recorded = decode_recorded_epochs(in.rest().substr(info.secret ? kClusterSecretBytes : 0));
+        const auto rest = in.rest().substr(info.secret ? kClusterSecretBytes : 0);
+        info.recorded = decode_recorded_epochs(rest);
+        info.lineage = decoded_after_epochs<Lineage>(rest);
     }
     return info;
 }

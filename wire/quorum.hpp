@@ -88,6 +88,7 @@ struct LearnerInfo {
     std::uint8_t priority = 0;   // zabd.leaderPriority
     /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
     std::optional<RecordedEpochs> recorded{};
+    HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -98,6 +99,7 @@ struct LeaderInfo {
     bool withholds_secret = false;        // the leader is zabd, but the link is not fit for the key
     /// Up to the new epoch. If there are any, it also understands Revalidation::claim.
     RecordedEpochs recorded{};
+    Lineage lineage{};  // as the leader has stored it; sent only with the key
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
 [[nodiscard]] Bytes encoded_info(const LeaderInfo& info);

@@ -1,7 +1,6 @@
 #include "zab/election.hpp"
 
 #include "base/assert.hpp"
-#include "zab/ensemble_id.hpp"
 #include "zab/participant.hpp"
 
 #include <algorithm>
@@ -81,7 +80,7 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     if (round_ < std::numeric_limits<std::int64_t>::max()) ++round_;  // a peer may have sent any number
     standing_ = own.zxid ? Standing::kHistory : Standing::kNone;
     disk_is_new_ = !own.zxid && own.disk_is_new;
-    ensemble_ = own.ensemble;
+    identity_ = own.identity;
     current_epoch_ = own.current_epoch;
     has_records_ = own.zxid.value_or(Zxid{}) != Zxid{};
     new_ensemble_.begin(now);
@@ -217,7 +216,7 @@ Vote Election::best_vote() const {
         if (successor_ && from == self_) continue;  // our vote from before we heard our successor
         if (heard.state != PeerState::kLooking || !beats(heard.vote, best)) continue;
         const auto leader = *server_id(heard.vote.leader);
-        if (foreign(leader)) continue;
+        if (foreign(leader) || (kinship_of(leader) == Kinship::kSibling && heard.vote.zxid != own_.zxid)) continue;
         const auto looked = looked_in_.find(leader);
         if (leader == self_ || (looked != looked_in_.end() && looked->second == round_)) best = heard.vote;
     }
@@ -266,11 +265,11 @@ bool Election::leader_agrees(const Votes& votes, const PeerVote& peer) const {
     return leader != votes.end() && leader->second.state == PeerState::kLeading;
 }
 
-/// Is its history of another ensemble? Then we would lose ours by following it.
-bool Election::foreign(ServerId server) const {
+/// By following a foreign server we would lose our history.
+Kinship Election::kinship_of(ServerId server) const {
     const auto last = new_ensemble_.messages().find(server);
-    return last != new_ensemble_.messages().end() && has_records_ &&
-           zab::foreign(ensemble_, current_epoch_, last->second.notification);
+    if (last == new_ensemble_.messages().end() || !has_records_) return Kinship::kSame;
+    return kinship(identity_, current_epoch_, last->second.notification);
 }
 
 // --- without a history -----------------------------------------------------------------------------------------------
@@ -442,17 +441,18 @@ Notification Election::notification() const {
             .epoch = vote_.epoch,
             .version = 2,
             .config = config_text_,
-            .zabd = wire::NotificationExtension{.ensemble = ensemble_,
+            .zabd = wire::NotificationExtension{.ensemble = identity_.ensemble,
                                                 .established = established_,
                                                 .disk_full = !merit.has_room,
-                                                .priority = merit.priority}};
+                                                .priority = merit.priority,
+                                                .history = identity_.history}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------
 
-void Election::established(Epoch epoch, std::uint64_t ensemble) {
+void Election::established(Epoch epoch, const Identity& identity) {
     vote_.epoch = epoch;
-    ensemble_ = ensemble;
+    identity_ = identity;
     current_epoch_ = epoch;
     established_ = true;
 }

@@ -26,6 +26,7 @@
 #include "base/time.hpp"
 #include "wire/election_packets.hpp"
 #include "zab/configuration.hpp"
+#include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
 #include "zab/new_ensemble.hpp"
@@ -51,8 +52,8 @@ public:
         std::optional<Zxid> zxid;  // last one in our log. nullopt: we have no history that may be counted
         Epoch current_epoch = 0;
         std::optional<ServerId> successor{};  // it has our whole history, and shall lead instead of us
-        bool disk_is_new = true;     // without `zxid`: nothing on our disk says that there has ever been an ensemble
-        std::uint64_t ensemble = 0;  // ensemble_id()
+        bool disk_is_new = true;  // without `zxid`: nothing on our disk says that there has ever been an ensemble
+        Identity identity{};
         bool disk_full = false;
         std::uint8_t priority = 0;
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
@@ -80,7 +81,7 @@ public:
     /// ourselves, and lost that promise with our disk.
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
-    void established(Epoch epoch, std::uint64_t ensemble);
+    void established(Epoch epoch, const Identity& identity);
     /// As far as we know. Whole sentences.
     [[nodiscard]] std::string why_no_leader(Instant now) const;
     /// What we say to other voters now.
@@ -115,7 +116,8 @@ private:
     [[nodiscard]] bool counted() const;
     void update_standing(Instant now, std::vector<Output>& out);
     void set_standing(Instant now, Standing standing, std::vector<Output>& out);
-    [[nodiscard]] bool foreign(ServerId server) const;
+    [[nodiscard]] Kinship kinship_of(ServerId server) const;
+    [[nodiscard]] bool foreign(ServerId server) const { return kinship_of(server) == Kinship::kForeign; }
     [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;
     void report_assumption(Instant now, std::vector<Output>& out) const;
     void report_foreign(Instant now, ServerId server, std::vector<Output>& out);
@@ -157,8 +159,8 @@ private:
     bool may_form_;
     bool disk_is_new_ = false;
     Epoch current_epoch_ = 0;
-    std::uint64_t ensemble_ = 0;  // of our history
-    bool has_records_ = false;    // our history is not empty
+    Identity identity_;
+    bool has_records_ = false;  // our history is not empty
     NewEnsemble new_ensemble_;
     Epoch epoch_reported_ = 0;
     bool superseded_ = false;

@@ -5,23 +5,81 @@
 #include <algorithm>
 
 namespace zabd::zab {
+namespace {
 
-constexpr std::uint64_t kLegacyEnsemble = 1;  // any ensemble that formed before ensembles had ids
+constexpr std::uint64_t kLegacyEnsemble = 1;  // any ensemble whose key has no mark
 
-std::uint64_t ensemble_id(const HardState& state, Zxid last) {
+bool has_known_history(const HardState& state, Zxid last) {
     // The log comes from a leader that was lost before we had its whole history and its key. We acknowledged nothing of
     // it, so nothing can be lost.
-    if (founder(state) && last != Zxid{}) return 0;
-    if ((!state.has_history && !founder(state)) || state.mixed_until != Zxid{}) return 0;
-    const auto number = wire::ensemble_number(state.secret);
-    return number ? std::max(*number, kLegacyEnsemble + 1) : kLegacyEnsemble;
+    if (founder(state)) return last == Zxid{};
+    return state.has_history;
 }
 
-bool foreign(std::uint64_t own, std::int64_t epoch, const wire::Notification& said) {
+std::uint64_t number_in_key(const HardState& state) {
+    return std::max(wire::key_number(state.secret), kLegacyEnsemble + 1);
+}
+
+template <class Id>
+bool known_to_differ(Id one, Id other) {
+    return one != Id{} && other != Id{} && one != other;
+}
+
+/// For the case that only one of the two has an ensemble's number.
+bool foreign_without_number(const Identity& own, std::int64_t epoch, const wire::Notification& said) {
     const auto other = said.zabd ? said.zabd->ensemble : 0;
-    if ((own == 0) == (other == 0)) return foreign(own, other);
+    // The other never had a ZooKeeper server beside it, as we had. So we were not in its ensemble, unless we have its
+    // key.
+    if (other > kLegacyEnsemble && own.key != 0 && own.key != other) return true;
     if (epoch <= 0 || said.epoch <= 0 || said.zxid < 0) return false;
-    return (own == 0 ? said.epoch - epoch : epoch - said.epoch) > kRestoreEpochGap;
+    return (own.ensemble == 0 ? said.epoch - epoch : epoch - said.epoch) > kRestoreEpochGap;
+}
+
+}  // namespace
+
+std::uint64_t ensemble_id(const HardState& state, Zxid last) {
+    if (!has_known_history(state, last) || state.mixed_until != Zxid{}) return 0;
+    return wire::ensemble_number(state.secret) ? number_in_key(state) : kLegacyEnsemble;
+}
+
+Lineage lineage_of(const HardState& state, Zxid last) {
+    if (!state.has_history) return {};
+    auto lineage = state.lineage;
+    if (const auto number = ensemble_id(state, last); lineage.id == HistoryId::kNone && number > kLegacyEnsemble)
+        lineage.id = static_cast<HistoryId>(number);
+    return lineage;
+}
+
+HistoryId id_due(const HardState& state, Zxid last) {
+    if (!state.has_history || state.mixed() || lineage_of(state, last).id != HistoryId::kNone) return HistoryId::kNone;
+    return static_cast<HistoryId>(number_in_key(state));
+}
+
+void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders) {
+    // A leader without an id runs 0.2.0, or is about to name the history as we did.
+    if (leaders.id != HistoryId::kNone || !wire::of_one_ensemble(state.secret, key)) state.lineage = leaders;
+    state.secret = key;
+}
+
+Identity identity_of(const HardState& state, Zxid last) {
+    if (!has_known_history(state, last)) return {};
+    return {.ensemble = ensemble_id(state, last),
+            .history = state.lineage.id,
+            .key = number_in_key(state),
+            .unused = state.lineage.unused(last)};
+}
+
+Kinship kinship(const Identity& own, std::int64_t epoch, const wire::Notification& said) {
+    const auto other = said.zabd.value_or(wire::NotificationExtension{});
+    if (foreign(own, {.ensemble = other.ensemble, .history = other.history}))
+        return own.unused && own.ensemble == other.ensemble ? Kinship::kSibling : Kinship::kForeign;
+    if (own.history != HistoryId::kNone && own.history == other.history) return Kinship::kSame;
+    const bool one_has_number = (own.ensemble == 0) != (other.ensemble == 0);
+    return one_has_number && foreign_without_number(own, epoch, said) ? Kinship::kForeign : Kinship::kSame;
+}
+
+bool foreign(const Identity& one, const Identity& other) {
+    return known_to_differ(one.ensemble, other.ensemble) || known_to_differ(one.history, other.history);
 }
 
 bool founder(const HardState& state) {

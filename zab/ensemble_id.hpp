@@ -1,9 +1,14 @@
-// Which ensemble a history belongs to. Two ensembles that formed independently may have the same zxids for different
-// transactions, so a member with a history compares ensemble ids before it follows a leader.
+// Which history a server has, and whether another server has the same. Two histories may have the same zxids for
+// different transactions, so a member with records compares before it follows a leader.
 //
-// Limits    all histories from before ensemble ids existed share one id. Members do not get an ensemble's key under a
-//           ZooKeeper leader, so a server that ever had a ZooKeeper server beside it has id 0. It recognises only
-//           a restored history, by the epoch.
+// Ensemble  All versions announce the number in the key, if the key was marked when the ensemble formed. A server that
+//           took over ZooKeeper's files announces 1, and one that ever had a ZooKeeper server beside it 0.
+// History   Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A
+//           restore draws it. A migrated ensemble takes the number of its key, once a quorum has that key and no
+//           ZooKeeper server is a member. 0.2.0 neither stores nor announces this id.
+// Siblings  Members that were restored from one state by several commands may have different ids. As long as one has
+//           logged nothing it has nothing to lose, so it may take a sibling's id. But it votes for no sibling with
+//           records: that may be a member which was missed when the same backup was restored again.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -17,14 +22,30 @@ namespace zabd::zab {
 /// A history that is more epochs ahead than this was restored or recovered.
 inline constexpr Epoch kRestoreEpochGap = 500;
 
-/// `last`: last zxid of the log. 0: there is no history, or its ensemble is unknown.
+/// `last`, here and below: the last zxid of the log. 0: there is no history, or its ensemble is unknown.
 [[nodiscard]] std::uint64_t ensemble_id(const HardState& state, Zxid last);
-/// Are both ensembles known, and different? Then a server with a history of `own` would lose it to a leader of `other`.
-[[nodiscard]] inline bool foreign(std::uint64_t own, std::uint64_t other) {
-    return own != 0 && other != 0 && own != other;
-}
-/// The same for the sender of a notification. `epoch`: our current one.
-[[nodiscard]] bool foreign(std::uint64_t own, std::int64_t epoch, const wire::Notification& said);
+/// With the id by which operators and backups know the history, if it has one yet.
+[[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);
+/// The id that a server without one gives its history, when it serves and has its leader's key. None: it is not due.
+[[nodiscard]] HistoryId id_due(const HardState& state, Zxid last);
+/// Stores what a zabd leader has sent with its history.
+void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders);
+
+/// What a server knows of its own history.
+struct Identity {
+    std::uint64_t ensemble = 0;            // ensemble_id()
+    HistoryId history = HistoryId::kNone;  // as stored
+    std::uint64_t key = 0;                 // the number in the key; 0 without a history
+    bool unused = false;                   // restored, and nothing was logged since
+};
+[[nodiscard]] Identity identity_of(const HardState& state, Zxid last);
+
+enum class Kinship : std::uint8_t { kSame, kSibling, kForeign };  // the first also if nothing speaks against it
+/// Of the sender of a notification. `epoch`: our current one.
+[[nodiscard]] Kinship kinship(const Identity& own, std::int64_t epoch, const wire::Notification& said);
+/// Are both known, and different? Then a server with the one history would lose it to a leader of the other.
+[[nodiscard]] bool foreign(const Identity& one, const Identity& other);
+
 /// Our disk dates from when the ensemble was new, and we have not synchronised since. So it holds everything that we
 /// ever acknowledged, which is nothing.
 [[nodiscard]] bool founder(const HardState& state);

@@ -285,10 +285,14 @@ struct Note {
     std::string text;
     bool warning = false;  // else information
 };
+/// The same, for an error on which the operator must act.
+struct Alarm {
+    std::string text;
+};
 
 using Output = std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket,
                             CloseLink, SendNotification, SendReport, DistrustData, OpenSnapshot, StreamSnapshot,
                             ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed,
-                            RoleChanged, LearnerChanged, MembersChanged, Unserved, Note>;
+                            RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
 
 }  // namespace zabd::zab

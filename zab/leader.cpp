@@ -155,6 +155,9 @@ bool Leader::accepts() const {
 }
 
 Zxid Leader::next_zxid() const {
+    // An ensemble gets above the epoch of its restore by the election.
+    if (const auto& state = replica_.hard_state(); alone_ && state.lineage.unused(proposed_))
+        return Zxid::of(state.accepted_epoch + 1, 1);
     if (proposed_.counter() < replica_.options().counter_max)
         return Zxid::of(proposed_.epoch(), proposed_.counter() + 1);
     ZABD_ASSERT(alone_ && proposed_.epoch() < std::numeric_limits<Epoch>::max());

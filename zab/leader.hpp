@@ -120,7 +120,6 @@ private:
         bool zabd = false;
         bool exposed = false;  // see LinkOpened
         bool no_history = false;
-        std::uint64_t ensemble = 0;  // of its history
         bool provisional = false;
         bool knows_alive = false;                      // we send it ALIVE, and it answers
         std::optional<wire::RecordedEpochs> recorded;  // see wire::LearnerInfo

@@ -29,6 +29,16 @@ std::string sync_note(const SyncPlan& plan, const std::string& name, Zxid last, 
     return at + ", which DIFF or TRUNC cannot bring to our history: sending SNAP";
 }
 
+/// For a leader whose voters are all present, but without a quorum that has a history.
+std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>& with_history, Zxid last) {
+    std::string empty;
+    for (const auto voter : voters)
+        if (!with_history.contains(voter)) empty += " " + server_name(voter);
+    return "most voters have no data:" + empty + ". The ensemble goes on from zxid=" + hex(last) +
+           ", the newest that is left. If they had acknowledged later writes, those are lost: compare this zxid with "
+           "your archive";
+}
+
 }  // namespace
 
 // --- discovery -------------------------------------------------------------------------------------------------------
@@ -61,10 +71,9 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
     learner.knows_alive = info->knows_alive;
     learner.recorded = info->recorded;
     learner.no_history = info->no_history && !(info->intact && history_initial_ == Zxid{});
-    learner.ensemble = info->ensemble;
     learner.provisional = info->provisional;
     learner.phase = LearnerPhase::kInfo;
-    if (foreign(learner.ensemble, replica_.ensemble_id())) {
+    if (foreign({.ensemble = info->ensemble, .history = info->history}, replica_.identity())) {
         if (!established() && history_initial_ == Zxid{})
             return fail(learner.name() + " has a history, and we have none");
         return drop(now, learner, "has the history of another ensemble", out);
@@ -145,6 +154,7 @@ void Leader::send_leader_info(Instant now, Learner& learner, Outputs& out) {
     wire::LeaderInfo info;
     info.withholds_secret = learner.zabd && learner.exposed;
     if (learner.zabd && !learner.exposed) info.secret = replica_.hard_state().secret;
+    info.lineage = replica_.hard_state().lineage;
     info.mixed = replica_.hard_state().mixed();
     info.forms_new = phase_ < Phase::kSyncing && history_initial_ == Zxid{};
     if (learner.recorded) info.recorded = recorded_;
@@ -223,6 +233,9 @@ void Leader::begin_sync(Instant now, Outputs& out) {
     proposed_ = start_of(epoch_);
     ZABD_ASSERT(proposed_ > history_initial_);
     announce_first_version(out);
+    const bool continues = history_initial_ != Zxid{} && !replica_.hard_state().lineage.unused(history_initial_);
+    if (continues && !membership().has_quorum(promises_.with_history))
+        out.emplace_back(Alarm{loss_note(promises_.all, promises_.with_history, history_initial_)});
     auto state = replica_.hard_state();
     state.current_epoch = epoch_;
     state.has_history = true;

@@ -62,6 +62,7 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
     phase_ = Phase::kInfoSent;
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
+    const auto identity = last == Zxid{} ? Identity{} : replica_.identity();
     const wire::LearnerInfo info{
         .server = self,
         .config_version = static_cast<std::int64_t>(replica_.members().committed().version().value),
@@ -71,10 +72,11 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         .provisional = replica_.hard_state().provisional,
         .intact = !no_history_ || forms_new_,
         .knows_alive = true,
-        .ensemble = last == Zxid{} ? 0 : replica_.ensemble_id(),
+        .ensemble = identity.ensemble,
         .reconfigures = !replica_.members().fixed(),
         .priority = replica_.options().priority,
-        .recorded = replica_.recorded()};
+        .recorded = replica_.recorded(),
+        .history = identity.unused ? HistoryId::kNone : identity.history};
     send(observes_ ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
          start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
@@ -248,11 +250,15 @@ void Learner::handle_leader_info(const wire::QuorumPacket& packet, Outputs& out)
                            std::to_string(known));
     if (epoch_ >= kEpochMax) return fail_leader("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
     secret_ = info->secret;
+    lineage_ = info->lineage;
     recorded_ = info->recorded;
     replica_.set_mixed(!zabd_ || info->mixed, out);
     auto state = replica_.hard_state();
-    // We promised this epoch before, perhaps to another leader. Such a promise does not count again.
-    if (epoch_ == state.accepted_epoch) return send_ack_epoch(false, out);
+    // Before the first record: with a sibling's records under our own id, we would stay apart from it after a crash.
+    if (secret_ && state.lineage.unused(replica_.history().last())) state.lineage.id = lineage_.id;
+    // If we promised this epoch before, perhaps to another leader, the promise does not count again.
+    promise_counts_ = epoch_ > state.accepted_epoch;
+    if (!promise_counts_ && state == replica_.hard_state()) return send_ack_epoch(out);
     phase_ = Phase::kPromising;
     state.accepted_epoch = epoch_;
     // From here on our empty log counts as a valid history, even if this leader fails.
@@ -263,14 +269,14 @@ void Learner::handle_leader_info(const wire::QuorumPacket& packet, Outputs& out)
     replica_.save(state, out);
 }
 
-void Learner::send_ack_epoch(bool counts, Outputs& out) {
+void Learner::send_ack_epoch(Outputs& out) {
     phase_ = Phase::kEpochAcked;
     std::string data;
     wire::Encoder encoder(data);
     const auto& state = replica_.hard_state();
     const bool unfinished = replica_.history().last() < state.fuzzy_until;
     const auto current = unfinished ? 0 : static_cast<std::int32_t>(state.current_epoch);
-    encoder.put_int(counts ? current : -1);
+    encoder.put_int(promise_counts_ ? current : -1);
     // Report no history where a ZooKeeper leader would otherwise have us truncate to before the beginning of our log.
     const auto last = replica_.history().last();
     const bool unknown =
@@ -437,7 +443,7 @@ void Learner::on_disk(Instant now, Outputs& out) {
     if (failure_) return;
     if (phase_ == Phase::kPromising && !replica_.saving()) {
         heard_ = now;
-        send_ack_epoch(true, out);
+        send_ack_epoch(out);
     } else if (phase_ == Phase::kFlushing) {
         save_epoch_when_durable(out);
     } else if (phase_ == Phase::kSavingEpoch && !replica_.saving()) {
@@ -463,7 +469,7 @@ void Learner::save_epoch_when_durable(Outputs& out) {
     }
     // The key is saved together with the history, not earlier: if this leader had failed before, the ensemble must not
     // use its key.
-    if (secret_) state.secret = *secret_;
+    if (secret_) adopt_identity(state, *secret_, lineage_);
     replica_.save(state, out);
     replica_.set_recorded(recorded_);
 }

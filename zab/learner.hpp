@@ -68,6 +68,7 @@ public:
     [[nodiscard]] Instant confirmed_at(Instant now) const;
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
     /// Everything that was committed when we got UPTODATE has been delivered.
+    [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
     [[nodiscard]] bool may_serve() const { return up_to_date() && replica_.delivered() >= serve_from_; }
 
 private:
@@ -100,7 +101,7 @@ private:
     void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void commit(Outputs& out);
     /// `counts`: this is our promise. Else we promised the epoch before, perhaps to another leader.
-    void send_ack_epoch(bool counts, Outputs& out);
+    void send_ack_epoch(Outputs& out);
     void send_acks(Outputs& out);
     void save_fuzzy_until(Zxid until, Outputs& out);
     void save_epoch_when_durable(Outputs& out);
@@ -125,6 +126,8 @@ private:
     bool zabd_;                            // the leader is
     wire::RecordedEpochs recorded_;        // as it says
     std::optional<ClusterSecret> secret_;  // the leader's key of session passwords
+    bool promise_counts_ = false;          // it is our first one for the leader's epoch
+    Lineage lineage_;                      // the leader's
     Zxid commit_seen_;                     // highest zxid that the leader named as committed
     Zxid acked_;                           // up to here the leader expects no ACK, or has got it
     Zxid serve_from_;

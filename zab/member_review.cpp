@@ -28,8 +28,10 @@ void MemberReview::next_round(Own own) {
         compare(peer, peer.report.sender.zxid, peer.report.digest);
         if (!serves_with_us(peer)) peer.agrees.reset();
     }
-    const bool odd = is_majority(
-        [](const Peer& peer) { return peer.agrees == false && peer.report.confirmed && !peer.report.damaged; });
+    // Without an id, the majority may have another history, and ours may be the only copy.
+    const bool odd = own_.standing.ensemble != 0 && is_majority([](const Peer& peer) {
+                         return peer.agrees == false && peer.report.confirmed && !peer.report.damaged;
+                     });
     const bool spare =
         own_.damaged && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
     rounds_to_repair_ = odd || spare ? std::max(rounds_to_repair_ - 1, 0) : kPatienceRounds;

@@ -3,7 +3,8 @@
 // Old copy  What a member has applied is committed and on its disk, so it never has less again. If it starts with less
 //           than another member remembers of it, its directory was set back, and it may have lost transactions that it
 //           acknowledged (hazard Z-15).
-// Odd one   A member whose digest differs from that of a majority, which agrees within itself, has the wrong tree.
+// Odd one   A member whose digest differs from that of a majority, which agrees within itself and has the same history,
+//           has the wrong tree.
 // Effects   none. Time passes in rounds.
 #pragma once
 

@@ -422,6 +422,8 @@ void Participant::Impl::after_step(Outputs& out) {
         if (const auto winner = election.winner()) begin_role(*winner, out);
     }
     if (!serving && ((leader && leader->may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
+    if (serving && (leader || learner->has_leaders_key()) && replica.name_history(out))
+        election.established(replica.hard_state().current_epoch, replica.identity());
     if (serving)
         confirmed_at = std::max(confirmed_at, alone    ? now
                                               : leader ? leader->confirmed_at()
@@ -450,7 +452,7 @@ void Participant::Impl::begin_election(Outputs& out) {
          .current_epoch = unfinished() ? 0 : replica.hard_state().current_epoch,
          .successor = std::exchange(successor, std::nullopt),
          .disk_is_new = disk_is_new(),
-         .ensemble = replica.ensemble_id(),
+         .identity = replica.identity(),
          .disk_full = replica.disk_full(),
          .priority = replica.options().priority,
          .designated = std::exchange(designated, std::nullopt)},
@@ -493,7 +495,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
     }
     attempts.serves(changed.epoch);
     confirm_history(out);
-    election.established(changed.epoch, replica.ensemble_id());
+    election.established(changed.epoch, replica.identity());
     out.emplace_back(std::move(changed));
 }
 
@@ -541,7 +543,8 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     if (said.leader == static_cast<std::int64_t>(message.from) && looking && replica.members().outdate(said.config))
         return true;
     if (theirs <= ours || learner || (leader && leader->established())) return false;
-    if (replica.history().last() != Zxid{} && foreign(replica.ensemble_id(), replica.hard_state().current_epoch, said))
+    if (replica.history().last() != Zxid{} &&
+        kinship(replica.identity(), replica.hard_state().current_epoch, said) != Kinship::kSame)
         return false;
     auto members = Configuration::parse(said.config);
     if (!members || members->version() != theirs) return false;

@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
-#include "zab/ensemble_id.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,8 +16,6 @@ Replica::Replica(const Options& options, const Recovered& recovered)
       durable_(recovered.applied),
       committed_(recovered.applied),
       delivered_(recovered.applied) {}
-
-std::uint64_t Replica::ensemble_id() const { return zab::ensemble_id(hard_state_, history_.last()); }
 
 void Replica::recover(const Logged& logged) {
     if (const auto valid = members_.log(logged.zxid, logged.txn.view()); !valid)
@@ -93,6 +90,16 @@ void Replica::set_mixed(bool mixed, Outputs& out) {
     save(state, out);
     out.emplace_back(Note{mixed ? "a ZooKeeper server is a member: new sessions get passwords in ZooKeeper's form"
                                 : "no ZooKeeper server is a member any more: new sessions get keyed passwords"});
+}
+
+bool Replica::name_history(Outputs& out) {
+    const auto id = id_due(hard_state_, history_.last());
+    if (id == HistoryId::kNone) return false;
+    auto state = hard_state_;
+    state.lineage.id = id;
+    save(state, out);
+    out.emplace_back(Note{"the data that came from ZooKeeper now have an id: history=" + history_text(id)});
+    return true;
 }
 
 void Replica::commit(Zxid up_to, Outputs& out) {

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/history.hpp"
 #include "zab/participant.hpp"
@@ -41,7 +42,7 @@ public:
     [[nodiscard]] Instant lived() const { return lived_; }
     void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
-    [[nodiscard]] std::uint64_t ensemble_id() const;
+    [[nodiscard]] Identity identity() const { return identity_of(hard_state_, history_.last()); }
 
     /// They end with our current epoch, or there are none. Only in memory: after a restart the others tell us.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
@@ -76,6 +77,9 @@ public:
     void save_members(Outputs& out);
     /// Records whether a ZooKeeper server is a member, for the transactions from here on.
     void set_mixed(bool mixed, Outputs& out);
+    /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. True:
+    /// done.
+    bool name_history(Outputs& out);
     /// Everything up to here is committed. Never goes back.
     void commit(Zxid up_to, Outputs& out);
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.

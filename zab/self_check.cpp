@@ -26,14 +26,20 @@ void SelfCheck::start() {
 
 wire::Standing SelfCheck::standing_at(Zxid zxid) const {
     const auto& state = replica_.hard_state();
-    return {static_cast<std::int64_t>(wire::ensemble_number(state.secret).value_or(0)), state.current_epoch, zxid};
+    const auto history = state.lineage.id != HistoryId::kNone
+                             ? std::to_underlying(state.lineage.id)
+                             : static_cast<std::int64_t>(wire::ensemble_number(state.secret).value_or(0));
+    return {history, state.current_epoch, zxid};
 }
 
 void SelfCheck::on(const ReportReceived& received, Outputs& out) {
     const auto& [from, report] = received;
     reporting_.insert(from);
     review_.on_report(from, report);
-    if (!start_ || !replica_.members().committed().membership.votes(from) || !is_old_copy(*start_, report)) return;
+    if (!start_ || !replica_.members().committed().membership.votes(from)) return;
+    auto named = *start_;  // the copy may be from before the history got its id
+    if (named.ensemble == 0) named.ensemble = static_cast<std::int64_t>(wire::key_number(replica_.hard_state().secret));
+    if (!is_old_copy(*start_, report) && !is_old_copy(named, report)) return;
     distrust(
         {DistrustData::Cause::kOldCopy, "this member's directory is an old copy: it has " + text_of(*start_) +
                                             ", but " + server_name(from) + " knew it at " + text_of(report.receiver)},

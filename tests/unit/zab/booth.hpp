@@ -20,7 +20,7 @@ public:
 
     void begin(std::optional<Zxid> zxid, Epoch epoch = 0, std::uint64_t ensemble = 0) {
         out.clear();
-        election.begin(now, {.zxid = zxid, .current_epoch = epoch, .ensemble = ensemble}, out);
+        election.begin(now, {.zxid = zxid, .current_epoch = epoch, .identity = {.ensemble = ensemble}}, out);
     }
     void looking(ServerId from, std::int64_t leader, std::int64_t zxid, std::int64_t round = 1,
                  std::int64_t epoch = 0) {

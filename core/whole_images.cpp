@@ -1,0 +1,32 @@
+#include "core/whole_images.hpp"
+
+#include "znode/path.hpp"
+
+#include <utility>
+
+namespace zabd::core {
+
+void visit_whole_images(const znode::State& state, const session::Table& sessions, Zxid zxid,
+                        const ImagesVisitor& visit) {
+    constexpr std::size_t kImagesAtOnce = 4096;
+    const auto& tree = state.tree;
+    const auto begun = [&] {
+        StateImages images;
+        images.zxid = zxid;
+        images.digest = tree.digest();
+        images.next_node = tree.next_id();
+        return images;
+    };
+    auto images = begun();
+    images.acls = state.acls.images();
+    for (const auto& [session, timeout] : sessions.all())
+        images.sessions.push_back(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()),
+                                                     sessions.has_zookeeper_password(session)));
+    tree.for_each_in_subtree(*tree.find(znode::kRootPath), [&](const znode::Node& node) {
+        if (images.nodes.size() == kImagesAtOnce) visit(std::exchange(images, begun()));
+        images.nodes.push_back({.record = tree.record_of(node), .data_changed = true, .data = node.data});
+    });
+    visit(std::move(images));
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,18 @@
+// A whole state as images, from which a new checkpoint is made.
+#pragma once
+
+#include "base/state_images.hpp"
+#include "session/table.hpp"
+#include "znode/apply.hpp"
+
+#include <functional>
+
+namespace zabd::core {
+
+using ImagesVisitor = std::function<void(StateImages)>;
+
+/// Passes the state to `visit` in parts. It is complete up to `zxid` only when all parts are there.
+void visit_whole_images(const znode::State& state, const session::Table& sessions, Zxid zxid,
+                        const ImagesVisitor& visit);
+
+}  // namespace zabd::core
