@@ -1,56 +1,135 @@
 #include "backup/archiver.hpp"
 
-#include "backup/new_file.hpp"
+#include "base/assert.hpp"
 #include "base/text.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace zabd::backup {
+namespace {
 
-Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options)
-    : files_(files), source_(source), options_(std::move(options)) {
-    if (const auto file = files_.open_to_read(options_.position_file))
-        position_ = wire::decoded<Position>(storage::read_whole(**file).value_or(""));
+/// A drill may write into the same directory with the same number.
+std::string unfinished_name(const Header& header) {
+    return fmt::format("unfinished-{}-{}-{}", header.kind == Kind::kBase ? "base" : "log", header.server,
+                       history_text(header.lineage.id));
+}
+
+/// Empty if it cannot be read.
+std::string content_of(storage::FileSystem& files, const std::filesystem::path& path) {
+    const auto file = files.open_to_read(path);
+    return file ? storage::read_whole(**file).value_or("") : "";
+}
+
+}  // namespace
+
+Archiver::Writing::Writing(storage::FileSystem& files, const std::filesystem::path& directory, FileStream source)
+    : stream(std::move(source)), file(files, directory / unfinished_name(stream.header())) {}
+
+Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options, Instant now)
+    : files_(files), source_(source), options_(std::move(options)), retention_(options_.bases, now), log_at_(now) {
+    position_ = wire::decoded<Position>(content_of(files_, options_.position_file) + wire::encoded(HistoryId::kNone));
     if (position_ && position_->destination != storage::crc32c(options_.destination)) position_.reset();
     if (position_) zxid_saved_ = position_->file.zxid;
+    if (options_.deliver) find_undelivered();
 }
 
-Result<void> Archiver::step() {
-    auto archived = archive();
-    source_.keep_log_after(position_ || undelivered_ ? zxid_saved_ : kZxidUnknown);
-    return archived;
+void Archiver::find_undelivered() {
+    const auto noted = content_of(files_, delivery_note());
+    if (!options_.keeps_files)
+        for (const auto& other : files_.list(options_.directory).value_or(std::vector<std::string>()))
+            if (other != noted) (void)files_.remove(options_.directory / other);
+    const auto name = Name::parse(noted);
+    if (!name) return;
+    const bool delivered =
+        position_ && (name->kind == Kind::kBase ? position_->base_time_ms == name->time_ms : position_->file == name);
+    if (const auto reader = FileReader::open(files_, options_.directory / noted); reader && !delivered)
+        undelivered_ = reader->header();
 }
 
-Result<void> Archiver::archive() {
-    if (auto delivered = deliver(); !delivered) return delivered;
-    const auto present = source_.present();
+Result<void> Archiver::archive_log(Instant now) { return conclude(write_due_log(now), now); }
+
+Result<void> Archiver::continue_base(Instant now, Pace pace) {
+    ZABD_ASSERT(base_due_);
+    auto outcome = write_base_piece(now, pace);
+    if (!outcome) base_.reset();
+    return conclude(std::move(outcome), now);
+}
+
+/// After each call: removes old files if that is due, and tells the server how much of its log is needed.
+Result<void> Archiver::conclude(Result<void> outcome, Instant now) {
+    const bool full = !outcome && outcome.error().code == ErrorKind::kNoSpace;
+    if (own_ && options_.keeps_files && (full || (outcome && retention_due_))) {
+        auto removed = retention_.apply(files_, options_.directory, *own_, position_.value_or(Position{}).file, now);
+        retention_due_ = !removed;
+        if (outcome) outcome = std::move(removed);
+    }
+    const auto for_logs = position_ || undelivered_ ? zxid_saved_ : kZxidUnknown;
+    source_.keep_log_after(base_ ? std::min(for_logs, base_->stream.header().from.zxid) : for_logs);
+    return outcome;
+}
+
+Result<void> Archiver::write_due_log(Instant now) {
+    if (auto delivered = deliver(now); !delivered) return delivered;
+    const auto present = source_.applied();
     if (!present) return std::unexpected(present.error());
-    if (auto checked = check_position(*present); !checked) return checked;
-    if (position_ && position_->file.zxid != present->point.zxid) {
-        if (auto written = write_log({.server = present->server, .to = present->point, .members = present->members});
-            !written)
+    const auto log = present->header(Kind::kLog, {});
+    if (!present->serving) {
+        const bool has_more = position_ && continues_position(*present) && log.to.zxid > position_->file.zxid;
+        if (auto written = has_more && present->confirmed ? write_log(log, now) : Result<void>(); !written)
             return written;
+        return Source::no_leader();
     }
-    if (position_ && Millis(std::abs(present->point.time_ms - position_->base_time_ms)) < options_.base_interval)
-        return {};
+    own_ = *present;
+    if (auto checked = check_position(*present); !checked) return checked;
+    // A log under the history's new id also shows that the files before it belong to this history.
+    if (position_ && (position_->file.zxid != log.to.zxid || position_->history != log.lineage.id ||
+                      now - log_at_ >= options_.idle_interval)) {
+        if (auto written = write_log(log, now); !written) return written;
+    }
+    const auto interval = options_.bases.base_interval;
+    if (position_ && !base_at_)
+        base_at_ = now - std::clamp(Millis(log.to.time_ms - position_->base_time_ms), Millis(0), interval);
+    base_due_ = base_ || !position_ || now - *base_at_ >= interval;
+    return {};
+}
 
-    auto base = FileStream::base(source_);
-    if (!base) return std::unexpected(base.error());
-    // A log leads exactly to the base, even an empty one: it shows that nothing happened in its time.
-    if (position_ && position_->point() != base->header().to) {
-        if (auto written = write_log(base->header()); !written) return written;
+Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
+    if (auto delivered = deliver(now); !delivered || !base_due_) return delivered;
+    if (!base_) {
+        auto stream = FileStream::base(source_, true);
+        if (!stream) return std::unexpected(stream.error());
+        base_.emplace(files_, options_.directory, std::move(*stream));
+        // A log leads exactly to the base, even an empty one: 0.2.0 finds the base by the next log's beginning.
+        const auto& header = base_->stream.header();
+        if (position_ && position_->point() != header.to)
+            if (auto written = write_log(header, now); !written) return written;
     }
-    if (auto written = write(*base); !written) return written;
-    return remove_old_files();
+    if (pace == Pace::kHurried) base_->stream.hurry();
+    const auto more = write_piece(*base_);
+    if (!more) return std::unexpected(more.error());
+    if (*more) return {};
+    base_.reset();
+    return deliver(now);
+}
+
+bool Archiver::continues_position(const Present& present) const {
+    const auto& [last, digest, base_time_ms, destination, history] = *position_;
+    const auto& lineage = present.lineage;
+    const bool may_be_same = history == lineage.id || history == HistoryId::kNone || lineage.id == HistoryId::kNone;
+    return last.server == present.server && may_be_same && last.zxid >= lineage.first;
 }
 
 Result<void> Archiver::check_position(const Present& present) {
     if (!position_) return {};
     const auto last = position_->file;
-    if (last.server != present.server || last.zxid > present.point.zxid) {
-        begin_anew("its last file is of another server or history");
+    if (!continues_position(present)) {
+        position_.reset();  // a new history begins with a base, and that is no gap
+    } else if (last.zxid > present.point.zxid) {
+        begin_anew("this server has less than that");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
         const auto names = files_.list(options_.directory);  // a volume that is away for a while is no gap
         if (!names) return std::unexpected(names.error());
@@ -60,31 +139,38 @@ Result<void> Archiver::check_position(const Present& present) {
 }
 
 /// From the position to `header.to`.
-Result<void> Archiver::write_log(Header header) {
+Result<void> Archiver::write_log(Header header, Instant now) {
     header.kind = Kind::kLog;
     header.from = position_->point();
-    FileStream log(source_, std::move(header));
-    auto written = write(log);
-    if (written || written.error().code != ErrorKind::kDamaged) return written;
-    begin_anew(written.error().where);
+    header.of_archive = true;
+    if (Name::of(header) == position_->file) return {};  // in the same millisecond
+    Writing log(files_, options_.directory, FileStream(source_, std::move(header)));
+    auto more = write_piece(log);
+    while (more.value_or(false)) more = write_piece(log);
+    if (more) return deliver(now);
+    if (more.error().code != ErrorKind::kDamaged) return std::unexpected(more.error());
+    begin_anew(more.error().where);
     return {};
 }
 
-Result<void> Archiver::write(FileStream& stream) {
-    NewFile file(files_, options_.directory / ("unfinished-" + std::to_string(stream.header().server)));
-    for (;;) {
-        const auto piece = stream.next();
-        if (!piece) return std::unexpected(piece.error());
-        if (piece->empty()) break;
-        if (auto added = file.add(*piece); !added) return added;
+Result<bool> Archiver::write_piece(Writing& writing) {
+    ZABD_ASSERT(!undelivered_);
+    const auto piece = writing.stream.next();
+    if (!piece) return std::unexpected(piece.error());
+    if (!piece->empty()) {
+        if (auto added = writing.file.add(*piece); !added) return std::unexpected(added.error());
+        return true;
     }
-    auto header = file.finish();
+    // Without the note the file is still delivered, unless the server also stops meanwhile.
+    if (options_.deliver)
+        (void)storage::replace_file(files_, delivery_note(), Name::of(writing.stream.header()).text());
+    auto header = writing.file.finish();
     if (!header) return std::unexpected(header.error());
     undelivered_ = std::move(*header);
-    return deliver();
+    return false;
 }
 
-Result<void> Archiver::deliver() {
+Result<void> Archiver::deliver(Instant now) {
     if (!undelivered_) return {};
     const auto name = Name::of(*undelivered_);
     const auto path = options_.directory / name.text();
@@ -92,40 +178,25 @@ Result<void> Archiver::deliver() {
         if (!files_.open_to_read(path)) undelivered_.reset();  // somebody took it away: write another one
         return delivered;
     }
-    position_ = {name, undelivered_->to.digest, name.kind == Kind::kBase ? name.time_ms : position_->base_time_ms,
-                 storage::crc32c(options_.destination)};
-    undelivered_.reset();
+    const auto header = *std::exchange(undelivered_, {});
     if (!options_.keeps_files) (void)files_.remove(path);  // the command may have moved it
+    const bool is_base = name.kind == Kind::kBase;
+    if (is_base ? !position_ : position_ && position_->point() == header.from) {
+        position_ = {name, header.to.digest, position_.value_or(Position{}).base_time_ms,
+                     storage::crc32c(options_.destination), header.lineage.id};
+        log_at_ = now;
+    }
+    if (!position_) return {};
+    if (is_base) {
+        position_->base_time_ms = name.time_ms;
+        retention_.on_base(name, now);
+        base_at_ = now;
+        base_due_ = false;
+        retention_due_ = true;
+    }
     auto saved = storage::replace_file(files_, options_.position_file, wire::encoded(*position_));
-    if (saved) zxid_saved_ = name.zxid;
+    if (saved) zxid_saved_ = position_->file.zxid;
     return saved;
-}
-
-/// Removes this member's files up to the oldest base that must stay.
-Result<void> Archiver::remove_old_files() {
-    const auto texts = files_.list(options_.directory);
-    if (!texts) return std::unexpected(texts.error());
-    const auto newest = position_->file;
-    std::size_t bases = 0;
-    std::optional<Name> oldest_kept;
-    std::vector<Name> own;  // newest first, so that the logs that a crash leaves still have their base
-    for (auto text = texts->rbegin(); text != texts->rend(); ++text) {
-        const auto name = Name::parse(*text);
-        if (!name || name->server != newest.server) continue;
-        own.push_back(*name);
-        if (oldest_kept || name->kind != Kind::kBase) continue;
-        if (++bases >= options_.keep_bases && Millis(newest.time_ms - name->time_ms) >= options_.keep_time)
-            oldest_kept = name;
-    }
-    for (const auto& name : own) {
-        // Both are compared, because the clock may have been set back.
-        if (!oldest_kept || name == *oldest_kept || name.time_ms > oldest_kept->time_ms ||
-            name.zxid > oldest_kept->zxid)
-            continue;
-        if (auto removed = files_.remove(options_.directory / name.text()); !removed) return removed;
-        if (auto synced = files_.sync_directory(options_.directory); !synced) return synced;
-    }
-    return {};
 }
 
 void Archiver::begin_anew(const std::string& why) {

@@ -1,14 +1,16 @@
 // The work of the archive's thread, without the thread: writes logs and bases, delivers them, and removes old ones.
 //
-// Position  The end of the last delivered file is kept in the data directory. After a crash the next log begins there,
+// Position  The end of the last delivered log is kept in the data directory. After a crash the next log begins there,
 //           so two logs may overlap, but none is missing.
+// Bases     are written piece by piece, and logs in between. They are due by the monotonic clock.
+// Delivery  One file at a time. Its name is noted first, so that it is offered again after a crash or a stop.
 // Gaps      If the server's log no longer has what follows the position, the archive goes on with a base.
-// Errors    are returned, and the next step() tries again. A file that was not delivered is offered again.
+// Errors    are returned, and the next call tries again. On a full disk, old files are removed meanwhile.
 #pragma once
 
 #include "backup/file_stream.hpp"
-#include "base/time.hpp"
-#include "storage/disk/file.hpp"
+#include "backup/new_file.hpp"
+#include "backup/retention.hpp"
 
 #include <functional>
 
@@ -18,10 +20,9 @@ struct ArchiverOptions {
     std::filesystem::path directory;
     std::filesystem::path position_file;
     std::string destination{};  // when it changes, the position no longer counts
-    Millis base_interval{};
-    Millis keep_time{};          // every moment of this time stays restorable
-    std::size_t keep_bases = 1;  // so many stay, however old they are
-    bool keeps_files = true;     // false: the directory holds files only until they are delivered
+    RetentionOptions bases{};
+    Millis idle_interval{60'000};  // after so long without a transaction, an empty log shows that the archive lives
+    bool keeps_files = true;       // false: the directory holds files only until they are delivered
     std::function<Result<void>(const Name&)> deliver{};
     std::function<void(const std::string& why)> on_gap{};
 };
@@ -29,41 +30,66 @@ struct ArchiverOptions {
 class Archiver {
 public:
     /// `files` and `source` must outlive the object.
-    Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options);
+    Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options, Instant now);
 
-    /// On success the archive has everything that the server had applied at the call.
-    Result<void> step();
+    /// On success, and if there is a position, the archive has everything that the server had applied at the call. A
+    /// server without a leader archives that too, but gets ErrorKind::kInUse.
+    Result<void> archive_log(Instant now);
+    /// As of the last archive_log(), and until the base is delivered.
+    [[nodiscard]] bool base_is_due() const { return base_due_; }
+    /// Begins that base, writes its next piece, or finishes it.
+    enum class Pace : std::uint8_t { kUsual, kHurried };
+    Result<void> continue_base(Instant now, Pace pace);
 
     struct Position {
         Name file{};  // the last one
         std::int64_t digest = 0;
         std::int64_t base_time_ms = 0;
         std::int64_t destination = 0;  // its checksum
+        HistoryId history{};           // 0.2.0 does not write it
 
         [[nodiscard]] Point point() const { return {file.zxid, digest, file.time_ms}; }
         static void fields(auto& self, auto&& visit) {
             visit(self.file.time_ms, self.file.zxid, self.file.server, self.file.kind, self.digest, self.base_time_ms,
-                  self.destination);
+                  self.destination, self.history);
         }
     };
     /// nullopt: the next file is a base.
     [[nodiscard]] const std::optional<Position>& position() const { return position_; }
 
 private:
-    Result<void> archive();
+    struct Writing {
+        Writing(storage::FileSystem& files, const std::filesystem::path& directory, FileStream source);
+        FileStream stream;
+        NewFile file;
+    };
+
+    void find_undelivered();
+    Result<void> write_due_log(Instant now);
+    Result<void> write_base_piece(Instant now, Pace pace);
+    Result<void> conclude(Result<void> outcome, Instant now);
+    [[nodiscard]] bool continues_position(const Present& present) const;
     Result<void> check_position(const Present& present);
-    Result<void> write_log(Header header);
-    Result<void> write(FileStream& stream);
-    Result<void> deliver();
-    Result<void> remove_old_files();
+    Result<void> write_log(Header header, Instant now);
+    /// False: the file is complete, and waits for its delivery.
+    Result<bool> write_piece(Writing& writing);
+    Result<void> deliver(Instant now);
     void begin_anew(const std::string& why);
+    [[nodiscard]] std::filesystem::path delivery_note() const { return options_.position_file.string() + "-next"; }
 
     storage::FileSystem& files_;
     Source& source_;
     ArchiverOptions options_;
+    Retention retention_;
     std::optional<Position> position_;
     Zxid zxid_saved_;  // of the position on the disk, from which a restart goes on
     std::optional<Header> undelivered_;
+    std::optional<Present> own_;  // when the server last served
+    std::optional<Writing> base_;
+    std::optional<Instant> base_at_;  // when the last one was delivered
+    Instant log_at_;
+    bool base_due_ = false;
+    bool retention_due_ = true;
 };
 
 }  // namespace zabd::backup

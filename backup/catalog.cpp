@@ -1,13 +1,114 @@
 #include "backup/catalog.hpp"
 
+#include "backup/moment.hpp"
 #include "base/text.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
+#include <ranges>
 
 namespace zabd::backup {
+namespace {
+
+constexpr Epoch kUnnamedEpochs = 1000;
+
+/// Below 2^32, where hardly a drawn id is.
+HistoryId id_or_made_up(const Lineage& lineage, Zxid zxid) {
+    if (lineage.id != HistoryId::kNone) return lineage.id;
+    return HistoryId{std::int64_t{zxid.epoch()} / kUnnamedEpochs * kUnnamedEpochs + 1};
+}
+
+bool is_made_up(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_MAX; }
+
+}  // namespace
+
+HistoryId HistoryFiles::real_id() const { return is_made_up(lineage.id) ? HistoryId::kNone : lineage.id; }
+
+std::string HistoryFiles::text() const {
+    auto text = "history=" + history_text(lineage.id);
+    if (is_made_up(lineage.id)) text += " (its files have no id)";
+    if (!lineage.restored()) return text;
+    const auto parent = lineage.parent == HistoryId::kNone ? "" : " from history=" + history_text(lineage.parent);
+    return fmt::format("{} (restored{} at zxid={})", text, parent, hex(lineage.branched_at));
+}
+
+/// Assigns each file to a history.
+class Catalog::Sorting {
+public:
+    explicit Sorting(Catalog& catalog) : catalog_(catalog) {}
+
+    void run() {
+        std::map<std::pair<std::int32_t, Epoch>, std::vector<Name>> groups;
+        for (const auto& name : catalog_.paths_ | std::views::keys)
+            groups[{name.server, name.zxid.epoch()}].push_back(name);
+        for (const auto& names : groups | std::views::values) sort_group(names);
+        sort_unreadable();
+        for (const auto& [log, before] : continuations_) join(log, before);
+        for (const auto& [name, id] : ids_) add(name, id);
+    }
+
+private:
+    /// None: the header is damaged.
+    HistoryId read_id(const Name& name) {
+        if (const auto known = ids_.find(name); known != ids_.end()) return known->second;
+        const auto reader = catalog_.reader(name);
+        if (!reader) return HistoryId::kNone;
+        const auto& header = reader->header();
+        const auto id = id_or_made_up(header.lineage, name.zxid);
+        if (auto& lineage = lineages_[id]; !lineage.restored()) lineage = header.lineage;
+        if (name.kind == Kind::kLog) continuations_.emplace_back(name, header.from);
+        return ids_[name] = id;
+    }
+
+    /// A history's files begin with a base, so none can hide between two logs of another.
+    void sort_group(const std::vector<Name>& names) {
+        const auto id = read_id(names.front());
+        const auto agrees = [&](const Name& name) {
+            return (name.kind == Kind::kLog && name != names.back()) || read_id(name) == id;
+        };
+        const bool uniform = id != HistoryId::kNone && std::ranges::all_of(names, agrees);
+        for (const auto& name : names) uniform ? void(ids_[name] = id) : void(read_id(name));
+    }
+
+    /// They go with the file before, so that their states are missed.
+    void sort_unreadable() {
+        auto id = ids_.empty() ? id_or_made_up({}, {}) : ids_.begin()->second;
+        for (const auto& name : catalog_.paths_ | std::views::keys) id = ids_.try_emplace(name, id).first->second;
+    }
+
+    void join(const Name& log, const Point& from) {
+        for (const auto kind : {Kind::kBase, Kind::kLog}) {
+            const auto before = ids_.find(Name::of(from, log.server, kind));
+            if (before == ids_.end() || !(is_made_up(before->second) || is_made_up(ids_.at(log)))) continue;
+            auto earlier = joined(before->second), later = joined(ids_.at(log));
+            if (is_made_up(later)) std::swap(earlier, later);
+            if (earlier != later) joined_[earlier] = later;
+        }
+    }
+
+    [[nodiscard]] HistoryId joined(HistoryId id) const {
+        while (joined_.contains(id)) id = joined_.at(id);
+        return id;
+    }
+
+    void add(const Name& name, HistoryId own) {
+        const auto id = joined(own);
+        const auto [place, is_new] = catalog_.places_.try_emplace(id, catalog_.histories_.size());
+        if (is_new) {
+            catalog_.histories_.push_back({lineages_[id], {}});
+            catalog_.histories_.back().lineage.id = id;
+        }
+        catalog_.places_[own] = place->second;
+        catalog_.histories_[place->second].names.push_back(name);
+    }
+
+    Catalog& catalog_;
+    std::map<Name, HistoryId> ids_;
+    std::map<HistoryId, Lineage> lineages_;
+    std::vector<std::pair<Name, Point>> continuations_;  // logs, each with the point before it
+    std::map<HistoryId, HistoryId> joined_;              // the first id is another name of the second
+};
 
 Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem::path& place) {
     Catalog catalog(files, place);
@@ -15,16 +116,18 @@ Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem:
         const auto reader = FileReader::open(files, place);
         if (!reader) return std::unexpected(reader.error());
         catalog.paths_[Name::of(reader->header())] = place;
-        return catalog;
+    } else {
+        const auto names = files.list(place);
+        if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
+        for (const auto& text : *names)
+            if (const auto name = Name::parse(text)) catalog.paths_[*name] = place / text;
     }
-    const auto names = files.list(place);
-    if (!names) return failure(ErrorKind::kBadConfig, names.error().where);
-    for (const auto& text : *names)
-        if (const auto name = Name::parse(text)) catalog.paths_[*name] = place / text;
-    if (!catalog.paths_.empty()) return catalog;
-    return failure(
-        ErrorKind::kBadConfig,
-        place.string() + ": has no file of a backup or an archive. If a backup was renamed, give the file itself");
+    if (catalog.paths_.empty())
+        return failure(
+            ErrorKind::kBadConfig,
+            place.string() + ": has no file of a backup or an archive. If a backup was renamed, give the file itself");
+    Sorting(catalog).run();
+    return catalog;
 }
 
 Result<FileReader> Catalog::reader(const Name& name) const {
@@ -34,81 +137,20 @@ Result<FileReader> Catalog::reader(const Name& name) const {
                    paths_.at(name).string() + ": has the content of " + Name::of(reader->header()).text());
 }
 
-Zxid Catalog::zxid_highest() const {
-    Zxid highest;
-    for (const auto& [name, path] : paths_) highest = std::max(highest, name.zxid);
-    return highest;
+const HistoryFiles* Catalog::find(HistoryId id) const {
+    const auto place = places_.find(id);
+    return place == places_.end() ? nullptr : &histories_[place->second];
 }
 
-Result<std::vector<Name>> Catalog::chain_to(const Target& target) const {
-    if (!target.zxid && !target.is_before({}, paths_.rbegin()->first.time_ms))
-        return chain_to({.zxid = zxid_highest()});
-    auto why_not = not_covered(target);
-    for (const auto& name : candidates(target)) {
-        auto chain = chain_ending_with(name);
-        if (chain && !target.is_before(chain->front().zxid, chain->front().time_ms)) return chain;
-        if (!chain) why_not = chain.error();
-    }
-    return std::unexpected(why_not);
+const HistoryFiles* Catalog::find(const Lineage& lineage, Zxid zxid) const {
+    return find(id_or_made_up(lineage, zxid));
 }
 
-/// Of each member the first base and the first log that do not end before the target.
-std::vector<Name> Catalog::candidates(const Target& target) const {
-    std::vector<Name> found;
-    std::set<std::pair<std::int32_t, Kind>> seen;
-    for (const auto& [name, path] : paths_) {
-        const bool reaches = target.zxid ? name.zxid >= *target.zxid : name.time_ms >= *target.time_ms;
-        if (reaches && seen.emplace(name.server, name.kind).second) found.push_back(name);
-    }
-    return found;
-}
-
-Result<std::vector<Name>> Catalog::chain_ending_with(Name last) const {
-    std::vector<Name> chain{last};
-    while (chain.back().kind == Kind::kLog) {
-        const auto log = reader(chain.back());
-        if (!log) return std::unexpected(log.error());
-        auto before = Name::of(log->header().from, last.server, Kind::kBase);
-        if (!paths_.contains(before)) before.kind = Kind::kLog;
-        if (!paths_.contains(before) || chain.size() > paths_.size()) {
-            return failure(ErrorKind::kDamaged,
-                           fmt::format("{}: the file before it is missing, which ends with {}",
-                                       paths_.at(chain.back()).string(), moment_text(before.zxid, before.time_ms)));
-        }
-        chain.push_back(before);
-    }
-    std::ranges::reverse(chain);
-    return chain;
-}
-
-std::optional<Name> Catalog::log_after(const Name& name) const {
-    const auto continues = [&](const Name& next) {
-        if (next.kind != Kind::kLog || next.zxid < name.zxid) return false;
-        const auto log = reader(next);
-        return log && log->header().from.zxid <= name.zxid;
-    };
-    const auto own = std::find_if(paths_.upper_bound(name), paths_.end(), [&](const auto& file) {
-        return file.first.server == name.server && file.first.kind == Kind::kLog;
-    });
-    if (own != paths_.end() && continues(own->first)) return own->first;
-    for (const auto& other : candidates({.zxid = Zxid{name.zxid.value + 1}}))
-        if (other.server != name.server && continues(other)) return other;
-    return std::nullopt;
-}
-
-Error Catalog::not_covered(const Target& target) const {
-    std::optional<Name> earlier, later;
-    for (const auto& [name, path] : paths_) {
-        if (!target.is_before(name.zxid, name.time_ms)) {
-            earlier = name;
-        } else if (!later && name.kind == Kind::kBase) {
-            later = name;
-        }
-    }
-    auto text = place_.string() + ": does not have the state at " + target.text();
-    if (earlier) text += ". The last one before it is " + moment_text(earlier->zxid, earlier->time_ms);
-    if (later) text += ". The first one after it is " + moment_text(later->zxid, later->time_ms);
-    return {ErrorKind::kBadConfig, text};
+const HistoryFiles* Catalog::parent_of(const HistoryFiles& child) const {
+    const auto& lineage = child.lineage;
+    const auto* parent = lineage.restored() ? find({.id = lineage.parent}, lineage.branched_at) : nullptr;
+    // A parent begins earlier, so no file can make a circle.
+    return parent != nullptr && parent < &child ? parent : nullptr;
 }
 
 }  // namespace zabd::backup

@@ -1,44 +1,56 @@
-// The files of a backup or an archive, and which of them lead to a moment.
+// The files of a backup or an archive, and the histories that they belong to.
 //
-// Effects   lists the directory once, and reads the headers of the files on the way. Changes nothing.
-// Members   Several members may write into one directory. Each has a chain of its own; any whole one will do.
-// Errors    ErrorKind::kBadConfig if there is no such archive, or it does not cover the moment; ErrorKind::kDamaged if a
-//           file is missing; those of FileReader.
+// Effects   lists the directory once. Reads the headers of the bases, and of the first and last file that a member
+//           wrote in an epoch; all of that epoch only if these name different histories. Changes nothing.
+// Unnamed   Files without an id belong to the history whose logs continue them. Otherwise they count as a history for
+//           each thousand epochs, because a restore by 0.2.0 skips as many.
+// Errors    ErrorKind::kBadConfig if there is no such archive; those of FileReader.
 #pragma once
 
 #include "backup/file_reader.hpp"
-#include "backup/moment.hpp"
 
 #include <map>
 #include <vector>
 
 namespace zabd::backup {
 
+struct HistoryFiles {
+    Lineage lineage;          // its id is made up if no file has one
+    std::vector<Name> names;  // in order; at least one
+
+    /// What a restore stores as the parent.
+    [[nodiscard]] HistoryId real_id() const;
+    /// One line for the operator.
+    [[nodiscard]] std::string text() const;
+};
+
 class Catalog {
 public:
     /// `place`: a directory, or a single base of any name.
     static Result<Catalog> open(storage::FileSystem& files, const std::filesystem::path& place);
 
-    /// Oldest first; at least one.
+    [[nodiscard]] const std::filesystem::path& place() const { return place_; }
+    /// At least one.
     [[nodiscard]] const std::map<Name, std::filesystem::path>& files() const { return paths_; }
     [[nodiscard]] Result<FileReader> reader(const Name& name) const;
-    [[nodiscard]] Zxid zxid_highest() const;
 
-    /// A base at or before the target, and the logs after it up to the one that has the target. For a time after all
-    /// files: up to the highest zxid.
-    [[nodiscard]] Result<std::vector<Name>> chain_to(const Target& target) const;
-    [[nodiscard]] Result<std::vector<Name>> chain_ending_with(Name last) const;
-    /// The same member's next log, or else another member's. It may overlap. nullopt: there is none, or a gap.
-    [[nodiscard]] std::optional<Name> log_after(const Name& name) const;
+    /// Ordered by their first zxids.
+    [[nodiscard]] const std::vector<HistoryFiles>& histories() const { return histories_; }
+    /// nullptr, here and below: it has no file here.
+    [[nodiscard]] const HistoryFiles* find(HistoryId id) const;
+    /// The history of a server that is at `zxid`. Its id may be none.
+    [[nodiscard]] const HistoryFiles* find(const Lineage& lineage, Zxid zxid) const;
+    [[nodiscard]] const HistoryFiles* parent_of(const HistoryFiles& child) const;
 
 private:
+    class Sorting;
     Catalog(storage::FileSystem& files, std::filesystem::path place) : files_(&files), place_(std::move(place)) {}
-    [[nodiscard]] std::vector<Name> candidates(const Target& target) const;
-    [[nodiscard]] Error not_covered(const Target& target) const;
 
     storage::FileSystem* files_;
     std::filesystem::path place_;
     std::map<Name, std::filesystem::path> paths_;
+    std::vector<HistoryFiles> histories_;
+    std::map<HistoryId, std::size_t> places_;  // in histories_; several ids may have one
 };
 
 }  // namespace zabd::backup

@@ -40,8 +40,8 @@ Result<void> FileReader::read_header() {
     }
     const auto type = read_frame();
     if (!type) return std::unexpected(type.error());
-    auto header = *type == Frame::kHeader ? wire::decoded<Header>(content()) : std::nullopt;
-    if (!header || (header->kind != Kind::kBase && header->kind != Kind::kLog)) return damage("an invalid header");
+    auto header = *type == Frame::kHeader ? Header::parse(content()) : std::nullopt;
+    if (!header) return damage("an invalid header");
     header_ = std::move(*header);
     return {};
 }

@@ -7,14 +7,15 @@
 
 namespace zabd::backup {
 
-Result<FileStream> FileStream::base(Source& source) {
+Result<FileStream> FileStream::base(Source& source, bool of_archive) {
     source.keep_log_after({});
     auto checkpoint = source.checkpoint();
     if (!checkpoint) return std::unexpected(checkpoint.error());
     const auto present = source.present();  // after the checkpoint, so that it is not older
     if (!present) return std::unexpected(present.error());
-    FileStream stream(
-        source, {Kind::kBase, present->server, {.zxid = (*checkpoint)->zxid()}, present->point, present->members});
+    FileStream stream(source, present->header(Kind::kBase, {.zxid = (*checkpoint)->zxid()}));
+    stream.header_.of_archive = of_archive;
+    stream.paced_ = true;
     stream.checkpoint_ = std::move(*checkpoint);
     return stream;
 }
@@ -24,7 +25,7 @@ Result<std::string> FileStream::next() {
     if (!checkpoint_ && sent_ == header_.to.zxid)
         return std::exchange(ended_, true) ? std::string() : encoder_.frame(Frame::kEnd, {});
     auto piece = checkpoint_ ? next_state() : next_transactions();
-    if (!piece || header_.kind == Kind::kLog) return piece;
+    if (!piece || !paced_) return piece;
     if (auto paced = source_->pace(piece->size()); !paced) return std::unexpected(paced.error());
     return piece;
 }

@@ -13,12 +13,14 @@ class FileStream {
 public:
     static constexpr std::size_t kPieceBytes = 256 << 10;
 
-    static Result<FileStream> base(Source& source);
+    static Result<FileStream> base(Source& source, bool of_archive = false);
     /// `header`: of a log.
     FileStream(Source& source, Header header)
         : source_(&source), header_(std::move(header)), sent_(header_.from.zxid) {}
 
     [[nodiscard]] const Header& header() const { return header_; }
+    /// From now on a base is not paced either.
+    void hurry() { paced_ = false; }
     /// Empty after the end.
     Result<std::string> next();
 
@@ -31,6 +33,7 @@ private:
     Zxid sent_;
     std::unique_ptr<storage::SnapshotSource> checkpoint_;  // until all of it is sent
     FrameEncoder encoder_;
+    bool paced_ = false;
     bool begun_ = false;
     bool ended_ = false;
 };

@@ -11,6 +11,16 @@
 
 namespace zabd::backup {
 
+std::optional<Header> Header::parse(std::string_view bytes) {
+    Header header;
+    wire::Decoder in(bytes);
+    const auto decode = [&](auto&... field) { (wire::decode(in, field), ...); };
+    decode(header.kind, header.server, header.from, header.to, header.members);
+    if (!in.rest().empty()) decode(header.lineage, header.of_archive);
+    if (in.failed() || (header.kind != Kind::kBase && header.kind != Kind::kLog)) return std::nullopt;
+    return header;
+}
+
 std::string FrameEncoder::begin(const Header& header) {
     return std::string(kMagic) + wire::encoded(std::int32_t{kFormatVersion}) +
            frame(Frame::kHeader, wire::encoded(header));

@@ -2,12 +2,13 @@
 //
 // Kinds     A base has a checkpoint and the transactions after it, which together are the state at `to`. A log has the
 //           transactions from one point to the next.
-// Chain     A file is named after its last point, and a log's header has the point before. So each log names the file
-//           that it continues, and files of different members or histories cannot be mixed up.
+// Chain     A file is named after its last point, and a log's header has the point before. The header also names the
+//           history, unless 0.2.0 wrote the file or the history had no id yet.
 // Effects   none.
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/lineage.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -38,8 +39,15 @@ struct Header {
     Point from{};             // of a base only the zxid, which is its checkpoint's
     Point to{};
     std::string members{};  // the text of /zookeeper/config
+    // 0.2.0 neither writes nor reads the rest.
+    Lineage lineage{};
+    bool of_archive = false;  // else a backup, between which and the file before it no log is expected
 
-    static void fields(auto& self, auto&& visit) { visit(self.kind, self.server, self.from, self.to, self.members); }
+    static void fields(auto& self, auto&& visit) {
+        visit(self.kind, self.server, self.from, self.to, self.members, self.lineage, self.of_archive);
+    }
+    /// nullopt: malformed.
+    static std::optional<Header> parse(std::string_view bytes);
 };
 
 enum class Frame : char { kHeader = 'H', kState = 'S', kTransactions = 'T', kEnd = 'E' };
@@ -54,15 +62,15 @@ private:
     std::uint32_t checksum_ = 0;
 };
 
-/// "20261123T150000.123Z-0000000200000007-1.base". Ordered by time.
+/// "20261123T150000.123Z-0000000200000007-1.base". Ordered by zxid: the time is only a hint.
 struct Name {
-    std::int64_t time_ms = 0;
     Zxid zxid{};
+    std::int64_t time_ms = 0;
     std::int32_t server = 0;
     Kind kind = Kind::kBase;
 
     static Name of(const Point& point, std::int32_t server, Kind kind) {
-        return {point.time_ms, point.zxid, server, kind};
+        return {point.zxid, point.time_ms, server, kind};
     }
     static Name of(const Header& header) { return of(header.to, header.server, header.kind); }
     /// nullopt: some other file.

@@ -2,11 +2,13 @@
 
 #include "base/text.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
 #include <ctime>
+#include <tuple>
 
 namespace zabd::backup {
 namespace {
@@ -16,30 +18,30 @@ constexpr std::int64_t kMs = 1000;  // per second
 /// Fills in the fields that `format` names. False: the text has another form.
 bool parse(const std::string& text, const char* format, std::tm& fields) {
     const char* const end = ::strptime(text.c_str(), format, &fields);
-    return end != nullptr && *end == '\0';
+    return end == text.c_str() + text.size();
 }
 
-WallTime time_of(std::tm fields, bool utc) {
+WallTime time_of(std::tm& fields, bool utc) {
     fields.tm_isdst = -1;
     return WallTime{(utc ? ::timegm(&fields) : ::mktime(&fields)) * kMs};
 }
 
-std::optional<WallTime> parse_number(const std::string& text) {
-    std::int64_t ms = 0;
-    const auto* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, ms);
-    if (parsed.ec != std::errc{} || parsed.ptr != end || ms < 0) return std::nullopt;
-    return WallTime{ms};
+/// nullopt if the calendar or a change to summer time leaves it out.
+std::optional<WallTime> existing_time(const std::tm& written, bool utc) {
+    auto normal = written;
+    const auto time = time_of(normal, utc);
+    const auto parts = [](const std::tm& one) { return std::tie(one.tm_mday, one.tm_hour, one.tm_min, one.tm_sec); };
+    if (parts(normal) != parts(written) || time < WallTime{0}) return std::nullopt;
+    return time;
 }
 
-std::optional<std::int64_t> parse_age(const std::string& text) {
-    constexpr std::pair<char, std::int64_t> kSeconds[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86'400}};
-    std::uint32_t count = 0;
-    const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-    if (error != std::errc{} || unit + 1 != text.data() + text.size()) return std::nullopt;
-    for (const auto& [letter, seconds] : kSeconds)
-        if (letter == *unit) return count * seconds * kMs;
-    return std::nullopt;
+std::optional<WallTime> parse_number(const std::string& text) {
+    constexpr std::size_t kDigits = 13;  // from 2001 to 2286
+    std::uint64_t ms = 0;
+    const auto* const end = text.data() + text.size();
+    if (text.size() != kDigits || text.front() == '0' || std::from_chars(text.data(), end, ms).ptr != end)
+        return std::nullopt;
+    return WallTime{static_cast<std::int64_t>(ms)};
 }
 
 /// Removes the fraction of the seconds, and returns it in ms.
@@ -53,12 +55,22 @@ std::int64_t cut_fraction(std::string& text) {
 
 }  // namespace
 
+std::optional<Millis> parse_age(const std::string& text) {
+    constexpr std::pair<char, std::int64_t> kSeconds[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86'400}};
+    std::uint32_t count = 0;
+    const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+    if (error != std::errc{} || unit + 1 != text.data() + text.size()) return std::nullopt;
+    for (const auto& [letter, seconds] : kSeconds)
+        if (letter == *unit) return Millis(count * seconds * kMs);
+    return std::nullopt;
+}
+
 std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
     const bool utc = text.ends_with('Z');
     const auto written = text.substr(0, text.size() - (utc ? 1 : 0));
     for (const auto* format : {"%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
         std::tm fields{};
-        if (parse(written, format, fields)) return time_of(fields, utc);
+        if (parse(written, format, fields)) return existing_time(fields, utc);
     }
     const std::time_t seconds = static_cast<std::int64_t>(now) / kMs;
     for (const auto* format : {"%H:%M", "%H:%M:%S"}) {
@@ -66,8 +78,11 @@ std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
         utc ? ::gmtime_r(&seconds, &fields) : ::localtime_r(&seconds, &fields);
         fields.tm_sec = 0;
         if (!parse(written, format, fields)) continue;
-        if (time_of(fields, utc) > now) --fields.tm_mday;  // yesterday
-        return time_of(fields, utc);
+        if (auto today = fields; time_of(today, utc) > now) {
+            --fields.tm_mday;
+            (void)::timegm(&fields);  // to the end of the month before
+        }
+        return existing_time(fields, utc);
     }
     return utc ? std::nullopt : parse_number(written);
 }
@@ -78,7 +93,7 @@ Result<Target> parse_target(const std::string& text, WallTime now) {
         if (error == std::errc{} && end == text.data() + text.size()) return Target{.zxid = zxid};
     }
     if (const auto age = parse_age(text))
-        return Target{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - *age, 0)};
+        return Target{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - age->count(), 0)};
     auto plain = text;
     std::ranges::replace(plain, ' ', 'T');
     const auto fraction = cut_fraction(plain);
@@ -90,6 +105,14 @@ Result<Target> parse_target(const std::string& text, WallTime now) {
 }
 
 std::string Target::text() const { return zxid ? hex(*zxid) : time_text(time_ms.value_or(0)); }
+
+std::string Target::text_with_zone() const {
+    if (!time_ms) return zxid ? "zxid=" + hex(*zxid) : "the newest state";
+    const std::time_t seconds = *time_ms / kMs;
+    std::tm fields{};
+    ::localtime_r(&seconds, &fields);
+    return fmt::format("{:%Y-%m-%d %H:%M:%S}.{:03} {} ({})", fields, *time_ms % kMs, fields.tm_zone, text());
+}
 
 WallTime wall_clock() {
     return WallTime{std::chrono::duration_cast<Millis>(std::chrono::system_clock::now().time_since_epoch()).count()};

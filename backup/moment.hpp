@@ -2,7 +2,8 @@
 //
 // Forms     "15:00" is the last time at which the server's clock showed this. "2026-11-23T15:00" has the date. Both may
 //           have seconds, and are in the server's time zone, as in its log; with a Z at the end they are UTC. A number
-//           is in ms since 1970.
+//           of 13 digits is in ms since 1970.
+// Refused   are times that no clock showed, such as 31 February, and shorter numbers: there a unit was forgotten.
 #pragma once
 
 #include "base/ids.hpp"
@@ -17,17 +18,18 @@ namespace zabd::backup {
 /// nullopt: the text has another form.
 [[nodiscard]] std::optional<WallTime> parse_moment(const std::string& text, WallTime now);
 
+/// "90s", "10m", "2h" or "1d".
+[[nodiscard]] std::optional<Millis> parse_age(const std::string& text);
+
 /// A moment of a history, by zxid or by time. With neither it is the end.
 struct Target {
     std::optional<Zxid> zxid{};
     std::optional<std::int64_t> time_ms{};
 
-    /// Whether a transaction or state with these values comes after the target.
-    [[nodiscard]] bool is_before(Zxid other, std::int64_t other_ms) const {
-        return zxid ? *zxid < other : time_ms && *time_ms < other_ms;
-    }
     /// As parse_target() reads it.
     [[nodiscard]] std::string text() const;
+    /// For the operator, who must see what was understood: "2026-11-23 16:00:00.000 CET (2026-11-23T15:00:00.000Z)".
+    [[nodiscard]] std::string text_with_zone() const;
 };
 
 /// A time as above, also with a blank for the T and with milliseconds; "90s", "10m", "2h" or "1d" before `now`; or a

@@ -1,39 +1,84 @@
 #include "backup/new_history.hpp"
 
+#include "backup/moment.hpp"
+
 #include <fmt/format.h>
 
+#include <random>
+
 namespace zabd::backup {
+namespace {
+
+constexpr int kCheckBits = 16;  // at the end of an id: they show which state it is for
+
+HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
+    constexpr std::uint64_t kNotSmall = std::uint64_t{1} << 62;
+    return static_cast<HistoryId>(kNotSmall | random << kCheckBits | ensemble >> (64 - kCheckBits));
+}
+
+/// Also rises with the clock if the state is of a history that was restored a moment ago, and so is above the floor.
+Epoch epoch_above_all(Epoch state_epoch, const HistoryWishes& wishes) {
+    const auto floor = epoch_floor(wishes.now), then = epoch_floor(wishes.state_time);
+    const auto age = then != 0 && floor > then ? floor - then : 0;
+    return std::max({floor, state_epoch + age, std::min(wishes.epoch_known, kNewEpochMax) + 1});
+}
+
+}  // namespace
+
+Epoch epoch_floor(WallTime time) {
+    constexpr std::int64_t k2020 = 1'577'836'800, k2080 = 3'471'292'800;
+    static_assert(k2080 - k2020 < kNewEpochMax);
+    const auto seconds = static_cast<std::int64_t>(time) / 1000;
+    return seconds > k2020 && seconds < k2080 ? static_cast<Epoch>(seconds - k2020) : 0;
+}
 
 std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch) {
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so a change of any one part changes the result
     return ((state.zxid().value * kOdd + state.state().tree.digest()) * kOdd + epoch) * kOdd;
 }
 
-Result<NewHistory> NewHistory::begin(core::ImportedState& state, Epoch epoch) {
-    if (epoch <= state.zxid().epoch() || epoch > kNewEpochMax) {
+HistoryWishes wishes_now() {
+    std::random_device device;
+    return {.now = wall_clock(), .random = std::uniform_int_distribution<std::uint64_t>()(device)};
+}
+
+Result<NewHistory> NewHistory::begin(core::ImportedState& state, const HistoryWishes& wishes) {
+    const auto former = state.zxid();
+    const auto raised = raised_epoch(std::max(former.epoch(), wishes.epoch_replaced));
+    const auto usual = epoch_above_all(raised, wishes);
+    const auto wanted = wishes.epoch.value_or(usual);
+    if (wanted <= former.epoch() || wanted > kNewEpochMax) {
         return failure(ErrorKind::kBadConfig, fmt::format("the new epoch is {}, but must be above {} and at most {}",
-                                                          epoch, state.zxid().epoch(), kNewEpochMax));
+                                                          wanted, former.epoch(), kNewEpochMax));
     }
-    NewHistory history(state, ensemble_of(state, epoch));
+    const auto first = Zxid::of(std::min(wanted, raised), 1);
+    const auto ensemble = ensemble_of(state, first.epoch());
+    if (wishes.id && id_for(ensemble, static_cast<std::uint64_t>(*wishes.id) >> kCheckBits) != wishes.id) {
+        return failure(ErrorKind::kBadConfig,
+                       "the id " + history_text(*wishes.id) +
+                           " is of another state: give all options that the first restore printed");
+    }
+    NewHistory history(state);
+    const bool as_first_member = wishes.id && wishes.epoch >= raised;
+    history.marks_ = {.accepted_epoch = as_first_member ? wanted : std::clamp(usual, wanted, kNewEpochMax),
+                      .current_epoch = first.epoch(),
+                      .ensemble = ensemble,
+                      .lineage = {wishes.id.value_or(id_for(ensemble, wishes.random)), wishes.parent, former, first}};
     history.sessions_ended_ = state.sessions().size();
-    history.ephemerals_deleted_ = state.begin_anew(Zxid::of(epoch, 1));
+    history.ephemerals_deleted_ = state.begin_anew(first);
     return history;
 }
 
 Result<void> NewHistory::write(storage::NewDirectory& target) const {
-    Result<void> written;
-    state_->for_each_images([&](StateImages images) {
-        if (written) written = target.put(std::move(images));
-    });
-    if (!written) return written;
-    const auto epoch = state_->zxid().epoch();
-    return target.finish(state_->zxid(), {.accepted_epoch = epoch, .current_epoch = epoch, .ensemble = ensemble_});
+    if (auto written = put_state(*state_, target); !written) return written;
+    return target.finish(state_->zxid(), marks_);
 }
 
 std::string NewHistory::text() const {
     return fmt::format(
-        "a new history begins: epoch={} ensemble={:016x} nodes={} sessions_ended={} ephemerals_deleted={}",
-        state_->zxid().epoch(), ensemble_, state_->state().tree.node_count(), sessions_ended_, ephemerals_deleted_);
+        "a new history begins: epoch={} ensemble={:016x} nodes={} sessions_ended={} ephemerals_deleted={} history={}",
+        marks_.accepted_epoch, marks_.ensemble.value_or(0), state_->state().tree.node_count(), sessions_ended_,
+        ephemerals_deleted_, history_text(marks_.lineage.id));
 }
 
 }  // namespace zabd::backup

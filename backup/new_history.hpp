@@ -1,13 +1,15 @@
 // Makes a state the beginning of a new history, as a restore and a recovery do.
 //
-// Epoch     Clients may have seen later zxids than the state has, and no server accepts a client that is ahead of it. So
-//           the new history begins in a much later epoch.
+// Epoch     Zxids are fencing tokens, and the history that is given up may have come further than any file shows. So
+//           the new one gives out zxids only above every known epoch, and above a floor that rises by one each second.
 // Sessions  all end, with their ephemerals: a client must not go on as if nothing had happened.
-// Identity  The ensemble gets another id, so that servers with the old history cannot join (hazard Z-52). Epoch and id
-//           depend only on the arguments, so members that are restored one by one fit together.
+// Identity  The history gets an id, so that servers with another one cannot join (hazard Z-52). The state's own zxid
+//           and the ensemble's number depend only on the state, so members that are restored one by one are siblings
+//           (zab/ensemble_id.hpp) even if they are not given the id.
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "core/imported_state.hpp"
 #include "storage/new_directory.hpp"
 #include "zab/ensemble_id.hpp"
@@ -22,28 +24,55 @@ inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections 
 [[nodiscard]] constexpr Epoch raised_epoch(Epoch known) {
     return (std::min(known, kNewEpochMax) / kEpochStep + 2) * kEpochStep;
 }
+/// The seconds since 2020. 0 before, and from 2080 on: a wrong clock must not use up the epochs.
+[[nodiscard]] Epoch epoch_floor(WallTime time);
 
-/// The id of the ensemble that begins with this state in this epoch.
+/// The number of the ensemble that begins with this state in this epoch.
 [[nodiscard]] std::uint64_t ensemble_of(const core::ImportedState& state, Epoch epoch);
+
+struct HistoryWishes {
+    HistoryId parent = HistoryId::kNone;
+    Epoch epoch_replaced = 0;  // the highest one of the directories that get the state
+    Epoch epoch_known = 0;     // the highest one anywhere else
+    WallTime now{};
+    WallTime state_time{};     // 0: unknown
+    std::uint64_t random = 0;  // for the id
+    // From the operator, for further members:
+    std::optional<Epoch> epoch{};
+    std::optional<HistoryId> id{};
+};
+/// With the time and a random number.
+[[nodiscard]] HistoryWishes wishes_now();
 
 class NewHistory {
 public:
-    /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range.
-    static Result<NewHistory> begin(core::ImportedState& state, Epoch epoch);
+    /// Changes `state`, which must outlive the object. ErrorKind::kBadConfig: the epoch is out of range, or the id is
+    /// that of another state.
+    static Result<NewHistory> begin(core::ImportedState& state, const HistoryWishes& wishes);
 
     /// Once for each member.
     Result<void> write(storage::NewDirectory& target) const;
-    [[nodiscard]] std::uint64_t ensemble() const { return ensemble_; }
+    /// What write() stores besides the state.
+    [[nodiscard]] const storage::ImportedEpochs& marks() const { return marks_; }
     /// One line for the operator.
     [[nodiscard]] std::string text() const;
 
 private:
-    NewHistory(const core::ImportedState& state, std::uint64_t ensemble) : state_(&state), ensemble_(ensemble) {}
+    explicit NewHistory(const core::ImportedState& state) : state_(&state) {}
 
     const core::ImportedState* state_;
-    std::uint64_t ensemble_;
+    storage::ImportedEpochs marks_;
     std::size_t sessions_ended_ = 0;
     std::size_t ephemerals_deleted_ = 0;
 };
+
+/// Puts the whole state of an ImportedState or a Core into the directory, which is not finished yet.
+Result<void> put_state(const auto& state, storage::NewDirectory& target) {
+    Result<void> written;
+    state.for_each_images([&](StateImages images) {
+        if (written) written = target.put(std::move(images));
+    });
+    return written;
+}
 
 }  // namespace zabd::backup

@@ -4,17 +4,22 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 namespace zabd::backup {
 
 Replay::Replay(Filter filter) : filter_(std::move(filter)), state_(std::make_unique<core::ImportedState>()) {
     state_->load({}, {}, {});
 }
 
-Result<void> Replay::read(const Catalog& catalog, const Name& name) {
+Result<void> Replay::read(const Catalog& catalog, const Name& name, Zxid up_to) {
     auto reader = catalog.reader(name);
     if (!reader) return std::unexpected(reader.error());
     header_ = reader->header();
-    const auto on_transaction = [this](const Transaction& transaction) { return apply(transaction); };
+    const auto on_transaction = [&](const Transaction& transaction) {
+        ended_ = transaction.header.zxid > up_to;
+        return ended_ ? Result<void>() : apply(transaction);
+    };
     auto read = name.kind == Kind::kBase ? read_base(*reader) : reader->read({.on_transaction = on_transaction});
     if (!read || !whole_ || zxid_seen_ != name.zxid) return read;
 
@@ -25,10 +30,41 @@ Result<void> Replay::read(const Catalog& catalog, const Name& name) {
                                                     catalog.files().at(name).string(), digest, expected));
 }
 
+Result<void> Replay::read_to(const Line& line, Zxid target) {
+    const auto* const history = line.history_of(target);
+    if (history == nullptr) return std::unexpected(line.not_covered({.zxid = target}));
+    for (const auto& base : history->names | std::views::reverse) {
+        if (base.kind != Kind::kBase || base.zxid > target) continue;
+        auto loaded = read(line.catalog(), base);
+        if (!loaded && loaded.error().code != ErrorKind::kDamaged && loaded.error().code != ErrorKind::kIo)
+            return loaded;
+        if (!loaded) {
+            passed_over_.push_back(std::move(loaded.error()));
+            continue;
+        }
+        if (auto followed = read_logs(line, target); !followed || zxid_seen_ == target || ended_) return followed;
+        if (passed_over_.empty()) return std::unexpected(line.why_not_reached(zxid_seen_, target));
+        return failure(ErrorKind::kDamaged,
+                       passed_over_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));
+    }
+    return std::unexpected(passed_over_.empty() ? line.not_covered({.zxid = target}) : passed_over_.front());
+}
+
+Result<void> Replay::read_on(const Line& line) { return read_logs(line, kZxidUnknown); }
+
+Result<void> Replay::read_logs(const Line& line, Zxid target) {
+    ended_ = false;
+    return line.follow(
+        {.zxid = [this] { return zxid_seen_; },
+         .done = [&] { return zxid_seen_ >= target || ended_; },
+         .read = [&](const Name& log, Zxid branch) { return read(line.catalog(), log, std::min(branch, target)); }});
+}
+
 Result<void> Replay::read_base(FileReader& reader) {
     state_ = std::make_unique<core::ImportedState>();
     whole_ = !filter_.node;
     zxid_seen_ = header_.to.zxid;
+    time_ms_ = header_.to.time_ms;
     const auto expect = [this](bool fits) -> Result<void> {
         if (fits) return {};
         return failure(ErrorKind::kDamaged, Name::of(header_).text() + ": its nodes do not form a tree");
@@ -49,6 +85,7 @@ Result<void> Replay::apply(const Transaction& transaction) {
     const auto wanted = filter_.transaction ? filter_.transaction(transaction) : true;
     if (!wanted) return std::unexpected(wanted.error());
     zxid_seen_ = transaction.header.zxid;
+    time_ms_ = transaction.header.time_ms;
     whole_ = whole_ && *wanted;
     return *wanted ? replay(transaction) : Result<void>();
 }
@@ -57,27 +94,6 @@ Result<void> Replay::replay(const Transaction& transaction) {
     if (state_->replay(transaction.header, transaction.body)) return {};
     return failure(ErrorKind::kDamaged, "cannot decode transaction " + hex(transaction.header.zxid) +
                                             ": was it written by a newer version?");
-}
-
-Result<Loaded> load(const Catalog& catalog, const Target& target) {
-    const auto chain = catalog.chain_to(target);
-    if (!chain) return std::unexpected(chain.error());
-    auto time_ms = chain->front().time_ms;
-    bool passed = false;  // stays, although a later leader's clock may be behind
-    Replay replay({.transaction = [&](const Transaction& next) {
-        passed = passed || target.is_before(next.header.zxid, next.header.time_ms);
-        if (!passed) time_ms = next.header.time_ms;
-        return !passed;
-    }});
-    for (const auto& name : *chain) {
-        if (auto read = replay.read(catalog, name); !read) return std::unexpected(read.error());
-    }
-    // A transaction gets its time before it is applied, so it may be in a later file.
-    for (auto name = catalog.log_after(chain->back()); name && target.time_ms && !passed;
-         name = catalog.log_after(*name)) {
-        if (auto read = replay.read(catalog, *name); !read) return std::unexpected(read.error());
-    }
-    return Loaded{replay.release(), time_ms, replay.header().members};
 }
 
 }  // namespace zabd::backup

@@ -2,11 +2,11 @@
 //
 // Check     At the end of each file the tree must have the digest that the server had there, unless a filter has left
 //           something out.
-// Errors    ErrorKind::kDamaged; those of Catalog. Transactions are applied with tolerance (znode::Fit::kFuzzy), so that
+// Errors    ErrorKind::kDamaged; those of Line. Transactions are applied with tolerance (znode::Fit::kFuzzy), so that
 //           a wrong file gives a wrong digest and does not stop the process.
 #pragma once
 
-#include "backup/catalog.hpp"
+#include "backup/line.hpp"
 #include "core/imported_state.hpp"
 
 #include <functional>
@@ -25,35 +25,38 @@ public:
     /// Begins with the state of a new server.
     explicit Replay(Filter filter);
 
-    /// A base replaces the state. A log continues it.
-    Result<void> read(const Catalog& catalog, const Name& name);
+    /// A base replaces the state. A log continues it, but not beyond `up_to`.
+    Result<void> read(const Catalog& catalog, const Name& name, Zxid up_to = kZxidUnknown);
+    /// Reads the newest whole base that is not after `target`, and the logs from there to it. If no transaction has
+    /// that zxid, the state is the last one before it.
+    Result<void> read_to(const Line& line, Zxid target);
+    /// Goes on as far as logs lead.
+    Result<void> read_on(const Line& line);
     /// Ignores a transaction that it has seen.
     Result<void> apply(const Transaction& transaction);
 
     /// Of the last transaction, even if the filter left it out.
     [[nodiscard]] Zxid zxid_seen() const { return zxid_seen_; }
-    [[nodiscard]] const Header& header() const { return header_; }  // of the last file
+    [[nodiscard]] const Header& header() const { return header_; }   // of the last file
+    [[nodiscard]] std::int64_t time_ms() const { return time_ms_; }  // of the last transaction, or of the base
+    /// Why read_to() has passed over bases.
+    [[nodiscard]] const std::vector<Error>& passed_over() const { return passed_over_; }
     [[nodiscard]] const core::ImportedState& state() const { return *state_; }
     [[nodiscard]] std::unique_ptr<core::ImportedState> release() { return std::move(state_); }
 
 private:
     Result<void> read_base(FileReader& reader);
+    Result<void> read_logs(const Line& line, Zxid target);
     Result<void> replay(const Transaction& transaction);
 
     Filter filter_;
     std::unique_ptr<core::ImportedState> state_;
     Header header_;
     Zxid zxid_seen_;
-    bool whole_ = true;  // nothing was left out
+    std::int64_t time_ms_ = 0;
+    bool whole_ = true;   // nothing was left out
+    bool ended_ = false;  // the last log has a transaction beyond its `up_to`
+    std::vector<Error> passed_over_;
 };
-
-struct Loaded {
-    std::unique_ptr<core::ImportedState> state;
-    std::int64_t time_ms = 0;  // of its last transaction, or of the base
-    std::string members{};
-};
-
-/// The whole state at the target.
-Result<Loaded> load(const Catalog& catalog, const Target& target);
 
 }  // namespace zabd::backup

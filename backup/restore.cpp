@@ -2,12 +2,14 @@
 
 #include "backup/new_history.hpp"
 #include "backup/replay.hpp"
+#include "backup/time_search.hpp"
 #include "backup/verify.hpp"
 #include "base/text.hpp"
 
 #include <fmt/format.h>
 
 #include <map>
+#include <thread>
 
 namespace zabd::backup {
 namespace {
@@ -37,30 +39,67 @@ Result<NewDirectories> begin_directories(const RestoreOptions& options) {
     return directories;
 }
 
+Result<Zxid> zxid_of(const Target& target, const Line& line) {
+    if (target.time_ms) return zxid_at(*target.time_ms, &line, nullptr);
+    return target.zxid.value_or(line.names().back().zxid);
+}
+
+std::string notes_of(const Replay& replay, const Line& line, const Target& target) {
+    std::string notes;
+    for (const auto& error : replay.passed_over()) notes += "note: took an earlier base for " + error.where + "\n";
+    const auto& last = line.names().back();
+    if (target.time_ms > last.time_ms && replay.zxid_seen() == last.zxid)
+        notes +=
+            "note: the archive ends at " + time_text(last.time_ms) + ". Later writes, if there were any, are missing\n";
+    return notes;
+}
+
+/// So that the next restore gets a higher floor, however soon it follows.
+void await_next_second(WallTime began) {
+    const auto next_ms = (std::to_underlying(began) / 1000 + 1) * 1000;
+    std::this_thread::sleep_for(Millis(std::min<std::int64_t>(next_ms - std::to_underlying(wall_clock()), 1000)));
+}
+
 }  // namespace
 
 Result<std::string> restore(const RestoreOptions& options) {
+    auto wishes = wishes_now();
     const auto catalog = Catalog::open(storage::real_file_system(), options.from);
     if (!catalog) return std::unexpected(catalog.error());
+    const auto line = Line::choose(*catalog, options.history, options.target);
+    if (!line) return std::unexpected(line.error());
     const auto directories = begin_directories(options);
     if (!directories) return std::unexpected(directories.error());
-    const auto loaded = load(*catalog, options.target);
-    if (!loaded) return std::unexpected(loaded.error());
+    const auto target = zxid_of(options.target, *line);
+    if (!target) return std::unexpected(target.error());
+    Replay replay({});
+    if (auto read = replay.read_to(*line, *target); !read) return std::unexpected(read.error());
 
-    const auto zxid = loaded->state->zxid();
-    const auto epoch = options.epoch.value_or(raised_epoch(catalog->zxid_highest().epoch()));
-    const auto history = NewHistory::begin(*loaded->state, epoch);
+    const auto zxid = replay.zxid_seen();
+    const auto& parent = *line->history_of(*target);
+    wishes.parent = parent.real_id();
+    wishes.epoch_known = catalog->files().rbegin()->first.zxid.epoch();
+    wishes.state_time = WallTime{replay.time_ms()};
+    wishes.epoch = options.epoch;
+    wishes.id = options.id;
+    const auto state = replay.release();
+    const auto history = NewHistory::begin(*state, wishes);
     if (!history) return std::unexpected(history.error());
     for (const auto& directory : *directories) {
         if (auto written = history->write(*directory); !written) return std::unexpected(written.error());
     }
+    if (!options.id) await_next_second(wishes.now);
 
-    auto report = fmt::format("restored {}\n{}\n", moment_text(zxid, loaded->time_ms), history->text());
-    if (const auto end = catalog->files().rbegin()->first.time_ms; options.target.time_ms > end)
-        report += "note: the archive ends at " + time_text(end) + ". Later writes, if there were any, are missing\n";
-    if (loaded->members.empty()) return report;
-    return report + fmt::format("further members get the same with --zxid {} --epoch {}. The members were:\n{}",
-                                hex(zxid), epoch, members_text(loaded->members));
+    auto report =
+        fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
+    report += notes_of(replay, *line, options.target);
+    if (replay.header().members.empty()) return report;
+    return report +
+           fmt::format(
+               "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
+               hex(zxid), options.epoch.value_or(history->marks().accepted_epoch),
+               history_text(history->marks().lineage.id), history_text(parent.lineage.id),
+               members_text(replay.header().members));
 }
 
 }  // namespace zabd::backup

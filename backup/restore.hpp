@@ -5,6 +5,7 @@
 #pragma once
 
 #include "backup/moment.hpp"
+#include "base/lineage.hpp"
 #include "base/result.hpp"
 
 #include <filesystem>
@@ -17,7 +18,9 @@ struct RestoreOptions {
     std::vector<std::filesystem::path> to;        // one for each member
     std::vector<std::filesystem::path> log_to{};  // none, or as many
     Target target{};
-    std::optional<Epoch> epoch{};  // default: raised_epoch() of the archive's highest
+    std::optional<HistoryId> history{};  // whose line to follow, if there is a choice
+    std::optional<Epoch> epoch{};        // these two: of the new history (new_history.hpp)
+    std::optional<HistoryId> id{};
 };
 
 /// Returns a report for the operator.

@@ -19,13 +19,30 @@ struct Present {
     Zxid log_begin{};  // later transactions can be read
     std::int32_t server = 0;
     std::string members{};
+    Lineage lineage{};
+    bool serving = true;    // else the ensemble may be further
+    bool confirmed = true;  // else the state is a snapshot of ZooKeeper with transactions that may never commit
+
+    /// Of a file that ends here.
+    [[nodiscard]] Header header(Kind kind, const Point& from) const {
+        return {kind, server, from, point, members, lineage};
+    }
 };
 
 class Source {
 public:
     virtual ~Source() = default;
 
-    virtual Result<Present> present() = 0;
+    /// Also while the server does not serve clients.
+    virtual Result<Present> applied() = 0;
+    Result<Present> present() {
+        auto present = applied();
+        if (present && !present->serving) return no_leader();
+        return present;
+    }
+    static std::unexpected<Error> no_leader() {
+        return failure(ErrorKind::kInUse, "this server has no leader, so its data may be old");
+    }
     virtual Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() = 0;
     /// At least one of the next transactions. Those after present() may never commit. ErrorKind::kDamaged: the log does
     /// not have them.

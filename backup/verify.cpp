@@ -12,52 +12,101 @@
 namespace zabd::backup {
 namespace {
 
-/// Of the files of one member.
+/// The digests that the members of one history had at the ends of their files.
+class Digests {
+public:
+    Digests(const Catalog& catalog, const HistoryFiles& history, VerifyReport& report) : report_(report) {
+        for (const auto& name : history.names)
+            if (const auto reader = catalog.reader(name))
+                stated_[name.zxid][name.server] = static_cast<std::uint64_t>(reader->header().to.digest);
+    }
+
+    /// `digest`: that the files of `server` lead to.
+    void compare(std::int32_t server, Zxid zxid, std::uint64_t digest) {
+        const auto found = stated_.find(zxid);
+        if (found == stated_.end()) return;
+        for (const auto& [other, stated] : found->second) {
+            if (other == server || stated == digest || !reported_.insert(std::minmax(server, other)).second) continue;
+            report_.problems.push_back(
+                fmt::format("the trees of server={} and server={} differ at zxid={}: {:x} and {:x}", server, other,
+                            hex(zxid), digest, stated));
+        }
+    }
+
+private:
+    VerifyReport& report_;
+    std::map<Zxid, std::map<std::int32_t, std::uint64_t>> stated_;
+    std::set<std::pair<std::int32_t, std::int32_t>> reported_;
+};
+
+/// Of the files of one member in one history.
 class Verification {
 public:
-    Verification(const Catalog& catalog, VerifyReport& report) : catalog_(catalog), report_(report) {}
+    Verification(const Catalog& catalog, std::int32_t server, Digests& digests, VerifyReport& report)
+        : catalog_(catalog), server_(server), digests_(digests), report_(report) {}
 
-    void add(const Name& name) {
-        auto read = name.kind == Kind::kBase ? add_base(name) : add_log(name);
-        if (read) return;
-        report_.problems.push_back(std::move(read.error().where));
-        at_.reset();
-        if (name.kind == Kind::kLog) unreachable_.insert(name);
+    /// Returns the spans.
+    std::vector<Span> run(std::vector<Name> names) {
+        // The log that leads to a base comes before that base.
+        std::ranges::stable_sort(names, {},
+                                 [](const Name& name) { return std::pair(name.zxid, name.kind == Kind::kBase); });
+        const auto first_base = std::ranges::find(names, Kind::kBase, &Name::kind);
+        if (first_base == names.end())
+            report_.problems.push_back(catalog_.files().at(names.front()).string() + ": no base comes before it");
+        else if (names.front().zxid < first_base->zxid)
+            report_.notes.push_back(fmt::format("the logs before {} have no base any more", first_base->text()));
+        for (const auto& name : names) {
+            auto read = name.kind == Kind::kBase ? add_base(name) : add_log(name);
+            if (read) continue;
+            report_.problems.push_back(std::move(read.error().where));
+            at_.reset();
+        }
+        return std::move(spans_);
     }
 
 private:
     Result<void> add_base(const Name& name) {
+        if (auto whole = read_only(name); !whole) {  // the logs may lead past it
+            report_.problems.push_back(std::move(whole.error().where));
+            return {};
+        }
         if (auto read = replay_.read(catalog_, name); !read) return read;
-        if (at_ != replay_.header().to) report_.spans.push_back({.first = name});
-        ++report_.spans.back().bases;
+        if (at_ != name.zxid) spans_.push_back({.first = name});
+        ++spans_.back().bases;
         extend_span(name);
         return {};
     }
 
     Result<void> add_log(const Name& name) {
-        auto reader = catalog_.reader(name);
+        const auto reader = catalog_.reader(name);
         if (!reader) return std::unexpected(reader.error());
         const auto from = reader->header().from;
-        if (at_ != from && unreachable_.contains(Name::of(from, name.server, Kind::kLog))) {
-            unreachable_.insert(name);  // the cause is reported already
-            return reader->read({});
+        if (at_ && from.zxid > *at_) {
+            if (from.zxid == name.zxid) return read_only(name);  // its base follows, after a gap
+            return failure(ErrorKind::kDamaged,
+                           fmt::format("{}: the file before it is missing, which ends with {}",
+                                       catalog_.files().at(name).string(), moment_text(from.zxid, from.time_ms)));
         }
-        // After a crash a server may continue an earlier file than its last one.
-        const auto chain = at_ == from ? std::vector{name} : catalog_.chain_ending_with(name);
-        if (!chain) return std::unexpected(chain.error());
-        for (const auto& link : *chain) {
-            if (auto read = replay_.read(catalog_, link); !read) return read;
-        }
-        if (!at_) report_.spans.push_back({.first = chain->front()});
-        ++report_.spans.back().logs;
+        if (!at_) return read_only(name);
+        if (auto read = replay_.read(catalog_, name); !read) return read;
+        ++spans_.back().logs;
         extend_span(name);
         return {};
     }
 
+    [[nodiscard]] Result<void> read_only(const Name& name) const {
+        auto reader = catalog_.reader(name);
+        return reader ? reader->read({}) : std::unexpected(reader.error());
+    }
+
+    void compare_digest() { digests_.compare(server_, replay_.zxid_seen(), replay_.state().state().tree.digest()); }
+
     void extend_span(const Name& name) {
-        at_ = replay_.header().to;
-        auto& span = report_.spans.back();
-        span.last = name;
+        compare_digest();
+        at_ = name.zxid;
+        auto& span = spans_.back();
+        span.last = std::max(span.last, name);
+        span.of_archive = span.of_archive || name.kind == Kind::kLog || replay_.header().of_archive;
         span.nodes = replay_.state().state().tree.node_count();
         span.digest = replay_.state().state().tree.digest();
         span.sessions = replay_.state().sessions().size();
@@ -65,27 +114,69 @@ private:
     }
 
     const Catalog& catalog_;
+    const std::int32_t server_;
+    Digests& digests_;
     VerifyReport& report_;
-    Replay replay_{Replay::Filter{}};
-    std::optional<Point> at_;     // of replay_, and the end of the last span
-    std::set<Name> unreachable_;  // logs
+    Replay replay_{{.transaction = [this](const Transaction&) { return compare_digest(), true; }}};
+    std::optional<Zxid> at_;  // of replay_, and the end of the last span. nullopt: no base leads to the next log
+    std::vector<Span> spans_;
 };
+
+void report_gaps(std::vector<Span> spans, VerifyReport& report) {
+    std::ranges::sort(spans, {}, &Span::first);
+    Name reached;
+    bool in_archive = false;
+    for (const auto& span : spans) {
+        if (in_archive && span.of_archive && span.first.zxid > reached.zxid)
+            report.problems.push_back(fmt::format("a gap: no file has the states between {} and {}",
+                                                  moment_text(reached.zxid, reached.time_ms),
+                                                  moment_text(span.first.zxid, span.first.time_ms)));
+        reached = std::max(reached, span.last);
+        in_archive = in_archive || span.of_archive;
+    }
+}
+
+void verify_history(const Catalog& catalog, const HistoryFiles& history, VerifyReport& report) {
+    std::map<std::int32_t, std::vector<Name>> by_server;
+    for (const auto& name : history.names) by_server[name.server].push_back(name);
+    Digests digests(catalog, history, report);
+    std::vector<Span> spans;
+    for (auto& [server, names] : by_server)
+        std::ranges::move(Verification(catalog, server, digests, report).run(std::move(names)),
+                          std::back_inserter(spans));
+    report_gaps(spans, report);
+    for (auto& span : spans) span.history = history.text();
+    std::ranges::move(spans, std::back_inserter(report.spans));
+}
+
+/// Goes by the files with the highest zxid. A time in the future is that of a wrong clock, and does not count.
+void check_freshness(const Line& line, const VerifyOptions& options, Millis age_max, VerifyReport& report) {
+    constexpr std::int64_t kAheadMaxMs = 60'000;
+    const auto now_ms = std::to_underlying(options.now);
+    const auto& last = line.names().back();
+    const auto is_fresh = [&](const Name& name) {
+        return name.zxid == last.zxid && name.time_ms >= now_ms - age_max.count() &&
+               name.time_ms <= now_ms + kAheadMaxMs;
+    };
+    if (std::ranges::any_of(line.names(), is_fresh)) return;
+    report.problems.push_back(fmt::format("history={} is not fresh: it ends with {}, and it is {} now",
+                                          history_text(line.histories().front()->lineage.id),
+                                          moment_text(last.zxid, last.time_ms), time_text(now_ms)));
+}
 
 }  // namespace
 
 Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options) {
     const auto catalog = Catalog::open(files, options.place);
     if (!catalog) return std::unexpected(catalog.error());
-    std::map<std::int32_t, std::vector<Name>> by_server;
-    for (const auto& [name, path] : catalog->files()) by_server[name.server].push_back(name);
+    const auto line = Line::choose(*catalog, options.history, {});
+    if (!line && (options.history || options.fresher_than)) return std::unexpected(line.error());
     VerifyReport report;
-    for (auto& [server, names] : by_server) {
-        // The log that leads to a base comes before that base.
-        std::ranges::sort(
-            names, {}, [](const Name& name) { return std::tuple(name.time_ms, name.zxid, name.kind == Kind::kBase); });
-        Verification verification(*catalog, report);
-        for (const auto& name : names) verification.add(name);
-    }
+    if (!line) report.notes.emplace_back("there are several histories, so a restore needs --history");
+    if (options.fresher_than) check_freshness(*line, options, *options.fresher_than, report);
+    for (const auto& history : catalog->histories())
+        if (!options.history || std::ranges::count(line->histories(), &history) != 0)
+            verify_history(*catalog, history, report);
     return report;
 }
 
@@ -98,12 +189,15 @@ std::string members_text(const std::string& members) {
 
 std::string text_of(const VerifyReport& report) {
     std::string text;
+    std::string_view history;
     for (const auto& span : report.spans) {
+        if (std::exchange(history, span.history) != span.history) text += span.history + "\n";
         if (span.logs != 0) text += "every state from " + moment_text(span.first.zxid, span.first.time_ms) + " to ";
         text += fmt::format("{}\n    server={} bases={} logs={} nodes={} sessions={} digest={:x}\n{}",
                             moment_text(span.last.zxid, span.last.time_ms), span.last.server, span.bases, span.logs,
                             span.nodes, span.sessions, span.digest, members_text(span.members));
     }
+    for (const auto& note : report.notes) text += "note: " + note + "\n";
     for (const auto& problem : report.problems) text += "problem: " + problem + "\n";
     return report.problems.empty() ? text + "all files are whole\n" : text;
 }

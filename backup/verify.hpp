@@ -1,11 +1,14 @@
 // `zabd verify`: reads every file of a backup or an archive, builds the states, and says which moments can be restored.
 //
+// Problems  a file that is damaged or missing; a gap in an archive that no member's files close; members whose trees
+//           differ at the same zxid; an archive that is not fresh. The rest is still read.
 // Effects   changes nothing.
-// Errors    those of Catalog::open(). A damaged or missing file is a problem in the report, and the rest is still read.
+// Errors    those of Catalog::open() and Line::choose().
 #pragma once
 
 #include "backup/format.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "storage/disk/file.hpp"
 
 #include <string>
@@ -15,22 +18,28 @@ namespace zabd::backup {
 
 struct VerifyOptions {
     std::filesystem::path place;
+    std::optional<HistoryId> history{};    // only its line. nullopt: all files
+    std::optional<Millis> fresher_than{};  // the line must have ended no longer ago than this
+    WallTime now{};
 };
 
-/// Every state from `first` to `last` can be restored.
+/// Every state from `first` to `last` can be restored from the files of one member.
 struct Span {
     Name first;
     Name last{};
+    bool of_archive = false;  // else a backup
     std::size_t bases = 0;
     std::size_t logs = 0;
     std::size_t nodes = 0;  // this and the following: at `last`
     std::size_t sessions = 0;
     std::uint64_t digest = 0;
     std::string members{};
+    std::string history{};  // HistoryFiles::text()
 };
 
 struct VerifyReport {
     std::vector<Span> spans;
+    std::vector<std::string> notes;
     std::vector<std::string> problems;
 };
 

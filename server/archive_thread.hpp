@@ -1,6 +1,6 @@
 // The thread that keeps the archive (backup/archiver.hpp) up to date.
 //
-// Errors    are logged and counted, and never stop the server.
+// Errors    are logged and counted, and never stop the server. Logs and bases are tried again each by themselves.
 // End       The destructor stops `access`. What is not archived by then stays in the log for the next start.
 #pragma once
 
@@ -19,22 +19,46 @@ public:
     ArchiveThread(const ArchiveThread&) = delete;
     ArchiveThread& operator=(const ArchiveThread&) = delete;
 
-    /// From any thread.
+    // From any thread.
+    /// Makes one attempt at once. `done` runs on the archive's thread, or is dropped if that ends first.
+    void archive_now(DataAccess::Archived done);
+    /// Of the last delivered file. nullopt: there is no base yet.
+    [[nodiscard]] std::optional<Zxid> zxid() const;
     [[nodiscard]] ArchiveFigures figures() const;
 
 private:
+    /// When to write the next log, or piece of a base.
+    struct Task {
+        Instant due{};
+        Millis retry{0};  // 0: the last attempt succeeded
+    };
+
     void run();
     [[nodiscard]] backup::ArchiverOptions options();
-    void report(const Result<void>& outcome);
+    void write_log(backup::Archiver& archiver);
+    void write_base(backup::Archiver& archiver);
+    void conclude(Task& task, const Result<void>& outcome, Millis pause, const backup::Archiver& archiver);
+    void answer(const Result<Zxid>& outcome);
+    /// False: the thread is to end.
+    bool await_work(Instant due);
 
     const Config& config_;
     DataAccess& access_;
     std::unique_ptr<backup::Source> source_;
-    std::optional<std::chrono::steady_clock::time_point> failure_logged_;  // nullopt: the last attempt succeeded
-    std::atomic<WallTime> complete_at_;  // the archive has all that was applied by then
-    std::atomic<std::int64_t> base_time_ms_ = 0;
-    std::atomic<std::uint64_t> failures_ = 0;
-    std::atomic<std::uint64_t> gaps_ = 0;
+
+    Task log_;
+    Task base_;
+    std::vector<DataAccess::Archived> waiting_;  // for the attempt that is under way
+    std::optional<Instant> failure_logged_;      // nullopt: all is well
+
+    mutable std::mutex mutex_;  // guards all members below
+    std::condition_variable wake_;
+    std::vector<DataAccess::Archived> requests_;
+    bool ending_ = false;
+    Instant complete_at_;  // the archive has all that was applied by then
+    std::optional<Zxid> zxid_;
+    ArchiveFigures figures_;
+
     std::thread thread_;
 };
 

@@ -3,6 +3,7 @@
 #include "backup/moment.hpp"
 #include "base/text.hpp"
 #include "server/storage_shell.hpp"
+#include "zab/ensemble_id.hpp"
 
 namespace zabd::server {
 
@@ -14,26 +15,33 @@ public:
     LiveSource(DataAccess& access, std::uint64_t mebibytes_per_second)
         : access_(access), bytes_per_second_(mebibytes_per_second << 20), kept_(access.storage_.log_holds().add()) {}
 
-    Result<backup::Present> present() override {
+    Result<backup::Present> applied() override {
         const auto server = static_cast<std::int32_t>(access_.self_);
-        auto answer = access_.ask([server](QueryContext& context, StorageShell& storage) {
+        return access_.ask([server](QueryContext& context, StorageShell& storage) {
             const auto status = context.core().status();
             const backup::Point point{status.zxid_applied, static_cast<std::int64_t>(status.digest),
                                       static_cast<std::int64_t>(backup::wall_clock())};
-            return std::pair(status.serving && status.state != core::ServerState::kReadOnly,
-                             backup::Present{point, storage.log_begin(), server, members_of(context.core())});
+            const auto& state = storage.hard_state();
+            return backup::Present{
+                .point = point,
+                .log_begin = storage.log_begin(),
+                .server = server,
+                .members = members_of(context.core()),
+                .lineage = zab::lineage_of(state, point.zxid),
+                .serving = status.serving && status.state != core::ServerState::kReadOnly,
+                .confirmed = state.has_history && !state.provisional && point.zxid >= state.fuzzy_until};
         });
-        if (!answer) return std::unexpected(answer.error());
-        if (!answer->first) return failure(ErrorKind::kInUse, "this server has no leader, so its data may be old");
-        return std::move(answer->second);
     }
 
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
         if (auto serves = present(); !serves) return std::unexpected(serves.error());
         auto opened = access_.await<std::unique_ptr<storage::SnapshotSource>>(
             [&storage = access_.storage_](QueryContext&, const auto& answer) { storage.open_snapshot(answer); });
-        if (opened && !*opened) return failure(ErrorKind::kIo, "the checkpoint cannot be opened now");
-        return opened;
+        if (!opened || *opened) return opened;
+        const auto damage =
+            access_.ask([](QueryContext&, StorageShell& storage) { return storage.checkpoint_damage(); });
+        if (damage && !damage->empty()) return failure(ErrorKind::kDamaged, *damage);
+        return failure(ErrorKind::kIo, "the checkpoint cannot be opened now");
     }
 
     Result<std::vector<LogRecord>> read_log(Zxid after) override {
@@ -88,6 +96,15 @@ Result<void> DataAccess::await_checkpoint() {
 
 Result<HardState> DataAccess::hard_state() {
     return ask([](QueryContext&, StorageShell& storage) { return storage.hard_state(); });
+}
+
+Result<Zxid> DataAccess::archive_now() {
+    const auto answer = await<Result<Zxid>>([this](QueryContext&, const auto& done) {
+        if (archive_) return archive_(done);
+        done(failure(ErrorKind::kBadConfig,
+                     "this server has no archive: set zabd.archive.directory or zabd.archive.command"));
+    });
+    return answer ? *answer : std::unexpected(answer.error());
 }
 
 Result<void> DataAccess::reopen(Work work) {

@@ -37,6 +37,8 @@ public:
     /// Returns when the checkpoint has all that was applied at the call.
     Result<void> await_checkpoint();
     Result<HardState> hard_state();
+    /// Returns the archive's last zxid, when it has all that was applied at the call.
+    Result<Zxid> archive_now();
     /// The server closes its connections and its data, does the work, and starts again in this process.
     Result<void> reopen(Work work);
     Result<void> sleep(std::chrono::microseconds time);
@@ -48,6 +50,10 @@ public:
             answer(query(context, storage_));
         });
     }
+
+    /// On the io thread, which also calls `archive` for archive_now().
+    using Archived = std::function<void(Result<Zxid>)>;
+    void set_archive(std::function<void(Archived)> archive) { archive_ = std::move(archive); }
 
     /// From any thread.
     void stop();
@@ -79,6 +85,7 @@ private:
     Queries& queries_;
     StorageShell& storage_;
     std::function<bool(Work)> reopen_;
+    std::function<void(Archived)> archive_;
     ServerId self_;
     std::shared_ptr<Wakeup> wakeup_ = std::make_shared<Wakeup>();  // answers may be dropped after this object's end
     std::atomic<bool> stopping_ = false;

@@ -3,7 +3,9 @@
 #include "base/text.hpp"
 #include "net/connection.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/config/stored_members.hpp"
 #include "server/core_feed.hpp"
+#include "server/damage.hpp"
 #include "server/data_access.hpp"
 #include "server/event_log.hpp"
 #include "server/members_shell.hpp"
@@ -151,6 +153,7 @@ private:
     void warn_of_own_name();
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
+    [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
     void drain();
     bool reopen(DataAccess::Work work);
     void close_once_drained();
@@ -258,7 +261,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (config_.ensemble) join_ensemble();
-    upkeep_.emplace(config_, data_, std::move(last_repair));
+    upkeep_.emplace(io_, config_, data_, std::move(last_repair));
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
@@ -349,7 +352,7 @@ void Runtime::Impl::send_now() {
 
 void Runtime::Impl::update_time() {
     settle();
-    give(core::FilesChecked{upkeep_->found_damage()});
+    give(core::FilesChecked{found_damage()});
     settle();
 }
 
@@ -460,8 +463,8 @@ ServerFigures Runtime::Impl::figures() const {
     figures.proposals = proposals_;
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
-    storage_.add_figures(figures);
     upkeep_->add_figures(figures);
+    storage_.add_figures(figures);
     security_.add_figures(figures);
     return figures;
 }
@@ -508,7 +511,7 @@ void Runtime::Impl::close_once_drained() {
     if (in_flight && steady_clock::now() < drain_deadline_) return;
     closing_ = true;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
-    server_->shut_down([this] { io_.stop(); });
+    server_->shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
 }
 
 void Runtime::Impl::finish() {
@@ -520,6 +523,8 @@ void Runtime::Impl::finish() {
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
+    if (!closed_work_ && found_damage() && votes_alone(config_) && core_->status().serving)
+        closed_work_ = [this] { save_from_memory(config_, *core_); };
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     if (!closed_work_) return;

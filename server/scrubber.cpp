@@ -1,7 +1,7 @@
 #include "server/scrubber.hpp"
 
 #include "backup/file_stream.hpp"
-#include "server/config/stored_members.hpp"
+#include "server/damage.hpp"
 #include "server/odd_nodes.hpp"
 #include "server/storage_shell.hpp"
 #include "storage/disk/file.hpp"
@@ -67,13 +67,9 @@ void Scrubber::run() {
 
 void Scrubber::report(const Result<void>& outcome) {
     if (found_damage(outcome)) {
-        const auto alone =
-            access_.ask([&config = config_](QueryContext&, StorageShell&) { return votes_alone(config); });
-        spdlog::error(
-            "the scrubber found damage: {}. {}", outcome.error().where,
-            alone.value_or(true)
-                ? "The tree in memory is whole: save it with zabctl backup or zabctl export before you stop the server"
-                : "This member needs the state of the others");
+        const auto advice =
+            access_.ask([&config = config_](QueryContext&, StorageShell&) { return advice_while_running(config); });
+        spdlog::error("the scrubber found damage: {}. {}", outcome.error().where, advice.value_or(""));
     } else if (!outcome) {
         if (outcome.error().code != ErrorKind::kInUse)
             spdlog::warn("the scrubber cannot read: {}", outcome.error().where);

@@ -18,7 +18,7 @@ DataAccess::Work repair(const core::DistrustData& verdict, const Config& config,
     if (verdict.cause != kOldCopy) last.at = instant_of(std::chrono::steady_clock::now());
     return [&config, &last, keeps_state = verdict.cause == kOddTree] {
         if (keeps_state)
-            last.odd_state = read_stored_state(config.data_dir, config.log_dir).value_or(StoredState{}).state;
+            last.odd_state = read_stored_state({config.data_dir, config.log_dir}).value_or(StoredState{}).state;
         ++last.count;
         last.unfinished = true;
         (void)finish_repair(config, last);  // else the next start tries again, and reports why not

@@ -50,7 +50,9 @@ Result<bool> note_restore(const Config& config, std::uint64_t ensemble) {
 
 /// An empty member joins those that were restored before it. Its own command must then not begin yet another history.
 Result<bool> has_joined_restored(const Config& config, const HardState& own, const core::ImportedState& state) {
-    const auto ensemble = backup::ensemble_of(state, own.current_epoch - own.current_epoch % backup::kEpochStep);
+    const auto epoch = own.lineage.restored() ? own.lineage.first.epoch()
+                                              : own.current_epoch - own.current_epoch % backup::kEpochStep;  // by 0.2.0
+    const auto ensemble = backup::ensemble_of(state, epoch);
     if (!config.ensemble || wire::ensemble_number(own.secret) != ensemble) return false;
     return note_restore(config, ensemble);
 }
@@ -59,12 +61,13 @@ Result<void> replace_data(const Config& config, const backup::NewHistory& histor
     const auto directory = storage::NewDirectory::replace(config.data_dir, config.log_dir);
     if (!directory) return std::unexpected(directory.error());
     (*directory)->keep_members();
-    const bool joined_meanwhile = (*directory)->ensemble() == history.ensemble();
+    const auto ensemble = history.marks().ensemble;
+    const bool joined_meanwhile = (*directory)->ensemble() == ensemble;
     if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
     spdlog::warn("restored a snapshot, and {}", history.text());
     if (const auto& aside = (*directory)->quarantine(); !aside.empty())
         spdlog::info("the former data are in {}", aside.string());
-    if (auto noted = note_restore(config, history.ensemble()); !noted) return std::unexpected(noted.error());
+    if (auto noted = note_restore(config, ensemble.value_or(0)); !noted) return std::unexpected(noted.error());
     return {};
 }
 
@@ -110,8 +113,9 @@ RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, std:
     if (!joined) return {std::unexpected(joined.error())};
     if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), RestoredSnapshot{zxid};
 
-    const auto history =
-        backup::NewHistory::begin(**state, backup::raised_epoch(std::max(zxid.epoch(), own->current_epoch)));
+    auto wishes = backup::wishes_now();
+    wishes.epoch_replaced = own->current_epoch;
+    const auto history = backup::NewHistory::begin(**state, wishes);
     if (!history) return {std::unexpected(history.error())};
     return replace_when_closed(config, access, *history, zxid);
 }

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "server/config/stored_members.hpp"
+#include "server/damage.hpp"
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "server/space_wait.hpp"
@@ -299,6 +300,7 @@ void StorageShell::on_tick() {
     report_disk_space();
     discard_log();
     warn_of_slow_syncs(before, now);
+    warn_of_checkpoint_damage();
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
@@ -349,9 +351,17 @@ void StorageShell::warn_of_checkpoint() {
     checkpoint_figures_last_ = now;
 }
 
+void StorageShell::warn_of_checkpoint_damage() {
+    if (checkpoint_damage().empty() || !checkpoint_figures_last_.damage.empty()) return;
+    checkpoint_figures_last_.damage = checkpoint_damage();
+    spdlog::error("{}. The checkpoint is not written any more, so the log grows. {}", checkpoint_damage(),
+                  advice_while_running(config_));
+}
+
 void StorageShell::add_figures(ServerFigures& figures) const {
     const auto checkpoint = storage_.checkpoint->figures();
     figures.checkpoint_bytes = checkpoint.size_bytes;
+    figures.checks.damaged = figures.checks.damaged || !checkpoint.damage.empty();
     figures.checkpoint_write_ms = checkpoint.write_ms;
     const auto log = storage_.log->figures();
     figures.log_bytes = log.size_bytes;

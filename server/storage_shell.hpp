@@ -81,6 +81,8 @@ public:
     void on_tick();
     /// Sets the figures of the log and of the checkpoint.
     void add_figures(ServerFigures& figures) const;
+    /// What a batch of the checkpoint has found. Empty: nothing.
+    [[nodiscard]] std::string checkpoint_damage() const { return storage_.checkpoint->figures().damage; }
     /// Bytes that the start cut from the end of the log: written, but never acknowledged.
     [[nodiscard]] std::uint64_t torn_bytes() const { return storage_.log_found.torn_bytes; }
 
@@ -106,6 +108,7 @@ private:
     void warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now);
     void discard_log();
     void warn_of_checkpoint();
+    void warn_of_checkpoint_damage();
 
     boost::asio::io_context& io_;
     const Config& config_;

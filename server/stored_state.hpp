@@ -1,23 +1,32 @@
-// Reads all that the data directory of a stopped server has: its checkpoint and its whole log, committed or not.
+// Reads all that is whole of a stopped server's data: its checkpoint and its log, committed or not.
 //
-// Effects   opens the directory as a start does, which removes a torn tail of its log.
-// Errors    those of storage/recovery.hpp.
+// Damage    in a part that is not needed loses nothing: in the log before the checkpoint, or in the checkpoint while
+//           the log has every transaction. Otherwise the state ends before the first record that is lost, and lacks the
+//           nodes that the checkpoint has lost, with all below them.
+// Effects   none, so the disk may be read-only.
+// Errors    ErrorKind::kDamaged if no state is left; those of storage/remains.hpp and of the disk.
 #pragma once
 
-#include "base/hard_state.hpp"
-#include "base/result.hpp"
 #include "core/imported_state.hpp"
+#include "storage/remains.hpp"
 
-#include <filesystem>
 #include <memory>
+#include <string>
+#include <vector>
 
 namespace zabd::server {
 
 struct StoredState {
-    std::unique_ptr<core::ImportedState> state;
-    HardState hard_state{};
+    std::unique_ptr<core::ImportedState> state;  // nullptr: there is no log and no checkpoint
+    Result<HardState> hard_state{};
+    bool fits_format = false;           // the file `format` is whole, and names log and checkpoint as its own
+    bool whole_tree = true;             // the server had exactly this state, though perhaps not last
+    std::vector<std::string> losses{};  // for the operator. Empty: the state is all that the server had
+
+    /// False if the server was empty, or was still receiving the state from a leader.
+    [[nodiscard]] bool has_history() const;
 };
 
-Result<StoredState> read_stored_state(const std::filesystem::path& data_dir, const std::filesystem::path& log_dir);
+Result<StoredState> read_stored_state(const storage::DataPlace& place);
 
 }  // namespace zabd::server

@@ -6,6 +6,9 @@
 #include "server/scrubber.hpp"
 #include "server/self_repair.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
 #include <memory>
 #include <optional>
 
@@ -13,20 +16,27 @@ namespace zabd::server {
 
 class UpkeepShell {
 public:
+    static constexpr std::chrono::seconds kArchiveAtStopMax{5};
+
     /// Starts the threads. Before the storage starts, so that it keeps the log that the archive needs.
-    UpkeepShell(const Config& config, DataAccess& data, std::shared_ptr<LastRepair> last_repair);
+    UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
+                std::shared_ptr<LastRepair> last_repair);
 
     [[nodiscard]] bool found_damage() const { return scrubber_ && !scrubber_->damage().empty(); }
     [[nodiscard]] DataAccess::Work repair(const core::DistrustData& verdict) {
         return server::repair(verdict, config_, *last_repair_);
     }
     void add_figures(ServerFigures& figures) const;
+    /// For a server that has closed its clients: archives all up to `applied`, or logs what is missing. Then calls
+    /// `done`, after kArchiveAtStopMax at the latest.
+    void finish_archive(Zxid applied, std::function<void()> done);
     /// Ends the threads.
     void stop();
 
 private:
     const Config& config_;
     std::shared_ptr<LastRepair> last_repair_;
+    boost::asio::steady_timer archive_deadline_;
     std::optional<ArchiveThread> archive_;
     std::optional<Scrubber> scrubber_;
 };

@@ -2,6 +2,7 @@
 
 #include "storage/data_dir_check.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
 
 #include <fcntl.h>
@@ -80,36 +81,7 @@ Result<void> make_directories(const fs::path& path) {
     return real_file_system().sync_directory(parent);
 }
 
-constexpr std::string_view kLog = "log";
-constexpr std::string_view kCheckpoint = "checkpoint";
 constexpr std::string_view kQuarantineMark = "keep";
-
-std::string name_of(std::string_view kind, DataDir::Generation generation) {
-    return std::string(kind) + (generation == 0 ? "" : "." + std::to_string(generation));
-}
-
-/// nullopt: this is not the name of a log or checkpoint directory.
-std::optional<DataDir::Generation> generation_of(const std::string& name) {
-    for (const auto kind : {kLog, kCheckpoint}) {
-        if (!name.starts_with(kind)) continue;
-        DataDir::Generation generation = 0;
-        const auto digits = std::string_view(name).substr(std::min(name.size(), kind.size() + 1));
-        (void)std::from_chars(digits.data(), digits.data() + digits.size(), generation);
-        if (name_of(kind, generation) == name) return generation;
-    }
-    return std::nullopt;
-}
-
-/// The log and checkpoint directories of all generations.
-std::vector<fs::path> generations_in(const fs::path& root) {
-    std::vector<fs::path> found;
-    std::error_code error;
-    for (auto entry = fs::directory_iterator(root / "zabd", error); !error && entry != fs::directory_iterator();
-         entry.increment(error)) {
-        if (generation_of(entry->path().filename())) found.push_back(entry->path());
-    }
-    return found;
-}
 
 Result<void> move_directory(const fs::path& from, const fs::path& into) {
     if (auto moved = real_file_system().rename(from, into / from.filename()); !moved) return moved;
@@ -118,7 +90,7 @@ Result<void> move_directory(const fs::path& from, const fs::path& into) {
 }
 
 Result<std::string> read_file(const fs::path& path) {
-    const auto file = real_file_system().open(path);
+    const auto file = real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
     return read_whole(**file);
 }
@@ -130,6 +102,13 @@ Result<void> check_place(const fs::path& root, const fs::path& data_root) {
                        root.string() +
                            ": holds files of Apache ZooKeeper (version-2), which were not changed: choose another "
                            "dataDir, and use zabd import to copy the data there");
+    }
+    if (root == data_root && fs::exists(root / kUnfinishedDirectory, error) &&
+        !fs::exists(root / "zabd" / "format", error)) {
+        return failure(
+            ErrorKind::kUnsupported,
+            root.string() + ": a restore, recovery or conversion into this directory has not finished. Run " +
+                "it again. To start without any data instead, remove " + (root / kUnfinishedDirectory).string());
     }
     auto existing = root;
     while (!existing.empty() && !fs::exists(existing, error)) existing = existing.parent_path();
@@ -163,14 +142,6 @@ Result<void> try_lock(int descriptor, const fs::path& path) {
     return failure(ErrorKind::kInUse, path.parent_path().string() + ": in use by process " + pid);
 }
 
-Result<void> check_unlocked(const fs::path& path) {
-    const int descriptor = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
-    if (descriptor < 0) return errno == ENOENT ? Result<void>() : std::unexpected(system_error(errno, path, "open"));
-    auto locked = try_lock(descriptor, path);
-    ::close(descriptor);
-    return locked;
-}
-
 Result<std::optional<Format>> read_format(const fs::path& root) {
     const auto path = root / "zabd" / "format";
     std::error_code error;
@@ -178,15 +149,16 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
     const auto text = read_file(path);
     if (!text) return std::unexpected(text.error());
     const auto version = value_of(*text, "version");
-    if (version != kVersion) {
+    if (version != kVersion && version.find_first_of("0123456789") == 0) {
         return failure(ErrorKind::kUnsupported, path.string() + ": version '" + version + "', but this zabd reads " +
                                                     std::string(kVersion) + ": use the version of zabd that wrote it");
     }
     Format format{.holds = value_of(*text, "holds"), .identity = 0};
     const auto identity = value_of(*text, "identity");
     (void)std::from_chars(identity.data(), identity.data() + identity.size(), format.identity, 16);
-    if (written(format) != *text)
-        return failure(ErrorKind::kDamaged, path.string() + ": is damaged. Restore a backup, or start a member empty");
+    if (written(format) != *text ||
+        (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
+        return failure(ErrorKind::kDamaged, path.string() + ": is damaged");
     return format;
 }
 
@@ -218,14 +190,24 @@ Result<void> check_formats(const fs::path& root, const fs::path& log_root, const
                                               ", but belongs to another server: check dataLogDir");
 }
 
+bool has_files(const fs::path& root) {
+    std::error_code error;
+    return std::ranges::any_of(generations_in(root / "zabd"),
+                               [&](const fs::path& directory) { return !fs::is_empty(directory, error); });
+}
+
+/// For a directory without `format`, which is written before the first log or checkpoint.
+Result<void> check_root_unused(const fs::path& root) {
+    if (!has_files(root)) return {};
+    return failure(ErrorKind::kDamaged, (root / "zabd" / "format").string() + ": is missing");
+}
+
 /// Refuses a log directory with records of another data directory. It may have a format without records, if a crash
 /// came before its data directory was complete.
 Result<void> check_log_root_unused(const fs::path& root, const fs::path& log_root) {
     const auto log = read_format(log_root);
     if (!log) return std::unexpected(log.error());
-    std::error_code error;
-    const auto used = [&](const fs::path& directory) { return !fs::is_empty(directory, error); };
-    if (*log && std::ranges::any_of(generations_in(log_root), used)) {
+    if (*log && has_files(log_root)) {
         return failure(ErrorKind::kBadConfig, log_root.string() + ": holds the log of another directory than " +
                                                   root.string() + ", which is empty: check dataDir and dataLogDir");
     }
@@ -276,6 +258,7 @@ private:
             data_->identity_ = (*state)->identity;
             return check_formats(data_->root_, data_->log_root_, **state);
         }
+        if (auto unused = check_root_unused(data_->root_); !unused) return unused;
         if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&data_->identity_), 8}); !drawn) return drawn;
         if (!one_root()) {
             if (auto unused = check_log_root_unused(data_->root_, data_->log_root_); !unused) return unused;
@@ -302,17 +285,33 @@ private:
     std::unique_ptr<DataDir> data_;
 };
 
+Result<void> check_unlocked(const fs::path& root) {
+    const auto path = root / "zabd" / "lock";
+    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0) return errno == ENOENT ? Result<void>() : std::unexpected(system_error(errno, path, "open"));
+    auto locked = try_lock(descriptor, path);
+    ::close(descriptor);
+    return locked;
+}
+
+Result<std::optional<std::uint64_t>> identity_in_format(const fs::path& root) {
+    const auto format = read_format(root);
+    if (!format) return std::unexpected(format.error());
+    return *format ? std::optional((*format)->identity) : std::nullopt;
+}
+
 Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
     const auto own = root.lexically_normal();
     const auto log = log_root.lexically_normal();
     for (const auto& place : {own, log}) {
         if (auto checked = check_place(place, own); !checked) return checked;
         if (auto usable = check_access(place); !usable) return usable;
-        if (auto unlocked = check_unlocked(place / "zabd" / "lock"); !unlocked) return unlocked;
+        if (auto unlocked = check_unlocked(place); !unlocked) return unlocked;
     }
     const auto state = read_format(own);
     if (!state) return std::unexpected(state.error());
     if (*state) return check_formats(own, log, **state);
+    if (auto unused = check_root_unused(own); !unused) return unused;
     return own == log ? Result<void>() : check_log_root_unused(own, log);
 }
 
@@ -330,10 +329,12 @@ std::vector<fs::path> DataDir::roots() const {
     return {root_, log_root_};
 }
 
-fs::path DataDir::log_directory(Generation generation) const { return log_root_ / "zabd" / name_of(kLog, generation); }
+fs::path DataDir::log_directory(Generation generation) const {
+    return log_root_ / "zabd" / generation_name(kLogDirectory, generation);
+}
 
 fs::path DataDir::checkpoint_directory(Generation generation) const {
-    return root_ / "zabd" / name_of(kCheckpoint, generation);
+    return root_ / "zabd" / generation_name(kCheckpointDirectory, generation);
 }
 
 Result<void> DataDir::make_generation(Generation generation) const {
@@ -342,10 +343,10 @@ Result<void> DataDir::make_generation(Generation generation) const {
 }
 
 Result<void> DataDir::remove_other_generations(Generation generation) const {
-    if (std::error_code error; generation > 0 && fs::exists(quarantine_mark(generation - 1), error))
+    if (generation > 0 && is_marked_for_quarantine(generation - 1))
         if (auto moved = quarantine(generation - 1); !moved) return std::unexpected(moved.error());
     for (const auto& root : roots()) {
-        for (const auto& directory : generations_in(root)) {
+        for (const auto& directory : generations_in(root / "zabd")) {
             if (generation_of(directory.filename()) == generation) continue;
             std::error_code error;
             fs::remove_all(directory, error);
@@ -357,11 +358,16 @@ Result<void> DataDir::remove_other_generations(Generation generation) const {
 }
 
 fs::path DataDir::quarantine_mark(Generation generation) const {
-    return root_ / "zabd" / name_of(kQuarantineMark, generation);
+    return root_ / "zabd" / generation_name(kQuarantineMark, generation);
 }
 
 Result<void> DataDir::mark_for_quarantine(Generation generation) const {
     return replace_file(real_file_system(), quarantine_mark(generation), "");
+}
+
+bool DataDir::is_marked_for_quarantine(Generation generation) const {
+    std::error_code ignored;
+    return fs::exists(quarantine_mark(generation), ignored);
 }
 
 Result<fs::path> DataDir::quarantine(Generation generation) const {
@@ -371,9 +377,14 @@ Result<fs::path> DataDir::quarantine(Generation generation) const {
     const auto taken = [&](const fs::path& root) {
         return fs::exists(root / "zabd" / name, error) && !fs::is_empty(root / "zabd" / name, error);
     };
-    for (std::uint64_t n = 1; name.empty() || std::ranges::any_of(roots(), taken); ++n)
+    const auto log = log_directory(generation), checkpoint = checkpoint_directory(generation);
+    const auto is_half_done = [&] {
+        return !fs::exists(log, error) && fs::exists(log.parent_path() / name / log.filename(), error) &&
+               !fs::exists(checkpoint.parent_path() / name / checkpoint.filename(), error);
+    };
+    for (std::uint64_t n = 1; name.empty() || (std::ranges::any_of(roots(), taken) && !is_half_done()); ++n)
         name = "quarantine-" + std::to_string(n);
-    std::vector directories{log_directory(generation), checkpoint_directory(generation)};
+    std::vector directories{log, checkpoint};
     std::erase_if(directories, [&](const fs::path& directory) { return !fs::exists(directory, error); });
     // Everything that needs space comes first, so that a full disk does not separate the log from its checkpoint.
     for (const auto& directory : directories)

@@ -13,9 +13,9 @@
 //
 // Errors    ErrorKind::kInUse if another process holds the lock (the text names its pid). ErrorKind::kUnsupported for
 //           another format version, for a directory with ZooKeeper's own files (version-2), which are left untouched,
-//           and for a network file system. ErrorKind::kBadConfig if the two directories do not belong together or are
-//           swapped. ErrorKind::kDamaged if the log directory of this data directory is missing (a disk that is not
-//           mounted).
+//           for unfinished new data, and for a network file system. ErrorKind::kBadConfig if the two directories do not
+//           belong together or are swapped. ErrorKind::kDamaged if the log directory of this data directory is missing
+//           (a disk that is not mounted).
 #pragma once
 
 #include "base/result.hpp"
@@ -29,6 +29,8 @@ namespace zabd::storage {
 
 /// In DIR. With it ZooKeeper's own files may be there too (server/convert/adoption.hpp).
 inline constexpr const char* kAdoptionFile = "zabd-adopted";
+/// In DIR, while new data are being built there (new_directory.hpp).
+inline constexpr const char* kUnfinishedDirectory = "unfinished";
 
 class DataDir {
 public:
@@ -54,7 +56,9 @@ public:
     Result<void> remove_other_generations(Generation generation) const;
     /// Once the next generation is the valid one, remove_other_generations() moves this one to quarantine instead.
     Result<void> mark_for_quarantine(Generation generation) const;
-    /// Durably moves both directories to quarantine-N, where N is the next free number. Returns the path.
+    [[nodiscard]] bool is_marked_for_quarantine(Generation generation) const;
+    /// Durably moves both directories to quarantine-N, where N is the next free number, or that of a move which was
+    /// interrupted. Removes the mark. Returns the path.
     Result<std::filesystem::path> quarantine(Generation generation) const;
 
 private:

@@ -3,11 +3,17 @@
 
 #include "base/result.hpp"
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 
 namespace zabd::storage {
 
 /// The error that DataDir::open() would give, as far as it can be known without opening the directory.
 Result<void> check_data_dir(const std::filesystem::path& root, const std::filesystem::path& log_root);
+/// ErrorKind::kInUse if a server has the directory open. Works on a read-only disk.
+Result<void> check_unlocked(const std::filesystem::path& root);
+/// DataDir::identity() of generation 0. nullopt: the directory has no `format`.
+Result<std::optional<std::uint64_t>> identity_in_format(const std::filesystem::path& root);
 
 }  // namespace zabd::storage

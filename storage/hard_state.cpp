@@ -6,7 +6,9 @@
 #include "wire/jute.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
 namespace zabd::storage {
 
@@ -16,10 +18,44 @@ constexpr std::string_view kHardStateMagic = "zabdhard";
 constexpr std::size_t kCrcAt = 8;
 constexpr std::size_t kSlotBytesUsed = 100;
 
-/// The content of a new file, in which one slot is used.
+constexpr std::size_t kLineageBytes = 36;  // with its checksum
+
+/// The other slot gets the same state under the number before. So 0.2.0 reads the file too, and the next write goes
+/// there.
+HardStateSlot copy_of(HardStateSlot slot) {
+    --slot.write;
+    return slot;
+}
+
+std::uint64_t offset_of(const HardStateSlot& slot) { return slot.write % kHardStateSlots * kHardStateSlotBytes; }
+
 std::string file_content(const HardStateSlot& slot) {
     std::string content(kHardStateSlots * kHardStateSlotBytes, '\0');
-    return content.replace(slot.write % kHardStateSlots * kHardStateSlotBytes, kHardStateSlotBytes, encode_slot(slot));
+    for (const auto& one : {slot, copy_of(slot)})
+        content.replace(offset_of(one), kHardStateSlotBytes, encode_slot(one));
+    return content;
+}
+
+bool is_zeros(std::string_view bytes) { return bytes.find_first_not_of('\0') == bytes.npos; }
+
+Result<HardStateFound> found_in(std::string_view content, const std::filesystem::path& path) {
+    std::vector<HardStateSlot> valid;
+    bool other_is_blank = false;
+    for (std::uint64_t at = 0; at < kHardStateSlots * kHardStateSlotBytes; at += kHardStateSlotBytes) {
+        const auto bytes = content.substr(std::min<std::size_t>(content.size(), at), kHardStateSlotBytes);
+        if (auto slot = decode_slot(bytes); slot && offset_of(*slot) == at) valid.push_back(std::move(*slot));
+        other_is_blank = other_is_blank || (bytes.size() == kHardStateSlotBytes && is_zeros(bytes));
+    }
+    std::ranges::sort(valid, std::greater(), &HardStateSlot::write);
+    // 0.2.0 made no copies, so its invalid slot may have been the newer one. But it also left slots blank.
+    const bool without_copy = valid.size() == 1 && !valid.front().copied;
+    if (valid.empty() || (without_copy && !other_is_blank))
+        return failure(ErrorKind::kDamaged, path.string() +
+                                                ": damaged: it is unknown which epochs this server accepted and "
+                                                "whether its history is complete");
+    const bool twice = valid.size() == kHardStateSlots && valid.front().copied && valid.back().copied &&
+                       valid.front().state == valid.back().state;
+    return HardStateFound{.newest = valid.front(), .twice = twice, .may_be_outdated = without_copy};
 }
 
 constexpr const char* kMembersFile = "members";
@@ -47,12 +83,17 @@ std::string encode_slot(const HardStateSlot& slot) {
     sealed.put_int(static_cast<std::int32_t>(crc32c(content)));
     sealed.put_raw(content);
     ZABD_ASSERT(out.size() == kSlotBytesUsed);
+    if (slot.copied) {
+        wire::encode(sealed, slot.state.lineage);
+        sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
+        ZABD_ASSERT(out.size() == kSlotBytesUsed + kLineageBytes);
+    }
     out.resize(kHardStateSlotBytes);
     return out;
 }
 
 std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
-    if (bytes.size() < kSlotBytesUsed || !bytes.starts_with(kHardStateMagic)) return std::nullopt;
+    if (bytes.size() < kSlotBytesUsed + kLineageBytes || !bytes.starts_with(kHardStateMagic)) return std::nullopt;
     wire::Decoder in(bytes.substr(kCrcAt, kSlotBytesUsed - kCrcAt));
     const auto crc = static_cast<std::uint32_t>(in.get_int());
     if (crc != crc32c(in.rest())) return std::nullopt;
@@ -72,7 +113,20 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     in = wire::Decoder(in.rest().substr(secret.size()));
     for (auto* zxid : {&slot.state.fuzzy_until, &slot.state.mixed_from, &slot.state.mixed_until})
         zxid->value = static_cast<std::uint64_t>(in.get_long());
+    in = wire::Decoder(bytes.substr(kSlotBytesUsed, kLineageBytes));
+    slot.copied = !is_zeros(in.rest());
+    wire::decode(in, slot.state.lineage);
+    const auto sum = crc32c(bytes.substr(0, kSlotBytesUsed + kLineageBytes - sizeof crc));
+    if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
     return slot;
+}
+
+Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path) {
+    const auto file = files.open_to_read(path);
+    if (!file) return std::unexpected(file.error());
+    const auto content = read_whole(**file);
+    if (!content) return std::unexpected(content.error());
+    return found_in(*content, path);
 }
 
 Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, const std::filesystem::path& path,
@@ -80,10 +134,8 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     const auto names = files.list(path.parent_path());
     if (!names) return std::unexpected(names.error());
     if (!std::ranges::binary_search(*names, path.filename().string())) {
-        if (!initial)
-            return failure(ErrorKind::kDamaged,
-                           path.string() + ": is missing. Restore a backup, or start a member empty");
-        const auto content = file_content({.write = 1, .state = *initial});
+        if (!initial) return failure(ErrorKind::kDamaged, path.string() + ": is missing");
+        const auto content = file_content({.write = 2, .state = *initial});
         if (auto made = replace_file(files, path, content, true); !made) return std::unexpected(made.error());
     }
     auto file = files.open(path);
@@ -103,10 +155,7 @@ Result<void> HardStateFile::read_members() {
     if (!content) return std::unexpected(content.error());
     current_.members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(current_.members)))
-        return failure(ErrorKind::kDamaged,
-                       path.string() +
-                           ": damaged or edited: it is unknown who the members are. Start this member with "
-                           "an empty directory if a majority of the others is intact");
+        return failure(ErrorKind::kDamaged, path.string() + ": damaged or edited: it is unknown who the members are");
     return files_.sync_directory(path.parent_path());  // its name may not be durable yet
 }
 
@@ -114,20 +163,12 @@ Result<void> HardStateFile::read() {
     file_->drop_cache();
     const auto content = read_whole(*file_);
     if (!content) return std::unexpected(content.error());
-    for (std::uint64_t n = 0; n < kHardStateSlots; ++n) {
-        const auto at = std::min<std::size_t>(content->size(), n * kHardStateSlotBytes);
-        const auto slot = decode_slot(std::string_view(*content).substr(at, kHardStateSlotBytes));
-        if (!slot || slot->write % kHardStateSlots != n || slot->write <= write_last_) continue;
-        write_last_ = slot->write;
-        current_ = slot->state;
-    }
-    if (write_last_ == 0) {
-        return failure(ErrorKind::kDamaged,
-                       path_.string() +
-                           ": damaged: it is unknown which epochs this server accepted and whether its history is "
-                           "complete. Restore a backup. One member must start with an empty directory instead "
-                           "if a majority of the others is intact");
-    }
+    const auto found = found_in(*content, path_);
+    if (!found) return std::unexpected(found.error());
+    write_last_ = found->newest.write;
+    current_ = found->newest.state;
+    twice_ = found->twice;
+    may_be_outdated_ = found->may_be_outdated;
     return file_->sync_data();  // it may have been read from the page cache only
 }
 
@@ -147,7 +188,15 @@ Result<void> HardStateFile::save(const StoredHardState& state) {
     if (!saved) return saved;
     write_last_ = slot.write;
     current_ = state;
+    twice_ = true;
+    may_be_outdated_ = false;
     return {};
+}
+
+Result<void> HardStateFile::ensure_copy() {
+    if (twice_) return {};
+    if (auto saved = save(StoredHardState(current_)); !saved) return saved;
+    return file_->sync_data();
 }
 
 Result<void> HardStateFile::forget_members() {
@@ -157,9 +206,12 @@ Result<void> HardStateFile::forget_members() {
 }
 
 Result<void> HardStateFile::overwrite(const HardStateSlot& slot) {
-    const auto at = slot.write % kHardStateSlots * kHardStateSlotBytes;
-    if (auto written = file_->write_at(at, encode_slot(slot)); !written) return written;
-    return file_->sync_data();
+    if (auto written = file_->write_at(offset_of(slot), encode_slot(slot)); !written) return written;
+    if (auto synced = file_->sync_data(); !synced) return synced;
+    const auto copy = copy_of(slot);
+    if (auto written = file_->write_at(offset_of(copy), encode_slot(copy)); !written) return written;
+    // An election does not wait for the copy. But the former generation is deleted next, and nothing may point to it.
+    return slot.state.generation == current_.generation ? Result<void>() : file_->sync_data();
 }
 
 Result<void> HardStateFile::replace(const HardStateSlot& slot) {

@@ -2,12 +2,12 @@
 // a history, the key of session passwords, and which log and checkpoint are valid.
 //
 // Contract  save() makes the whole state durable in one step: after a crash there is the old state or the new one.
-// Format    Two slots in a file, each in a block of its own, are written in turn. A slot has a checksum and the number
-//           of its write (docs/storage.md). If a slot is invalid, the power went while it was written, and the other
-//           slot is the current state.
+// Format    Two slots in a file, each in a block of its own. A slot has a checksum and the number of its write
+//           (docs/storage.md). save() writes and syncs one, and then copies it to the other. So if a slot is invalid,
+//           whether by a power cut or by damage, the other one has the last state that was reported as saved.
 // Members   have no fixed size. They are in a file of their own, which save() replaces in a step before the rest.
 // Threads   one at a time. hard_state_writer.hpp has the thread.
-// Errors    ErrorKind::kDamaged if both slots are invalid, or if a file that must exist is missing. After a failed
+// Errors    ErrorKind::kDamaged if no slot can be trusted, or if a file that must exist is missing. After a failed
 //           save() no function may be called any more, except if there was no space: nobody can know what reached the
 //           disk.
 #pragma once
@@ -45,6 +45,9 @@ public:
     /// goes into a new file, because nobody knows what the old file's slot holds on disk. After any other error no
     /// function may be called any more.
     Result<void> save(const StoredHardState& state);
+    /// Saves the state again unless both slots have it, as after a crash, damage, or a write by 0.2.0.
+    Result<void> ensure_copy();
+    [[nodiscard]] bool may_be_outdated() const { return may_be_outdated_; }  // as in HardStateFound
     /// Durably removes the file of the members.
     Result<void> forget_members();
 
@@ -60,6 +63,8 @@ private:
     std::filesystem::path path_;
     std::unique_ptr<File> file_;
     bool found_no_space_ = false;  // the last save() failed for want of space
+    bool twice_ = false;
+    bool may_be_outdated_ = false;
     StoredHardState current_;
     std::uint64_t write_last_ = 0;  // number of the last write; it also selects the slot
 };
@@ -70,10 +75,19 @@ inline constexpr std::uint64_t kHardStateSlots = 2;
 struct HardStateSlot {
     std::uint64_t write = 0;  // number of the write that made this slot, from 1 on
     StoredHardState state;
+    bool copied = true;  // false: written by 0.2.0, which makes no copy and knows no lineage
 };
 /// Returns kHardStateSlotBytes bytes.
 [[nodiscard]] std::string encode_slot(const HardStateSlot& slot);
 /// nullopt: the slot was never written, is torn, or is damaged.
 [[nodiscard]] std::optional<HardStateSlot> decode_slot(std::string_view bytes);
+
+struct HardStateFound {
+    HardStateSlot newest;          // without the members
+    bool twice = false;            // both slots have its state
+    bool may_be_outdated = false;  // 0.2.0 wrote it, and the other slot is blank: never used, or zeroed by damage
+};
+/// Changes nothing.
+Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
 
 }  // namespace zabd::storage

@@ -1,7 +1,9 @@
 #include "storage/new_directory.hpp"
 
 #include "storage/checkpoint/lmdb_store.hpp"
+#include "storage/data_dir_check.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/generations.hpp"
 #include "storage/log/log.hpp"
 #include "wire/ensemble_key.hpp"
 
@@ -18,25 +20,37 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr const char* kUnfinishedName = "unfinished";
-/// lost+found: the directory is the root of a disk. myid: a member has it before there is data.
-constexpr std::array<std::string_view, 2> kNamesAllowed{"lost+found", "myid"};
+/// lost+found: the directory is the root of a disk. myid: a member has it before there is data, or an import writes it.
+constexpr std::array<std::string_view, 3> kNamesAllowed{"lost+found", "myid", "myid.tmp"};
+
+/// After a crash between the two last renames, only the log of the unfinished directory is in its place.
+Result<void> take_back_log(const fs::path& root, const fs::path& log_root) {
+    const auto unfinished = identity_in_format(root / kUnfinishedDirectory).value_or(std::nullopt);
+    if (!unfinished || identity_in_format(log_root).value_or(std::nullopt) != unfinished) return {};
+    std::error_code ignored;  // the rename reports it
+    fs::create_directory(log_root / kUnfinishedDirectory, ignored);
+    return real_file_system().rename(log_root / "zabd", log_root / kUnfinishedDirectory / "zabd");
+}
 
 }  // namespace
 
-Result<void> prepare_empty_directory(const fs::path& root, const fs::path& leftover) {
+Result<void> prepare_empty_directory(const fs::path& root) {
     std::error_code error;
     fs::create_directories(root, error);
     if (error) return std::unexpected(system_error(error.value(), root, "create the directory"));
     const auto names = real_file_system().list(root);
     if (!names) return std::unexpected(names.error());
     for (const auto& name : *names) {
-        if (name == leftover || std::ranges::find(kNamesAllowed, name) != kNamesAllowed.end()) continue;
+        if (name == kUnfinishedDirectory || std::ranges::find(kNamesAllowed, name) != kNamesAllowed.end()) continue;
         return failure(ErrorKind::kBadConfig, root.string() + ": is not empty (" + name +
                                                   "): choose an empty directory, or one that does not exist yet");
     }
-    fs::remove_all(root / leftover, error);
-    if (error) return std::unexpected(system_error(error.value(), root / leftover, "remove"));
+    // The directory itself stays all the time, so that no server starts here.
+    const auto unfinished = root / kUnfinishedDirectory;
+    fs::create_directory(unfinished, error);
+    for (const auto& name : real_file_system().list(unfinished).value_or(std::vector<std::string>()))
+        if (!error) fs::remove_all(unfinished / name, error);
+    if (error) return std::unexpected(system_error(error.value(), unfinished, "make an empty directory"));
     return real_file_system().sync_directory(root);
 }
 
@@ -45,20 +59,21 @@ NewDirectory::NewDirectory() : pending_(Zxid{}) {}
 NewDirectory::~NewDirectory() {
     store_.reset();
     std::error_code error;  // the next attempt removes what remains
-    for (const auto& root : roots_) fs::remove_all(root / kUnfinishedName, error);
+    for (const auto& root : roots_) fs::remove_all(root / kUnfinishedDirectory, error);
 }
 
 Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, const fs::path& log_root) {
-    if (auto cleared = prepare_empty_directory(root, kUnfinishedName); !cleared)
-        return std::unexpected(cleared.error());
+    std::error_code error;
+    const bool two_roots = !log_root.empty() &&
+                           fs::weakly_canonical(root / "zabd", error) != fs::weakly_canonical(log_root / "zabd", error);
+    if (two_roots)
+        if (auto taken = take_back_log(root, log_root); !taken) return std::unexpected(taken.error());
     std::unique_ptr<NewDirectory> made(new NewDirectory);
-    if (std::error_code error; !log_root.empty() && !fs::equivalent(root, log_root, error)) {
-        if (auto cleared = prepare_empty_directory(log_root, kUnfinishedName); !cleared)
-            return std::unexpected(cleared.error());
-        made->roots_.push_back(log_root);
+    for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
+        if (auto cleared = prepare_empty_directory(place); !cleared) return std::unexpected(cleared.error());
+        made->roots_.insert(made->roots_.begin(), place);
     }
-    made->roots_.push_back(root);
-    if (auto opened = made->open(root / kUnfinishedName, made->roots_.front() / kUnfinishedName); !opened)
+    if (auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory); !opened)
         return std::unexpected(opened.error());
     return made;
 }
@@ -106,6 +121,26 @@ Result<void> NewDirectory::commit() {
 }
 
 Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
+    const auto& former = hard_state_->current();
+    if (former.current_epoch > brought.current_epoch)
+        return failure(ErrorKind::kBadConfig,
+                       directory_->hard_state_path().string() + ": has a later epoch than the new state");
+    HardState state{.accepted_epoch = std::max(brought.accepted_epoch, former.accepted_epoch),
+                    .current_epoch = brought.current_epoch,
+                    .secret = former.secret,
+                    .provisional = brought.provisional,
+                    .members = former.members,
+                    .lineage = brought.lineage};
+    if (brought.ensemble) wire::mark_as_new(state.secret, *brought.ensemble);
+    return switch_to(zxid, std::move(state));
+}
+
+Result<void> NewDirectory::finish_same_history(Zxid zxid) {
+    keep_members();
+    return switch_to(zxid, hard_state_->current());
+}
+
+Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
     if (auto written = commit(); !written) return written;
     store_.reset();
     const auto log_directory = directory_->log_directory(generation_);
@@ -113,37 +148,24 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
     if (!log) return std::unexpected(log.error());
     log->reset();
     if (auto synced = real_file_system().sync_directory(log_directory); !synced) return synced;
-    const bool had_history = hard_state_->current().has_history;
-    if (had_history)
+    const bool had_data = roots_.empty() && (hard_state_->current().has_history ||
+                                             has_segment(directory_->log_directory(generation_ - 1)));
+    if (had_data)
         if (auto marked = directory_->mark_for_quarantine(generation_ - 1); !marked) return marked;
-    if (auto switched = switch_hard_state(brought); !switched) return switched;
-    if (!had_history) return move_into_place();
+    state.has_history = true;
+    if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
+    if (!keeps_members_)  // only now: the former history must never go by other members
+        if (auto forgotten = hard_state_->forget_members(); !forgotten) return forgotten;
+    if (!had_data) return move_into_place();
     auto moved = directory_->quarantine(generation_ - 1);
     if (!moved) return std::unexpected(moved.error());
     quarantine_ = std::move(*moved);
     return {};
 }
 
-Result<void> NewDirectory::switch_hard_state(const ImportedEpochs& brought) {
-    StoredHardState state;
-    state.secret = hard_state_->current().secret;
-    state.members = hard_state_->current().members;
-    if (brought.ensemble) wire::mark_as_new(state.secret, *brought.ensemble);
-    state.accepted_epoch = std::max(brought.accepted_epoch, hard_state_->current().accepted_epoch);
-    state.current_epoch = brought.current_epoch;
-    state.provisional = brought.provisional;
-    state.has_history = true;
-    state.generation = generation_;
-    if (hard_state_->current().current_epoch > state.current_epoch)
-        return failure(ErrorKind::kBadConfig,
-                       directory_->hard_state_path().string() + ": has a later epoch than the new state");
-    if (auto saved = hard_state_->save(state); !saved || keeps_members_) return saved;
-    return hard_state_->forget_members();  // only now: the former history must never go by other members
-}
-
 Result<void> NewDirectory::move_into_place() {
     for (const auto& root : roots_) {
-        const auto unfinished = root / kUnfinishedName;
+        const auto unfinished = root / kUnfinishedDirectory;
         if (auto moved = real_file_system().rename(unfinished / "zabd", root / "zabd"); !moved) return moved;
         std::error_code error;
         fs::remove(unfinished, error);

@@ -1,8 +1,8 @@
 // Creates a data directory from a state that comes from elsewhere. It appears complete or not at all.
 //
 // Place     ROOT is missing, or empty except for myid. Everything is built in ROOT/unfinished; the last step renames
-//           ROOT/unfinished/zabd to ROOT/zabd. After a crash before that there is no data directory, and the next
-//           attempt removes the rest.
+//           ROOT/unfinished/zabd to ROOT/zabd. After a crash before that no server starts there, and the next attempt
+//           removes the rest.
 // Replacing In an existing data directory the state becomes the next generation, and one write of the hard state
 //           switches to it. The old log and checkpoint then go to quarantine, after a crash at the next start.
 // Threads   the caller's.
@@ -35,6 +35,7 @@ struct ImportedEpochs {
     Epoch current_epoch = 0;
     bool provisional = false;  // some transactions may never have been committed: no ensemble has confirmed them yet
     std::optional<std::uint64_t> ensemble{};  // its id, if the state begins a new one
+    Lineage lineage{};
 };
 
 class NewDirectory {
@@ -54,6 +55,8 @@ public:
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
+    /// The same, after replace(), for the state that the directory had: its hard state stays as it is.
+    Result<void> finish_same_history(Zxid zxid);
     /// The id of the ensemble that the directory belongs to now.
     [[nodiscard]] std::optional<std::uint64_t> ensemble() const;
     /// After finish(): where the replaced data are. Empty: there were none.
@@ -62,7 +65,7 @@ public:
 private:
     NewDirectory();
     Result<void> open(const std::filesystem::path& root, const std::filesystem::path& log_root);
-    Result<void> switch_hard_state(const ImportedEpochs& brought);
+    Result<void> switch_to(Zxid zxid, HardState state);
     Result<void> move_into_place();
     Result<void> commit();
 
@@ -77,8 +80,8 @@ private:
     PendingImages pending_;
 };
 
-/// Creates the directory if it is missing, and removes `leftover` from it. Error if it holds anything else, except for
-/// myid and the lost+found of a disk.
-Result<void> prepare_empty_directory(const std::filesystem::path& root, const std::filesystem::path& leftover);
+/// Creates the directory if it is missing, and an empty kUnfinishedDirectory in it. Error if it holds anything else,
+/// except for myid and the lost+found of a disk.
+Result<void> prepare_empty_directory(const std::filesystem::path& root);
 
 }  // namespace zabd::storage

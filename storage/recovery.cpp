@@ -1,7 +1,7 @@
 #include "storage/recovery.hpp"
 
 #include "storage/disk/file.hpp"
-#include "storage/log/format.hpp"
+#include "storage/generations.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <algorithm>
@@ -18,12 +18,17 @@ public:
 
     Result<Storage> run() {
         if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
-        auto opened = open_generation();
+        const bool half_moved = options_.quarantine && !hard_state_->current().has_history &&
+                                storage_.directory->is_marked_for_quarantine(generation());
+        auto opened = half_moved ? failure(ErrorKind::kDamaged, "the last start was moving them") : open_generation();
         if (!opened && opened.error().code == ErrorKind::kDamaged && options_.quarantine &&
             !options_.votes_alone(hard_state_->current())) {
             if (auto moved = quarantine(opened.error()); !moved) return std::unexpected(moved.error());
             opened = open_generation();
         }
+        // Other generations go only when this one has proved whole, or has no room without their space.
+        if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
+        if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
         if (!opened) return std::unexpected(opened.error());
         storage_.hard_state_found = hard_state_->current();
         storage_.hard_state = std::make_unique<HardStateWriter>(std::move(hard_state_));
@@ -54,7 +59,18 @@ private:
         auto hard_state = HardStateFile::open(real_file_system(), storage_.directory->hard_state_path(), std::nullopt);
         if (!hard_state) return std::unexpected(hard_state.error());
         hard_state_ = std::move(*hard_state);
-        if (auto handled = handle_initialize_file(); !handled) return handled;
+        const auto newest = newest_with_log(storage_.directory->log_directory(0).parent_path());
+        if (hard_state_->may_be_outdated() && newest > generation())
+            return failure(ErrorKind::kDamaged, storage_.directory->hard_state_path().string() +
+                                                    ": damaged: it is older than " +
+                                                    storage_.directory->log_directory(*newest).string());
+        return handle_initialize_file();
+    }
+
+    Result<void> remove_other_generations() {
+        // A restart must work on a disk that takes no write.
+        if (auto copied = hard_state_->ensure_copy(); !copied && copied.error().code != ErrorKind::kNoSpace)
+            return copied;
         return storage_.directory->remove_other_generations(generation());
     }
 
@@ -88,13 +104,11 @@ private:
     [[nodiscard]] Result<void> expect_log() const {
         if (!hard_state_->current().has_history) return {};
         const auto directory = storage_.directory->log_directory(generation());
-        const auto names = real_file_system().list(directory);
-        const auto is_segment = [](const std::string& name) { return segment_number(name).has_value(); };
-        if (names && std::ranges::any_of(*names, is_segment)) return {};
-        return failure(ErrorKind::kDamaged,
-                       directory.string() +
-                           ": the log is lost: this server has a history, but there is no segment. "
-                           "Mount its disk, or restore a backup");
+        if (has_segment(directory)) return {};
+        return failure(
+            ErrorKind::kDamaged,
+            directory.string() +
+                ": the log is lost: this server has a history, but there is no segment. Is its disk mounted?");
     }
 
     Result<void> open_checkpoint() {
@@ -135,12 +149,14 @@ private:
     }
 
     /// (1) The hard state says that there is no history. (2) The log and checkpoint are moved to quarantine. (3) The
-    /// next generation begins. After a crash before (2) the next start finds the damage again. After a crash between
-    /// (2) and (3) it finds no files, and the hard state tells it that they did not hold everything this server
-    /// acknowledged.
+    /// next generation begins. After a crash before the end of (2) the next start finds the damage or the mark. After a
+    /// crash between (2) and (3) it finds no files, and the hard state tells it that they did not hold everything this
+    /// server acknowledged.
     Result<void> quarantine(const Error& why) {
         storage_.checkpoint.reset();
         storage_.checkpoint_found = {};
+        if (auto removed = remove_other_generations(); !removed) return removed;
+        if (auto marked = storage_.directory->mark_for_quarantine(generation()); !marked) return marked;
         auto state = hard_state_->current();
         state.has_history = false;
         if (auto saved = hard_state_->save(state); !saved) return saved;

@@ -1,4 +1,5 @@
-// `backup`: saves a server's whole state as one more file in a directory (docs/backup.md).
+// `backup`: saves a server's whole state as one more file in a directory. `archive now` brings its archive up to date
+// (docs/backup.md).
 #include "backup/new_file.hpp"
 #include "base/text.hpp"
 #include "zabctl/command.hpp"
@@ -50,11 +51,34 @@ class Backup : public Command {
     }
 };
 
+class Archive : public Command {
+    std::string when_;
+    std::string http_;
+
+    void declare(CLI::App& app) override {
+        app.add_option("when", when_, "now")
+            ->check(CLI::IsMember({"now"}).description(""))
+            ->type_name("WHEN")
+            ->required();
+        http_option(app, http_);
+    }
+
+    boost::asio::awaitable<void> run(Context& context) override {
+        constexpr client::Millis kArchiveTimeMax = std::chrono::minutes(10);  // it may need a base first
+        auto endpoint = http_endpoint(context.settings, http_);
+        endpoint.timeout = std::max(endpoint.timeout, kArchiveTimeMax);
+        endpoint.posts = true;
+        const auto answer = co_await http_get(endpoint, "/api/v1/archive");
+        context.output.show(answer, "archived up to zxid=" + printable(answer.value("zxid", "")));
+    }
+};
+
 }  // namespace
 
 CommandFamily backup_commands() {
     return {"Backup and the past",
-            {entry<Backup>("backup", "Saves the whole state of a zabd server while it serves"), at_command(),
+            {entry<Backup>("backup", "Saves the whole state of a zabd server while it serves"),
+             entry<Archive>("archive", "Makes a zabd server archive all that it has, and waits for it"), at_command(),
              undo_command()}};
 }
 

@@ -28,8 +28,10 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
 }
 
 /// HTTP/1.0, so that the body comes without chunks, up to the end of the connection.
-std::string request_for(const client::Host& host, const std::string& target) {
-    auto request = fmt::format("GET {} HTTP/1.0\r\nHost: {}\r\n", target, text_of(host));
+std::string request_for(const HttpEndpoint& endpoint, const std::string& target) {
+    auto request =
+        fmt::format("{} {} HTTP/1.0\r\nHost: {}\r\n", endpoint.posts ? "POST" : "GET", target, text_of(endpoint.host));
+    if (endpoint.posts) request += "Content-Length: 0\r\nX-Zabd-Request: 1\r\n";
     if (const char* token = std::getenv(kTokenVariable)) {
         request += fmt::format("Authorization: Bearer {}\r\n", std::string_view(token, std::strcspn(token, "\r\n")));
     } else if (const char* user = std::getenv(kUserVariable)) {
@@ -145,7 +147,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
                                 std::function<void(std::string_view)> on_body) {
     const auto executor = co_await asio::this_coro::executor;
     HttpConnection connection(executor, endpoint);
-    auto request = request_for(endpoint.host, target);
+    auto request = request_for(endpoint, target);
     co_await connection.send(std::move(request));
 
     std::string start;  // the head and what came with it; all of a refusal

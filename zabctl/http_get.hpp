@@ -23,6 +23,7 @@ struct HttpEndpoint {
     client::Host host;
     std::optional<client::Tls> tls{};
     client::Millis timeout{};  // for each wait
+    bool posts = false;        // without a body, instead of GET
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);

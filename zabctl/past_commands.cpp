@@ -1,7 +1,6 @@
 // `at` and `undo`: look at a subtree as it was, and bring it back (docs/backup.md). Paths are shown with the chroot.
 #include "backup/past/undo.hpp"
 #include "base/text.hpp"
-#include "wire/jute.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/context.hpp"
 #include "zabctl/http_get.hpp"
@@ -29,13 +28,18 @@ T or_throw(Result<T> result) {
 
 /// The arguments that both commands have.
 struct PastArguments {
-    std::string moment, path, archive, http;
+    std::string moment, path, archive, history, http;
 
     void declare_source(CLI::App& app) {
         auto* server = http_option(app, http);
-        app.add_option("--archive", archive, "Read the past from this archive or backup, not from the server")
-            ->type_name("DIR")
-            ->excludes(server);
+        auto* files =
+            app.add_option("--archive", archive, "Read the past from this archive or backup, not from the server")
+                ->type_name("DIR")
+                ->excludes(server);
+        app.add_option("--history", history, "The history to read, if that archive has several")
+            ->type_name("ID")
+            ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; })
+            ->needs(files);
     }
 
     [[nodiscard]] backup::PastQuery query(const Context& context) const {
@@ -43,17 +47,29 @@ struct PastArguments {
         if (!target) throw Failure(kUsage, target.error().where);
         if (!path.starts_with('/')) throw Failure(kUsage, "a path begins with /");
         const auto chroot = context.chroot();
-        return {
-            .path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target, .with_changes = false};
+        return {.path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target};
     }
 
     asio::awaitable<backup::Past> read(const Context& context, const backup::PastQuery& query) const {
-        if (!archive.empty()) {
-            const auto catalog = or_throw(backup::Catalog::open(storage::real_file_system(), archive));
-            if (const auto end = catalog.files().rbegin()->first.time_ms; query.target.time_ms > end)
-                context.output.message("zabctl: the archive ends at " + backup::time_text(end));
-            co_return or_throw(backup::look_back(query, &catalog, nullptr));
-        }
+        if (query.target.time_ms) context.output.message("zabctl: the moment is " + query.target.text_with_zone());
+        backup::Past past;
+        if (archive.empty()) past = co_await ask_server(context, query);
+        if (!archive.empty()) past = read_archive(context, query);
+        const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
+        context.output.message("zabctl: the state is that at zxid=" + hex(past.zxid) + of);
+        co_return past;
+    }
+
+private:
+    [[nodiscard]] backup::Past read_archive(const Context& context, const backup::PastQuery& query) const {
+        const auto catalog = or_throw(backup::Catalog::open(storage::real_file_system(), archive));
+        const auto line = or_throw(backup::Line::choose(catalog, parse_history(history), query.target));
+        if (const auto end = line.names().back().time_ms; query.target.time_ms > end)
+            context.output.message("zabctl: the archive ends at " + backup::time_text(end));
+        return or_throw(backup::look_back(query, &line, nullptr));
+    }
+
+    asio::awaitable<backup::Past> ask_server(const Context& context, const backup::PastQuery& query) const {
         auto endpoint = http_endpoint(context.settings, http);
         endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
         const auto target =
@@ -62,7 +78,7 @@ struct PastArguments {
         std::string bytes;
         auto reading = http_read(endpoint, target, [&bytes](std::string_view piece) { bytes += piece; });
         co_await std::move(reading);
-        auto past = wire::decoded<backup::Past>(bytes);
+        auto past = backup::Past::parse(std::move(bytes));
         if (!past) throw Failure(kFailed, "the server's answer is incomplete");
         co_return std::move(*past);
     }
@@ -147,6 +163,7 @@ class Undo : public Command {
     PastArguments arguments_;
     bool confirmed_ = false;
     bool in_parts_ = false;
+    bool resets_counters_ = false;
 
     void declare(CLI::App& app) override {
         path_argument(app, arguments_.path);
@@ -154,6 +171,8 @@ class Undo : public Command {
         app.add_flag("-y,--yes", confirmed_, "Do not ask");
         app.add_flag("--in-parts", in_parts_,
                      "Use several transactions, if one cannot hold it all; clients see the parts");
+        app.add_flag("--reset-counters", resets_counters_,
+                     "Let nodes that come back number their sequential children anew");
         arguments_.declare_source(app);
     }
 
@@ -161,10 +180,19 @@ class Undo : public Command {
         const auto query = arguments_.query(context);
         const auto past = co_await arguments_.read(context, query);
         auto* client = co_await context.root_client();
-        const auto plan = co_await backup::prepare_undo(*client, query.path, past);
+        auto plan = co_await backup::prepare_undo(*client, query.path, past);
         if (!plan) throw failure(plan.error());
+        if (resets_counters_) plan->reset_counters();
         const auto steps = show(*plan, context.output);
-        if (!confirmed_ && !plan->steps.empty()) co_await ask(context);
+        if (!confirmed_ && !plan->steps.empty()) {
+            co_await ask(context);
+            // Versions do not show a node that was deleted and created again meanwhile.
+            const auto again = co_await backup::prepare_undo(*client, query.path, past);
+            if (!again) throw failure(again.error());
+            if (const auto path = again->first_not_in(*plan).value_or(plan->first_not_in(*again).value_or(""));
+                !path.empty())
+                throw failure(backup::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
+        }
         const auto failed = co_await backup::write_undo(
             *client, *plan, in_parts_ ? backup::UndoMode::kInParts : backup::UndoMode::kWhole);
         if (failed) throw failure(*failed);
@@ -177,8 +205,10 @@ class Undo : public Command {
         auto steps = Json::array();
         for (const auto& step : plan.steps) {
             steps.push_back({{"operation", step.operation()}, {"path", step.then.path}});
-            const auto data =
+            auto data =
                 step.action == backup::UndoStep::Action::kSetData ? "  " + data_change(step.now, step.then) : "";
+            if (step.padding != 0)
+                data = fmt::format("  its counter by {}, with a child that is deleted at once", step.padding);
             output.message(for_terminal(fmt::format("{:9}{}{}", step.operation(), step.then.path, data)));
         }
         for (const auto& note : plan.notes) output.message("note: " + for_terminal(note));
@@ -198,7 +228,10 @@ class Undo : public Command {
 
     static Failure failure(const backup::UndoFailure& failed) {
         if (failed.error == client::Errc::kRequestTooLarge)
-            return {kFailed, "this is too much for one transaction: add --in-parts; " + failed.effect};
+            return {kFailed,
+                    "this is too much for one transaction: add --in-parts, or leave out the advances with "
+                    "--reset-counters; " +
+                        failed.effect};
         const auto cause = failure_of(failed.error, failed.path);
         return {cause.code(), fmt::format("{}; {}", cause.what(), failed.effect)};
     }

@@ -45,6 +45,12 @@ class Top : public Command {
         auto value = Json{{"figures", figures(history)}, {"slow_requests", Json::array()}};
         for (const auto& request : slow["requests"])
             if (request["at_ms"] >= history["from_ms"]) value["slow_requests"].push_back(request);
+        if (!at_.empty()) {
+            const auto until_ms = history["from_ms"].get<std::int64_t>() +
+                                  history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
+            context.output.message(
+                fmt::format("zabctl: the figures end at {:%Y-%m-%d %H:%M:%S %Z}", local_time(until_ms)));
+        }
         // The busiest paths are known of the present only.
         if (at_.empty()) value["paths"] = (co_await read(fmt::format("/api/v1/top?by=bytes&limit={}", kRows)))["paths"];
         context.output.show(value, text_of(value));

@@ -14,14 +14,29 @@
 namespace zabd::server {
 namespace {
 
+void add_history_option(CLI::App& app, const char* name, std::optional<HistoryId>& id, const char* help) {
+    app.add_option_function<std::string>(
+           name, [&id](const std::string& text) { id = parse_history(text); }, help)
+        ->type_name("ID")
+        ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; });
+}
+
 struct VerifyCommand {
     backup::VerifyOptions options;
 
     void declare(CLI::App& app) {
         app.add_option("backup", options.place, "Directory of a backup or an archive, or one backup file")->required();
+        add_history_option(app, "--history", options.history,
+                           "Read only this history and those that it was restored from");
+        const auto set_age = [this](const std::string& text) { options.fresher_than = backup::parse_age(text); };
+        app.add_option_function<std::string>("--fresher-than", set_age,
+                                             "Fail if the newest file is older than this, such as 5m")
+            ->type_name("AGE")
+            ->check([](const std::string& text) { return backup::parse_age(text) ? "" : "write 90s, 5m, 2h or 1d"; });
     }
 
-    [[nodiscard]] int run() const {
+    [[nodiscard]] int run() {
+        options.now = backup::wall_clock();
         const auto report = backup::verify(storage::real_file_system(), options);
         if (!report) return fail(report.error(), kExitNoData);
         std::cout << backup::text_of(*report);
@@ -45,14 +60,17 @@ struct RestoreCommand {
         app.add_option_function<std::string>("--zxid", set_moment, "Last transaction to restore, such as 0x200000007")
             ->check([](const std::string& text) { return text.starts_with("0x") ? "" : "a zxid begins with 0x"; })
             ->excludes(at);
+        add_history_option(app, "--history", options.history, "The history to restore, if the archive has several");
         app.add_option("--epoch", options.epoch,
-                       "First epoch of the new history (default: 1001 to 2000 above the archive's)");
+                       "Epoch of the new history, as the first member's restore has printed it");
+        add_history_option(app, "--id", options.id, "Id of the new history, likewise");
     }
 
     [[nodiscard]] int run() {
         const auto target = moment ? backup::parse_target(*moment, backup::wall_clock()) : backup::Target{};
         if (!target) return fail(target.error(), kExitBadConfig);
         options.target = *target;
+        if (target->time_ms) std::cerr << "the moment is " << target->text_with_zone() << '\n';
         options.to.assign(to.begin(), to.end());
         options.log_to.assign(log_to.begin(), log_to.end());
         const auto report = backup::restore(options);
@@ -63,17 +81,19 @@ struct RestoreCommand {
 };
 
 struct RecoverCommand {
-    std::vector<std::string> members;
+    std::vector<std::string> members, to;
     bool confirmed = false;
 
     void declare(CLI::App& app) {
-        app.add_option("--members", members, "The zoo.cfg or the dataDir of each member that this machine can read")
+        app.add_option("--members", members,
+                       "The zoo.cfg, the dataDir or a quarantine of each member that this machine can read")
             ->required();
+        app.add_option("--to", to, "Empty directories that also get the state: the zoo.cfg or the dataDir of each");
         app.add_flag("--yes", confirmed, "Do not ask");
     }
 
     [[nodiscard]] int run() const {
-        auto survivors = Survivors::find(members);
+        auto survivors = Survivors::find(members, to);
         if (!survivors) return fail(survivors.error(), kExitNoData);
         std::cout << survivors->plan() << (confirmed ? "" : "Type yes to go on: ") << std::flush;
         if (std::string answer; !confirmed && (!std::getline(std::cin, answer) || trimmed(answer, " \r") != "yes"))
@@ -101,7 +121,7 @@ void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
         app.add_subcommand("restore", "Make data directories from a backup, or from any moment of an archive"), chosen);
     declare_subcommand<RecoverCommand>(
         app.add_subcommand("recover",
-                           "Begin a new ensemble with the best data that are left after a majority was lost"),
+                           "Begin anew with the best data that are left after damage, or after a majority was lost"),
         chosen);
 }
 

@@ -2,6 +2,7 @@
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
 #include "server/server_log.hpp"
+#include "server/stored_state.hpp"
 #include "server/version.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/serving.hpp"
@@ -34,6 +35,20 @@ constexpr std::chrono::seconds kLogEndMax{3};
 int print_report(const auto& report) {
     if (report) return std::fputs(text_of(*report).c_str(), stdout), kExitNormal;
     return fail(report.error(), kExitNoData);
+}
+
+/// Also takes a quarantine, a read-only disk, and damage that has lost nothing.
+Result<ExportReport> export_what_is_whole(const ExportOptions& options) {
+    auto report = export_zookeeper(options);
+    if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;
+    const auto stored = read_stored_state({options.from, options.log_from.empty() ? options.from : options.log_from});
+    if (!stored || !stored->has_history()) return report;
+    if (!stored->losses.empty() && report.error().code == ErrorKind::kBadConfig && stored->hard_state) return report;
+    if (!stored->losses.empty())
+        return failure(ErrorKind::kDamaged, options.from.string() + ": " + stored->losses.front() +
+                                                ". zabd recover can save the rest, and that can be exported");
+    if (report.error().code == ErrorKind::kDamaged) spdlog::warn("{}. That part is not needed", report.error().where);
+    return export_zookeeper(options, *stored->state, stored->hard_state.value_or(HardState{}));
 }
 
 void warn(const std::vector<std::string>& warnings) {
@@ -84,7 +99,7 @@ int run(int argument_count, const char* const* arguments) {
     if (const auto* import = std::get_if<ImportOptions>(&command->conversion))
         return print_report(import_zookeeper(*import));
     if (const auto* export_ = std::get_if<ExportOptions>(&command->conversion))
-        return print_report(export_zookeeper(*export_));
+        return print_report(export_what_is_whole(*export_));
     spdlog::set_level(spdlog::level::from_str(command->config.log_level));
     if (const auto& file = command->config.sasl.kerberos_file; !file.empty())
         ::setenv("KRB5_CONFIG", file.c_str(), 1);  // before there are threads

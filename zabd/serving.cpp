@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/adoption.hpp"
+#include "server/damage.hpp"
 #include "server/held_signals.hpp"
 #include "server/runtime.hpp"
 #include "server/self_repair.hpp"
@@ -82,6 +83,10 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     const auto open = [&]() -> Result<void> {
         if (auto repaired = finish_repair(config, *last_repair); !repaired) return repaired;
         runtime = Runtime::open(config, last_repair);
+        if (!runtime && runtime.error().code == ErrorKind::kDamaged) {
+            if (auto mended = mend_or_advise(config, runtime.error()); !mended) return mended;
+            runtime = Runtime::open(config, last_repair);
+        }
         if (!runtime) return std::unexpected(runtime.error());
         return {};
     };

@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/adoption.hpp"
+#include "storage/data_dir_check.hpp"
 #include "wire/ensemble_key.hpp"
 #include "zab/ensemble_id.hpp"
 
@@ -14,109 +15,178 @@
 namespace zabd::server {
 namespace {
 
-/// Without it the directory can neither be read nor be replaced.
-Result<void> check_hard_state(const std::filesystem::path& data_dir, const std::filesystem::path& log_dir) {
-    const auto directory = storage::DataDir::open(data_dir, log_dir);
-    if (!directory) return std::unexpected(directory.error());
-    const auto file =
-        storage::HardStateFile::open(storage::real_file_system(), (*directory)->hard_state_path(), std::nullopt);
-    return file ? Result<void>() : std::unexpected(file.error());
+namespace fs = std::filesystem;
+
+Result<storage::DataPlace> place_of(const std::string& member) {
+    if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::DataPlace{member, member};
+    const auto config = read_config(member);
+    if (!config) return std::unexpected(config.error());
+    return storage::DataPlace{config->data_dir, config->log_dir};
 }
 
-/// Zxids of different ensembles say nothing about each other, unless one was recovered from the other.
+bool is_present(const fs::path& path) {
+    std::error_code ignored;
+    return fs::exists(path, ignored);
+}
+
+HardState hard_state_of(const StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
+
+/// The current epoch vouches only for a log that has lost nothing.
+Epoch epoch_of(const StoredState& stored) {
+    return std::max(stored.losses.empty() ? hard_state_of(stored).current_epoch : 0, stored.state->zxid().epoch());
+}
+
+/// Zxids of different histories say nothing about each other, unless one was recovered from the other.
 bool are_rivals(const StoredState& one, const StoredState& other) {
-    const auto [low, high] = std::minmax(one.hard_state.current_epoch, other.hard_state.current_epoch);
-    return high - low <= zab::kRestoreEpochGap && zab::foreign(zab::ensemble_id(one.hard_state, one.state->zxid()),
-                                                               zab::ensemble_id(other.hard_state, other.state->zxid()));
+    const auto recovered_from = [](const StoredState& child, const StoredState& parent) {
+        const auto lineage = hard_state_of(child).lineage;
+        if (!lineage.restored()) return epoch_of(child) > epoch_of(parent) + zab::kRestoreEpochGap;  // by 0.2.0
+        return lineage.first.epoch() > epoch_of(parent);
+    };
+    const auto identity = [](const StoredState& stored) {
+        return zab::identity_of(hard_state_of(stored), stored.state->zxid());
+    };
+    const auto own = identity(one), others = identity(other);
+    const bool siblings = own.ensemble == others.ensemble && own.unused && others.unused;
+    return zab::foreign(own, others) && !siblings && !recovered_from(one, other) && !recovered_from(other, one);
+}
+
+/// What keeps NewDirectory::replace() from opening it.
+Result<void> check_replaceable(const storage::DataPlace& place) {
+    if (auto usable = storage::check_data_dir(place.root, place.log_root); !usable) return usable;
+    const auto remains = storage::find_remains(place);
+    if (!remains) return std::unexpected(remains.error());
+    if (!*remains || !(*remains)->identity) return {};
+    if (!(*remains)->hard_state) return std::unexpected((*remains)->hard_state.error());
+    const auto file = storage::HardStateFile::open(storage::real_file_system(), place.root / "zabd" / "hard-state", {});
+    return file ? Result<void>() : std::unexpected(file.error());
 }
 
 }  // namespace
 
-Result<Survivors> Survivors::find(const std::vector<std::string>& members) {
+Result<Survivors> Survivors::find(const std::vector<std::string>& members,
+                                  const std::vector<std::string>& more_targets) {
     Survivors survivors;
     for (const auto& member : members) {
-        const auto directory = directory_of(member);
-        if (!directory) return std::unexpected(directory.error());
-        const auto found = survivors.add(*directory);
-        if (!found) return std::unexpected(found.error());
-        survivors.findings_ += fmt::format("{}: {}\n", directory->data_dir.string(), *found);
+        const auto place = place_of(member);
+        if (auto added = place ? survivors.add(*place) : std::unexpected(place.error()); !added)
+            return std::unexpected(added.error());
     }
-    if (survivors.best_.state) return survivors;
-    return failure(ErrorKind::kBadConfig,
-                   "none of these directories has a history, so restore a backup instead\n" + survivors.findings_);
+    if (!survivors.best_.state)
+        return failure(ErrorKind::kBadConfig,
+                       "none of these directories has a history, so restore a backup instead\n" + survivors.findings_);
+    for (const auto& target : more_targets) {
+        const auto place = place_of(target);
+        if (!place) return std::unexpected(place.error());
+        if (is_present(place->root / "zabd"))
+            return failure(ErrorKind::kBadConfig, place->root.string() + ": has data. Give it to --members instead");
+        survivors.targets_.push_back(*place);
+    }
+    if (!more_targets.empty() || (!survivors.targets_.empty() && !survivors.irreplaceable_)) return survivors;
+    const auto why =
+        survivors.irreplaceable_.value_or(Error{ErrorKind::kBadConfig, "none of these directories can be written"});
+    return failure(why.code, why.where + ". Give an empty directory for the state with --to\n" + survivors.findings_);
 }
 
-Result<Survivors::Directory> Survivors::directory_of(const std::string& member) {
-    if (std::error_code ignored; !std::filesystem::is_regular_file(member, ignored)) return Directory{member, member};
-    const auto config = read_config(member);
-    if (!config) return std::unexpected(config.error());
-    return Directory{config->data_dir, config->log_dir};
+void Survivors::note(const storage::DataPlace& place, const std::string& finding) {
+    findings_ += fmt::format("{}: {}\n", place.root.string(), finding);
 }
 
-Result<std::string> Survivors::add(const Directory& directory) {
+Result<void> Survivors::add(const storage::DataPlace& place) {
     std::error_code error;
-    for (const auto& other : reachable_)
-        if (std::filesystem::equivalent(other.data_dir, directory.data_dir, error)) return "given twice";
-    const bool has_data = std::filesystem::exists(directory.data_dir / "zabd" / "format", error);
-    if (error) return "not reachable: " + error.message();
-    const auto adoption = check_adoption({directory.data_dir, directory.log_dir, true});
+    const auto is_same = [&](const fs::path& other) { return fs::equivalent(other, place.root, error); };
+    if (std::ranges::any_of(seen_, is_same)) return note(place, "given twice"), Result<void>();
+    seen_.push_back(place.root);
+    const bool has_data = fs::exists(place.root / "zabd", error);
+    if (error) return note(place, "not reachable: " + error.message()), Result<void>();
+    const auto adoption = check_adoption({place.root, place.log_root, true});
     if (!adoption) return std::unexpected(adoption.error());
     if (*adoption == Adoption::kDue)
         return failure(ErrorKind::kBadConfig,
-                       directory.data_dir.string() +
+                       place.root.string() +
                            ": has data of ZooKeeper. Start zabd on it, which takes them over, stop it, and try again");
-    if (!has_data && !std::filesystem::exists(directory.data_dir / "myid", error))
-        return "not reachable: there is neither zabd/ nor myid";
-    if (const auto opened = has_data ? check_hard_state(directory.data_dir, directory.log_dir) : Result<void>();
-        !opened) {
-        if (opened.error().code != ErrorKind::kDamaged) return std::unexpected(opened.error());
-        return failure(ErrorKind::kDamaged, opened.error().where +
-                                                ".\nThis directory may be the best one. If the file is zabd/members, "
-                                                "remove it and try again. Otherwise leave the directory out");
-    }
-    reachable_.push_back(directory);
-    if (!has_data) return "empty";
 
-    auto stored = read_stored_state(directory.data_dir, directory.log_dir);
-    if (!stored && stored.error().code == ErrorKind::kDamaged) return "damaged: " + stored.error().where;
-    if (!stored) return std::unexpected(stored.error());
-    const auto hard = stored->hard_state;
-    const auto zxid = stored->state->zxid();
+    auto stored = read_stored_state(place);
+    if (!stored && stored.error().code != ErrorKind::kDamaged) return std::unexpected(stored.error());
+    if (stored && !stored->state && !has_data) {
+        const bool is_member = is_present(place.root / "myid");
+        note(place, is_member ? "empty" : "not reachable: there is neither zabd/ nor myid");
+        if (is_member) targets_.push_back(place);
+        return {};
+    }
+    if (!stored) note(place, "damaged: " + stored.error().where);
+    auto has_history = stored ? consider(place, std::move(*stored)) : false;
+    for (const auto& quarantine : storage::quarantines_of(place)) {
+        if (!has_history || *has_history) break;
+        auto aside = read_stored_state(quarantine);
+        if (aside) has_history = consider(quarantine, std::move(*aside));
+        if (!aside) note(quarantine, "damaged: " + aside.error().where);
+    }
+    if (!has_history) return std::unexpected(has_history.error());
+    if (!has_data) return {};
+
+    const auto replaceable = check_replaceable(place);
+    if (replaceable) targets_.push_back(place);
+    if (!replaceable) note(place, "is only read: " + replaceable.error().where);
+    if (!replaceable && replaceable.error().code != ErrorKind::kIo) irreplaceable_ = replaceable.error();
+    return {};
+}
+
+Result<bool> Survivors::consider(const storage::DataPlace& place, StoredState stored) {
+    const auto hard = hard_state_of(stored);
+    const auto zxid = stored.state ? stored.state->zxid() : Zxid{};
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
-    if (!hard.has_history || zxid == Zxid{} || zxid < hard.fuzzy_until) return "has no whole history";
-    if (best_.state && are_rivals(best_, *stored))
+    if (!stored.has_history() || zxid == Zxid{}) {
+        const bool damaged = (hard.has_history || !stored.hard_state) && !stored.losses.empty();
+        return note(place, damaged ? "damaged: " + stored.losses.front() : "has no whole history"), false;
+    }
+    if (best_.state && are_rivals(best_, stored))
         return failure(ErrorKind::kBadConfig,
                        fmt::format("{} and {} belong to different ensembles: leave one of them out",
-                                   best_place_.string(), directory.data_dir.string()));
-    auto text = fmt::format("epoch={} zxid={} nodes={} ensemble={:016x}", hard.current_epoch, hex(zxid),
-                            stored->state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0));
-    if (!best_.state ||
-        std::pair(hard.current_epoch, zxid) > std::pair(best_.hard_state.current_epoch, best_.state->zxid())) {
-        best_ = std::move(*stored);
-        best_place_ = directory.data_dir;
+                                   best_place_.string(), place.root.string()));
+    const auto id = zab::lineage_of(hard, zxid).id;
+    note(place, fmt::format("epoch={} zxid={} nodes={} ensemble={:016x} history={}", epoch_of(stored), hex(zxid),
+                            stored.state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0),
+                            id == HistoryId::kNone ? "unknown" : history_text(id)));
+    for (const auto& loss : stored.losses) findings_ += "    damaged: " + loss + "\n";
+    const auto rank = [](const StoredState& one) {
+        return std::tuple(one.whole_tree, epoch_of(one), one.state->zxid());
+    };
+    if (!best_.state || rank(stored) > rank(best_)) {
+        best_ = std::move(stored);
+        best_place_ = place.root;
     }
-    return text;
+    return true;
 }
 
 std::string Survivors::plan() const {
+    std::string targets;
+    for (const auto& target : targets_) targets += " " + target.root.string();
     return fmt::format(
-        "{}\nThe best is {}. Every reachable directory gets its state, as a new ensemble in epoch {}.\n"
+        "{}\nThe best is {}. These directories get its state, as a new history:{}\n{}"
         "- Writes after {} are lost, even if other members have acknowledged them.\n"
         "- Its last writes count, even if they were never acknowledged.\n"
         "- All sessions end, and their ephemerals and locks are gone: sessions={}.\n"
         "- The other members must stay stopped until their directories are empty.\n",
-        findings_, best_place_.string(), backup::raised_epoch(epoch_highest_), hex(best_.state->zxid()),
-        best_.state->sessions().size());
+        findings_, best_place_.string(), targets,
+        best_.whole_tree ? "" : "- Its tree has holes, as said above. A backup may be the better choice.\n",
+        hex(best_.state->zxid()), best_.state->sessions().size());
 }
 
 Result<std::string> Survivors::recover() {
     std::vector<std::unique_ptr<storage::NewDirectory>> targets;  // all are locked before any is changed
-    for (const auto& directory : reachable_) {
-        auto target = storage::NewDirectory::replace(directory.data_dir, directory.log_dir);
+    for (const auto& [root, log_root] : targets_) {
+        // No server starts on a directory that begin() has left unfinished. It refuses one with other files.
+        auto target = storage::NewDirectory::begin(root, log_root);
+        if (!target && target.error().code == ErrorKind::kBadConfig)
+            target = storage::NewDirectory::replace(root, log_root);
         if (!target) return std::unexpected(target.error());
         targets.push_back(std::move(*target));
     }
-    const auto history = backup::NewHistory::begin(*best_.state, backup::raised_epoch(epoch_highest_));
+    auto wishes = backup::wishes_now();
+    wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
+    wishes.epoch_replaced = epoch_highest_;
+    const auto history = backup::NewHistory::begin(*best_.state, wishes);
     if (!history) return std::unexpected(history.error());
     auto report = history->text() + "\n";
     for (const auto& target : targets) {

@@ -1,10 +1,13 @@
-// `zabd recover`: begins a new ensemble (backup/new_history.hpp) with the best of the data directories that are left.
+// `zabd recover`: begins a new history (backup/new_history.hpp) with the best of the data that are left.
 //
-// Best      as in an election: the highest current epoch, then the highest zxid, of those with a whole history.
-// Effects   find() reads. recover() replaces the data of each directory that is there, each in one step, and keeps the
-//           former ones in its quarantine. After a crash in between, run it again: the new history is then the best.
+// Best      A tree that a server really had comes before one with holes. Then as in an election: the highest epoch, and
+//           within it the highest zxid. A directory without a history is represented by its newest quarantine.
+// Targets   are the given directories that can be written, and whose `format` and `hard-state` are whole.
+// Effects   find() reads. recover() replaces the data of each target in one step, and keeps the former ones in its
+//           quarantine. After a crash in between, run it again: the new history is then the best.
 // Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their
-//           histories cannot be compared; those of the disk.
+//           histories cannot be compared; ErrorKind::kDamaged if a damaged directory needs a new one; those of the
+//           disk.
 #pragma once
 
 #include "server/stored_state.hpp"
@@ -16,8 +19,10 @@ namespace zabd::server {
 
 class Survivors {
 public:
-    /// `members`: the dataDir or the zoo.cfg of each. Some may be missing or damaged.
-    static Result<Survivors> find(const std::vector<std::string>& members);
+    /// `members`: the zoo.cfg, the dataDir or a quarantine of each. Some may be missing or damaged. `more_targets`:
+    /// empty directories, each as a zoo.cfg or a dataDir.
+    static Result<Survivors> find(const std::vector<std::string>& members,
+                                  const std::vector<std::string>& more_targets);
 
     /// What each one has, what recover() would do, and what may be lost.
     [[nodiscard]] std::string plan() const;
@@ -25,17 +30,15 @@ public:
     Result<std::string> recover();
 
 private:
-    struct Directory {
-        std::filesystem::path data_dir;
-        std::filesystem::path log_dir;
-    };
-
     Survivors() = default;
-    static Result<Directory> directory_of(const std::string& member);
-    /// Returns what it has.
-    Result<std::string> add(const Directory& directory);
+    Result<void> add(const storage::DataPlace& place);
+    /// Returns whether it has a history.
+    Result<bool> consider(const storage::DataPlace& place, StoredState stored);
+    void note(const storage::DataPlace& place, const std::string& finding);
 
-    std::vector<Directory> reachable_;
+    std::vector<std::filesystem::path> seen_;
+    std::vector<storage::DataPlace> targets_;
+    std::optional<Error> irreplaceable_;  // the damage of a directory that would otherwise be a target
     std::string findings_;
     StoredState best_;
     std::filesystem::path best_place_;

@@ -1,9 +1,11 @@
 // GET /api/v1/backup: streams a base (backup/format.hpp) with all that the server has applied.
+// POST /api/v1/archive: brings the archive up to date.
 //
 // Rate      Backups share one thread, which also does their pauses.
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "backup/file_stream.hpp"
+#include "base/text.hpp"
 #include "server/data_access.hpp"
 
 namespace zabd::server::admin {
@@ -56,12 +58,29 @@ boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups
     co_return response;
 }
 
+boost::asio::awaitable<net::HttpResponse> post_archive(Services& services, DataJobs& jobs, Call call) {
+    try {
+        Parameters(call.request).finish();
+    } catch (const BadRequest& wrong) {
+        co_return bad_request_reply(wrong);
+    }
+    const auto archive = [&services] { return services.data.archive_now(); };
+    const auto zxid = co_await jobs.run(archive);
+    if (!zxid) co_return error_reply(zxid.error());
+    const nlohmann::json answer{{"zxid", hex(*zxid)}};
+    co_return json_reply(answer);
+}
+
 }  // namespace
 
 void add_backup_routes(Router& router, Services& services) {
     router.add(
         {"GET", "/api/v1/backup", Role::kOperator, [&services, backups = std::make_shared<Backups>()](Call call) {
              return get_backup(services, *backups, std::move(call));
+         }});
+    router.add(
+        {"POST", "/api/v1/archive", Role::kOperator, [&services, jobs = std::make_shared<DataJobs>()](Call call) {
+             return post_archive(services, *jobs, std::move(call));
          }});
 }
 

@@ -44,15 +44,20 @@ void add_users(const AuditLog& audit, const std::string& path, std::vector<backu
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
 Result<backup::Past> read_past(Services& services, backup::PastQuery query) {
     const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
-    std::optional<backup::Catalog> archive;
-    if (const auto& directory = services.config.backup.archive_directory; !directory.empty()) {
-        auto opened = backup::Catalog::open(storage::real_file_system(), directory);
-        if (!opened) return std::unexpected(opened.error());
-        archive = std::move(*opened);
+    const auto present = source->present();
+    if (!present) return std::unexpected(present.error());
+    const auto& directory = services.config.backup.archive_directory;
+    const auto catalog =
+        directory.empty() ? std::nullopt : std::optional(backup::Catalog::open(storage::real_file_system(), directory));
+    if (catalog && !*catalog) return std::unexpected(catalog->error());
+    std::optional<backup::Line> archive;
+    if (const auto* own = catalog ? (*catalog)->find(present->lineage, present->point.zxid) : nullptr)
+        archive.emplace(**catalog, *own);
+    if (!query.target.zxid && !query.target.time_ms) {
+        query.target = target_in("1h");
+        if (archive && archive->names().front().time_ms > query.target.time_ms)
+            query.target = {.zxid = archive->names().front().zxid};
     }
-    if (!query.target.zxid && !query.target.time_ms)
-        query.target.time_ms =
-            std::max(*target_in("1h").time_ms, archive ? archive->files().begin()->first.time_ms : 0);
     query.bytes_max = kPastBytesMax;
     auto past = backup::look_back(query, archive ? &*archive : nullptr, source.get());
     if (past) add_users(services.audit, query.path, past->changes);
@@ -111,6 +116,8 @@ net::HttpResponse undo_failure_reply(const backup::UndoFailure& failed) {
     const auto response = failure_reply(failed.error, failed.path);
     auto body = json::parse(response.body);
     body["error"]["message"].get_ref<std::string&>() += "; " + failed.effect;
+    if (failed.error == client::Errc::kRequestTooLarge)
+        body["error"]["message"].get_ref<std::string&>() += ". Use zabctl undo --in-parts";
     return json_reply(body, response.status);
 }
 
@@ -121,19 +128,27 @@ boost::asio::awaitable<net::HttpResponse> post_undo(Services& services, DataJobs
     const auto seen = body.text("unchanged_since");
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
-    const auto unchanged_since = seen ? target_in(*seen) : backup::Target{};
-    const backup::PastQuery query{.path = znode_path(call), .target = target_in(*to), .with_changes = false};
+    const backup::PastQuery query{.path = znode_path(call), .target = target_in(*to)};
     const auto read = [&services, query] { return read_past(services, query); };
     const auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
+    std::optional<backup::UndoPlan> shown;
+    if (seen) {
+        const backup::PastQuery later{.path = query.path, .target = target_in(*seen), .with_changes = false};
+        const auto read_later = [&services, later] { return read_past(services, later); };
+        const auto was = co_await jobs.run(read_later);
+        if (!was) co_return error_reply(was.error());
+        auto then = past->nodes;
+        then.insert(then.end(), past->ancestors.begin(), past->ancestors.end());  // they may have to come back
+        shown = backup::plan_undo(std::move(then), was->nodes, {});
+    }
 
     const auto writer = co_await writer_for(services, call.caller);
     if (!writer) co_return unable_reply();
     const auto plan = co_await backup::prepare_undo(*writer, query.path, *past);
     if (!plan) co_return undo_failure_reply(plan.error());
-    for (const auto& step : plan->steps)
-        if (unchanged_since.is_before(step.now.stat.mzxid, step.now.stat.mtime))
-            co_return error_reply(409, "BadVersion", step.now.path + " was written meanwhile; nothing was changed");
+    if (const auto path = shown ? plan->first_not_in(*shown) : std::nullopt)
+        co_return error_reply(409, "BadVersion", *path + " was written meanwhile; nothing was changed");
     const auto failed = co_await backup::write_undo(*writer, *plan, backup::UndoMode::kWhole);
     if (failed) co_return undo_failure_reply(*failed);
     const json answer{{"zxid", hex(past->zxid)}, {"steps", plan->steps.size()}, {"notes", plan->notes}};

@@ -1,6 +1,7 @@
 #include "backup/past/past.hpp"
 
 #include "backup/replay.hpp"
+#include "backup/time_search.hpp"
 #include "base/text.hpp"
 #include "wire/jute.hpp"
 #include "znode/acl_rules.hpp"
@@ -52,49 +53,42 @@ bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& t
 
 class LookBack {
 public:
-    LookBack(const PastQuery& query, Source* server) : query_(query), server_(server) {}
+    LookBack(const PastQuery& query, Zxid target, Source* server) : query_(query), target_(target), server_(server) {}
 
-    Result<void> read_archive(const Catalog& archive) {
-        const bool in_server_log = server_ != nullptr && query_.target.zxid > archive.zxid_highest();
-        const auto chain = archive.chain_to(in_server_log ? Target{} : query_.target);
-        if (!chain) return std::unexpected(chain.error());
-        for (const auto& name : *chain) {
-            if (auto read = replay_.read(archive, name); !read) return read;
-        }
-        for (auto name = archive.log_after(chain->back()); name && !done(); name = archive.log_after(*name)) {
-            if (auto read = replay_.read(archive, *name); !read) return read;
-        }
-        return {};
+    Result<void> read_archive(const Line& archive) {
+        const auto end = archive.names().back().zxid;
+        const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
+        if (auto read = replay_.read_to(archive, zxid); !read) return read;
+        past_.history = archive.history_of(zxid)->lineage.id;
+        if (target_ <= end) keep_moment();
+        return done() ? Result<void>() : replay_.read_on(archive);
     }
 
-    Result<void> read_server_log() {
+    Result<void> read_server() {
         const auto present = server_->present();
         if (!present) return std::unexpected(present.error());
-        const auto end = present->point.zxid;
-        if (replay_.zxid_seen() < present->log_begin) {
-            if (passed_ || query_.target.zxid == replay_.zxid_seen()) return {};
-            return failure(ErrorKind::kBadConfig,
-                           "this server's log begins after " + hex(present->log_begin) +
-                               ", and no archive leads there. To keep the past, set zabd.archive.directory");
-        }
-        while (replay_.zxid_seen() < end && !done()) {
-            const auto records = server_->read_log(replay_.zxid_seen());
-            if (!records) return std::unexpected(records.error());
-            for (const auto& record : *records) {
-                if (record.zxid > end) return {};
-                if (auto applied = replay_.apply(Transaction::of(record.txn.view()).value()); !applied) return applied;
-            }
-        }
-        return {};
+        if (!passed_) past_.history = present->lineage.id;
+        if (replay_.zxid_seen() < present->log_begin)
+            return passed_ || target_ == replay_.zxid_seen() ? Result<void>() : log_begins_later(present->log_begin);
+        return read_server_log(*server_, replay_.zxid_seen(), present->point.zxid,
+                               [this](const Transaction& transaction) -> Result<bool> {
+                                   if (auto applied = replay_.apply(transaction); !applied)
+                                       return std::unexpected(applied.error());
+                                   return !done();
+                               });
     }
 
     Result<Past> finish() {
-        if (query_.target.zxid > replay_.zxid_seen())
+        if (!passed_ && target_ > replay_.zxid_seen())
             return failure(ErrorKind::kBadConfig, "the history ends with " + hex(replay_.zxid_seen()));
         if (!passed_) keep_moment();
         past_.zxid_end = query_.with_changes ? replay_.zxid_seen() : past_.zxid;
         if (query_.with_changes) past_.nodes_end = subtree();
         past_.changes.assign(changes_.begin(), changes_.end());
+        for (auto& [path, counts] : counters_) {
+            note_counter(path);
+            if (counts.highest > counts.then) past_.counters.push_back({path, counts.highest});
+        }
         return std::move(past_);
     }
 
@@ -132,11 +126,12 @@ private:
         const auto& tree = replay_.state().state().tree;
         if (auto fits = check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()); !fits)
             return std::unexpected(fits.error());
-        if (!passed_ && query_.target.is_before(header.zxid, header.time_ms)) keep_moment();
+        if (!passed_ && header.zxid > target_) keep_moment();
         std::vector<Touch> touches;
         if (done() || !add_touches(header.type, transaction.body, touches)) return false;
         std::erase_if(touches, [this](const Touch& touch) { return !is_needed(touch.path); });
         for (const auto& [operation, path] : touches) {
+            if (operation == "delete") note_counter(path);
             if (!passed_ || !is_asked(path)) continue;
             ++past_.changes_total;
             changes_.push_back(
@@ -154,6 +149,16 @@ private:
             path = znode::parent_path(path);
             past_.ancestors.insert(past_.ancestors.begin(), copy_of(*replay_.state().state().tree.find(path)));
         }
+        if (!query_.with_changes) return;
+        for (const auto* nodes : {&past_.ancestors, &past_.nodes})
+            for (const auto& node : *nodes) counters_[node.path].then = creations_of(node.stat);
+    }
+
+    void note_counter(std::string_view path) {
+        const auto counts = counters_.find(path);
+        const auto* node = counts == counters_.end() ? nullptr : replay_.state().state().tree.find(path);
+        if (node != nullptr)
+            counts->second.highest = std::max(counts->second.highest, creations_of(znode::stat_of(*node)));
     }
 
     [[nodiscard]] std::vector<PastNode> subtree() const {
@@ -174,6 +179,7 @@ private:
     }
 
     const PastQuery& query_;
+    const Zxid target_;
     Source* server_;
     Replay replay_{{.node = [this](const wire::SnapshotNode& node) { return wants(node); },
                     .transaction = [this](const Transaction& transaction) { return wants(transaction); }}};
@@ -181,17 +187,35 @@ private:
     std::size_t base_bytes_ = 0;
     std::size_t checks_ = 0;
     std::deque<Change> changes_;
+    struct Counts {
+        std::int64_t then = 0;
+        std::int64_t highest = 0;
+    };
+    std::map<std::string, Counts, std::less<>> counters_;  // of the nodes at the moment
     Past past_;
 };
 
 }  // namespace
 
-Result<Past> look_back(const PastQuery& query, const Catalog* archive, Source* server) {
+std::int64_t creations_of(const wire::Stat& stat) { return (std::int64_t{stat.cversion} + stat.num_children) / 2; }
+
+std::optional<Past> Past::parse(std::string bytes) {
+    if (auto past = wire::decoded<Past>(bytes)) return past;
+    const auto rest = wire::encoded(HistoryId::kNone) + wire::encoded(std::vector<PastCounter>());
+    bytes += rest;
+    auto past = wire::decoded<Past>(bytes);
+    return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
+}
+
+Result<Past> look_back(const PastQuery& query, const Line* archive, Source* server) {
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
-    LookBack look(query, server);
+    const auto& [zxid, time_ms] = query.target;
+    const auto target = zxid ? *zxid : zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
+    if (!target) return std::unexpected(target.error());
+    LookBack look(query, *target, server);
     auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
-    if (read && server != nullptr) read = look.read_server_log();
+    if (read && server != nullptr) read = look.read_server();
     if (!read) return std::unexpected(read.error());
     return look.finish();
 }

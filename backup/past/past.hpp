@@ -4,10 +4,10 @@
 //           begins with the first transaction.
 // Bounds    Only the subtree and its ancestors are built, so that a server can do this beside its own tree.
 // Errors    ErrorKind::kBadConfig for an invalid path, a moment that is not covered, or too large a subtree; those of
-//           Replay and Source.
+//           zxid_at(), Replay and Source.
 #pragma once
 
-#include "backup/catalog.hpp"
+#include "backup/line.hpp"
 #include "backup/source.hpp"
 #include "wire/acl.hpp"
 #include "wire/stat.hpp"
@@ -42,6 +42,15 @@ struct Change {
     }
 };
 
+/// How many children were ever created below a node. It is the number of the next sequential one.
+struct PastCounter {
+    std::string path;
+    std::int64_t count = 0;
+
+    static void fields(auto& self, auto&& visit) { visit(self.path, self.count); }
+};
+[[nodiscard]] std::int64_t creations_of(const wire::Stat& stat);
+
 /// Lists of nodes have parents before their children.
 struct Past {
     Zxid zxid;                        // the last one at the moment
@@ -51,10 +60,16 @@ struct Past {
     std::vector<PastNode> nodes_end;  // at zxid_end
     std::vector<Change> changes;      // the last kPastChangesMax between the two, oldest first
     std::int64_t changes_total = 0;
+    // 0.2.0 neither sends nor reads the rest.
+    HistoryId history{};
+    std::vector<PastCounter> counters;  // the highest ones since, of the moment's nodes whose counters have risen
 
     static void fields(auto& self, auto&& visit) {
-        visit(self.zxid, self.zxid_end, self.ancestors, self.nodes, self.nodes_end, self.changes, self.changes_total);
+        visit(self.zxid, self.zxid_end, self.ancestors, self.nodes, self.nodes_end, self.changes, self.changes_total,
+              self.history, self.counters);
     }
+    /// nullopt: incomplete.
+    static std::optional<Past> parse(std::string bytes);
 };
 
 struct PastQuery {
@@ -66,7 +81,7 @@ struct PastQuery {
 };
 
 /// `archive` or `server` may be nullptr.
-Result<Past> look_back(const PastQuery& query, const Catalog* archive, Source* server);
+Result<Past> look_back(const PastQuery& query, const Line* archive, Source* server);
 
 /// A node that differs between two lists.
 struct Difference {

@@ -16,7 +16,8 @@ using client::kAsValue;
 using Steps = std::span<const UndoStep>;
 
 constexpr std::size_t kUndoPartBytes = 256 << 10;
-constexpr std::size_t kOperationBytes = 64;  // besides path and data
+constexpr std::size_t kUndoWholeBytes = 64 << 20;  // far more than a server takes
+constexpr std::size_t kOperationBytes = 64;        // besides path and data
 
 /// Adds the node to `nodes` and its children to `paths`.
 asio::awaitable<std::error_code> read_node(client::Client& client, std::string path, std::vector<PastNode>& nodes,
@@ -40,7 +41,6 @@ struct UndoPart {
 
 void add_creation(const UndoStep& step, client::Multi& multi) {
     const auto& node = step.then;
-    for (std::size_t count = 0; count < step.padding; ++count) multi.create(node.path).remove(node.path);
     client::CreateOptions options{.acl = &node.acl};
     if (znode::kind_of(node.owner) == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
     if (znode::kind_of(node.owner) == znode::Kind::kTtl) {
@@ -50,21 +50,45 @@ void add_creation(const UndoStep& step, client::Multi& multi) {
     multi.create(node.path, node.data, options);
 }
 
-/// Removes from `steps` what it takes: at least one.
-UndoPart take_part(Steps& steps, UndoMode mode) {
-    UndoPart part;
-    for (std::size_t bytes = 0; !steps.empty(); steps = steps.subspan(1)) {
-        const auto& step = steps.front();
-        const auto& path = step.then.path;
-        bytes += wire::encoded(step.then).size() + 2 * step.padding * (path.size() + kOperationBytes);
-        if (mode == UndoMode::kInParts && bytes > kUndoPartBytes && !part.multi.empty()) break;
-        if (step.action == UndoStep::Action::kCreate) add_creation(step, part.multi);
-        if (step.action == UndoStep::Action::kDelete) part.multi.remove(path, step.now.stat.version);
-        if (step.action == UndoStep::Action::kSetData) part.multi.set(path, step.then.data, step.now.stat.version);
-        part.paths.resize(part.multi.size(), path);
+/// Cuts the steps into transactions.
+class UndoParts {
+public:
+    UndoParts(Steps steps, UndoMode mode)
+        : steps_(steps), bytes_max_(mode == UndoMode::kInParts ? kUndoPartBytes : kUndoWholeBytes) {}
+
+    [[nodiscard]] bool empty() const { return steps_.empty(); }
+
+    UndoPart next() {
+        UndoPart part;
+        for (std::size_t bytes = 0; !steps_.empty();) {
+            const auto& step = steps_.front();
+            const bool advances = step.action == UndoStep::Action::kAdvance;
+            bytes += advances ? 2 * (step.then.path.size() + kOperationBytes) : wire::encoded(step.then).size();
+            if (bytes > bytes_max_ && !part.multi.empty()) break;
+            add(step, part.multi);
+            part.paths.resize(part.multi.size(), step.then.path);
+            if (advances && ++padded_ < step.padding) continue;
+            steps_ = steps_.subspan(1);
+            padded_ = 0;
+        }
+        return part;
     }
-    return part;
-}
+
+private:
+    static void add(const UndoStep& step, client::Multi& multi) {
+        const auto& path = step.then.path;
+        if (step.action == UndoStep::Action::kCreate) add_creation(step, multi);
+        if (step.action == UndoStep::Action::kDelete) multi.remove(path, step.now.stat.version);
+        if (step.action == UndoStep::Action::kSetData) multi.set(path, step.then.data, step.now.stat.version);
+        if (step.action != UndoStep::Action::kAdvance) return;
+        const auto child = (path == "/" ? "" : path) + "/zabd-undo";
+        multi.create(child).remove(child);
+    }
+
+    Steps steps_;
+    std::size_t bytes_max_;
+    std::size_t padded_ = 0;  // of the first step
+};
 
 asio::awaitable<UndoFailure> write_part(client::Client& client, const UndoPart& part) {
     const auto [error, results] = co_await client.multi(part.multi, kAsValue);
@@ -102,7 +126,7 @@ asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Clien
         const auto [error, access] = co_await client.get_acl(ancestor.path, kAsValue);
         if (error == client::Errc::kNoNode) then.push_back(ancestor);
     }
-    co_return plan_undo(std::move(then), now);
+    co_return plan_undo(std::move(then), now, past.counters);
 }
 
 asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan, UndoMode mode) {
@@ -115,8 +139,12 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
         outcome = {error, step.then.path};
         if (!error) ++acls_set;
     }
-    for (auto rest = Steps(plan.steps).subspan(acls_set); !rest.empty() && !outcome.error;) {
-        const auto part = take_part(rest, mode);
+    for (UndoParts rest(Steps(plan.steps).subspan(acls_set), mode); !rest.empty() && !outcome.error;) {
+        const auto part = rest.next();
+        if (mode == UndoMode::kWhole && !rest.empty()) {
+            outcome = {make_error_code(client::Errc::kRequestTooLarge)};
+            break;
+        }
         outcome = co_await write_part(client, part);
         if (!outcome.error) ++parts_written;
     }

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 namespace zabd::backup {
@@ -53,70 +52,69 @@ void add_steps(const Difference& one, const Ephemerals& ephemerals, UndoPlan& pl
     }
 }
 
-std::int64_t creations_of(const PastNode& node) {
-    return (std::int64_t{node.stat.cversion} + node.stat.num_children) / 2;
-}
-
-/// -1: the name does not end like that of a sequential node.
-std::int64_t sequence_of(std::string_view path) {
-    constexpr std::size_t kDigits = 10;
-    const auto digits = path.substr(path.size() - std::min(path.size(), kDigits));
-    std::int64_t number = -1;
-    if (digits.find_first_not_of("0123456789") == digits.npos)
-        std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    return number;
-}
-
-void add_padding(const std::vector<PastNode>& then, const std::vector<PastNode>& now, UndoPlan& plan) {
-    struct Parent {
-        std::int64_t count_then = 0;
-        std::int64_t count = 0;       // after the steps
-        UndoStep* highest = nullptr;  // creates the child with the highest sequence number
-    };
-    std::map<std::string_view, Parent> parents;
-    for (const auto& node : then) parents[node.path].count_then = creations_of(node);
-    for (const auto& node : now) parents[node.path].count = creations_of(node);
-    for (auto& step : plan.steps) {
+void add_advances(const std::vector<PastNode>& then, const std::vector<PastNode>& now,
+                  const std::vector<PastCounter>& counters, UndoPlan& plan) {
+    std::map<std::string_view, std::int64_t> missing;  // after the other steps
+    for (const auto& node : then) missing[node.path] = creations_of(node.stat);
+    for (const auto& [path, count] : counters)
+        if (missing.contains(path)) missing[path] = count;
+    std::set<std::string_view> there;
+    for (const auto& node : now) {
+        missing[node.path] -= creations_of(node.stat);
+        if (!is_ephemeral(node)) there.insert(node.path);
+    }
+    for (const auto& step : plan.steps) {
         if (step.action != Action::kCreate) continue;
-        auto& parent = parents[znode::parent_path(step.then.path)];
-        ++parent.count;
-        const auto number = sequence_of(step.then.path);
-        if (number < parent.count_then &&
-            number > (parent.highest != nullptr ? sequence_of(parent.highest->then.path) : -1))
-            parent.highest = &step;
+        --missing[znode::parent_path(step.then.path)];
+        there.insert(step.then.path);
     }
-    auto left = UndoPlan::kPaddingMax;
-    for (const auto& [path, parent] : parents) {
-        const auto missing = parent.highest != nullptr ? sequence_of(parent.highest->then.path) + 1 - parent.count : 0;
-        if (missing <= 0) continue;
-        if (std::cmp_less_equal(missing, left)) {
-            left -= parent.highest->padding = static_cast<std::size_t>(missing);
-        } else {
-            plan.notes.push_back(
-                fmt::format("new sequential children of {} begin at {}: they sort before the restored ones, and fail "
-                            "at a name that still exists",
-                            path, parent.count));
-        }
-    }
+    std::vector<UndoStep> advances;
+    for (const auto& [path, count] : missing)
+        if (count > 0 && there.contains(path) && !znode::is_at_or_below(path, znode::kSystemPath))
+            advances.push_back({Action::kAdvance, {std::string(path)}, {}, static_cast<std::size_t>(count)});
+    std::ranges::move(advances, std::back_inserter(plan.steps));
 }
 
 }  // namespace
 
 std::string_view UndoStep::operation() const {
-    constexpr std::string_view kNames[] = {"setACL", "delete", "create", "setData"};
+    constexpr std::string_view kNames[] = {"setACL", "delete", "create", "advance", "setData"};
     return kNames[static_cast<std::size_t>(action)];
 }
 
-UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now) {
+void UndoPlan::reset_counters() {
+    std::erase_if(steps, [this](const UndoStep& step) {
+        if (step.action != Action::kAdvance) return false;
+        notes.push_back(fmt::format(
+            "the counter of {} is set back by {}: sequential children get numbers again that were given out",
+            step.then.path, step.padding));
+        return true;
+    });
+}
+
+std::optional<std::string> UndoPlan::first_not_in(const UndoPlan& shown) const {
+    const auto key = [](const UndoStep& step) {
+        const auto& stat = step.now.stat;
+        return std::tuple(std::string_view(step.then.path), step.action, stat.czxid, stat.mzxid, stat.aversion);
+    };
+    std::set<decltype(key(steps.front()))> keys;
+    for (const auto& step : shown.steps) keys.insert(key(step));
+    for (const auto& step : steps)
+        if (step.action != Action::kAdvance && !keys.contains(key(step))) return step.then.path;
+    return std::nullopt;
+}
+
+UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
+                   const std::vector<PastCounter>& counters) {
     std::erase_if(then, is_ephemeral);
     const Ephemerals ephemerals(now);
     UndoPlan plan;
     for (const auto& one : differences(then, now))
         if (!znode::is_at_or_below(one.path(), znode::kSystemPath)) add_steps(one, ephemerals, plan);
+    add_advances(then, now, counters, plan);
     std::ranges::stable_sort(plan.steps, {}, &UndoStep::action);
     std::ranges::reverse(
         std::ranges::equal_range(plan.steps, Action::kDelete, {}, &UndoStep::action));  // children first
-    add_padding(then, now, plan);
     return plan;
 }
 

@@ -2,8 +2,9 @@
 //
 // Left out  Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of living ones stay.
 //           Nothing below /zookeeper is touched.
-// Sequences A node that is created again counts its children from 0, and a sequential create fails for ever at a name that
-//           exists. So the plan creates and deletes a child until the count is above the restored names.
+// Counters  A node that is created again counts its children from 0, so it would give out sequence numbers a second
+//           time. Only creating a child advances the counter. So the plan creates and deletes one until the counter is
+//           the highest that the node is known to have had.
 // Effects   none.
 #pragma once
 
@@ -12,25 +13,29 @@
 namespace zabd::backup {
 
 struct UndoStep {
-    enum class Action : std::uint8_t { kSetAcl, kDelete, kCreate, kSetData };  // in this order
+    enum class Action : std::uint8_t { kSetAcl, kDelete, kCreate, kAdvance, kSetData };  // in this order
 
     Action action = Action::kCreate;
-    PastNode then;            // only the path for kDelete
-    PastNode now{};           // empty for kCreate
-    std::size_t padding = 0;  // kCreate: how often to create and delete it first, for its parent's count
+    PastNode then;            // only the path for kDelete and kAdvance
+    PastNode now{};           // empty for kCreate and kAdvance
+    std::size_t padding = 0;  // kAdvance: how often to create and delete a child
 
-    /// "create", "delete", "setData" or "setACL".
+    /// "create", "delete", "setData", "setACL" or "advance".
     [[nodiscard]] std::string_view operation() const;
 };
 
 struct UndoPlan {
-    static constexpr std::size_t kPaddingMax = 2000;  // in all: it takes room in the transaction
-
     std::vector<UndoStep> steps;
     std::vector<std::string> notes;  // what does not become as it was
+
+    /// Leaves out the steps that advance counters.
+    void reset_counters();
+    /// The path of the first step that `shown` lacks, or has for a node that was written since. nullopt: there is none.
+    [[nodiscard]] std::optional<std::string> first_not_in(const UndoPlan& shown) const;
 };
 
 /// `then`: the subtree, and those of its ancestors that no longer exist.
-[[nodiscard]] UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now);
+[[nodiscard]] UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
+                                 const std::vector<PastCounter>& counters);
 
 }  // namespace zabd::backup

@@ -1,6 +1,6 @@
 #include "server/convert/export.hpp"
 
-#include "core/core.hpp"
+#include "core/imported_state.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/recovery.hpp"
@@ -23,16 +23,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kUnfinished = "unfinished";
 constexpr std::size_t kChunkBytes = 256 << 10;
 
-/// The state as a snapshot stream, without sessions: a new server has none.
-std::string stream_of(const znode::State& state) {
+std::string stream_of(const znode::State& state, const session::Table& sessions) {
     const auto& [acls, tree, quotas] = state;
     std::string bytes;
     wire::SnapshotEncoder out(bytes);
     const auto lists = acls.images();
-    out.begin_sessions(0);
+    out.begin_sessions(sessions.size());
+    for (const auto& [id, timeout] : sessions.all())
+        out.add(wire::SnapshotSession{id, static_cast<std::int32_t>(timeout.count())});
     out.begin_acls(lists.size());
     for (const auto& list : lists)
         out.add(wire::SnapshotAcl{static_cast<std::int64_t>(list.id), list.encoded_list.value_or(std::string())});
@@ -55,23 +55,36 @@ public:
             return failure(ErrorKind::kBadConfig,
                            options_.from.string() + ": is not a dataDir of zabd: the file zabd/format is missing");
         }
-        for (const auto step :
-             {&Export::begin, &Export::write_log, &Export::write_snapshot, &Export::write_epochs, &Export::finish}) {
+        return run(
+            {&Export::begin, &Export::write_log, &Export::write_snapshot, &Export::write_epochs, &Export::finish});
+    }
+
+    Result<ExportReport> run(const core::ImportedState& state, const HardState& hard_state) {
+        state_ = &state;
+        report_ = {.zxid = state.zxid(),
+                   .accepted_epoch = hard_state.accepted_epoch,
+                   .current_epoch = hard_state.current_epoch,
+                   .snapshot = state.zxid(),
+                   .nodes = state.state().tree.node_count(),
+                   .sessions = state.sessions().size()};
+        return run({&Export::begin, &Export::write_state, &Export::write_epochs, &Export::finish});
+    }
+
+private:
+    Result<ExportReport> run(std::initializer_list<Result<void> (Export::*)()> steps) {
+        for (const auto step : steps) {
             if (auto done = (this->*step)(); !done) {
-                fs::remove_all(unfinished_, error);
+                std::error_code ignored;
+                fs::remove_all(unfinished_, ignored);
                 return std::unexpected(done.error());
             }
         }
         return report_;
     }
 
-private:
     Result<void> begin() {
-        if (auto cleared = storage::prepare_empty_directory(options_.to, kUnfinished); !cleared) return cleared;
-        unfinished_ = options_.to / kUnfinished;
-        std::error_code error;
-        fs::create_directory(unfinished_, error);
-        if (error) return std::unexpected(storage::system_error(error.value(), unfinished_, "create the directory"));
+        if (auto cleared = storage::prepare_empty_directory(options_.to); !cleared) return cleared;
+        unfinished_ = options_.to / storage::kUnfinishedDirectory;
         return {};
     }
 
@@ -122,9 +135,20 @@ private:
                            "not yet received all of them from its leader. In an ensemble, export from another member");
     }
 
-    Result<void> write_snapshot() {
-        auto file = storage::ZookeeperSnapshotWriter::create(
+    [[nodiscard]] auto create_snapshot() const {
+        return storage::ZookeeperSnapshotWriter::create(
             unfinished_ / storage::name_of_file(storage::kSnapshotKind, report_.snapshot));
+    }
+
+    Result<void> write_state() {
+        auto file = create_snapshot();
+        if (!file) return std::unexpected(file.error());
+        if (auto added = (*file)->add(stream_of(state_->state(), state_->sessions())); !added) return added;
+        return (*file)->finish({report_.snapshot, state_->state().tree.digest()});
+    }
+
+    Result<void> write_snapshot() {
+        auto file = create_snapshot();
         if (!file) return std::unexpected(file.error());
         const auto& checkpoint = storage_.checkpoint_found;
         const auto written = checkpoint.present ? write_checkpoint(**file) : write_empty_tree(**file);
@@ -138,7 +162,7 @@ private:
     Result<void> write_empty_tree(storage::ZookeeperSnapshotWriter& file) {
         const core::Recovered empty;
         report_.nodes = empty.state.tree.node_count();
-        return file.add(stream_of(empty.state));
+        return file.add(stream_of(empty.state, {}));
     }
 
     Result<void> write_checkpoint(storage::ZookeeperSnapshotWriter& file) {
@@ -180,6 +204,7 @@ private:
     }
 
     const ExportOptions& options_;
+    const core::ImportedState* state_ = nullptr;  // in place of the files
     fs::path unfinished_;
     storage::Storage storage_;
     Zxid fuzzy_until_;
@@ -189,6 +214,11 @@ private:
 }  // namespace
 
 Result<ExportReport> export_zookeeper(const ExportOptions& options) { return Export(options).run(); }
+
+Result<ExportReport> export_zookeeper(const ExportOptions& options, const core::ImportedState& state,
+                                      const HardState& hard_state) {
+    return Export(options).run(state, hard_state);
+}
 
 std::string text_of(const ExportReport& report) {
     return fmt::format(

@@ -8,12 +8,17 @@
 // Bounds    never holds the whole tree or the whole log in memory.
 #pragma once
 
+#include "base/hard_state.hpp"
 #include "base/ids.hpp"
 #include "base/result.hpp"
 
 #include <cstdint>
 #include <filesystem>
 #include <string>
+
+namespace zabd::core {
+class ImportedState;
+}
 
 namespace zabd::server {
 
@@ -34,6 +39,9 @@ struct ExportReport {
 };
 
 Result<ExportReport> export_zookeeper(const ExportOptions& options);
+/// For a state that was read from `options.from` in another way. It becomes a snapshot without a log.
+Result<ExportReport> export_zookeeper(const ExportOptions& options, const core::ImportedState& state,
+                                      const HardState& hard_state);
 [[nodiscard]] std::string text_of(const ExportReport& report);
 
 }  // namespace zabd::server

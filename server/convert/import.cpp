@@ -209,11 +209,11 @@ private:
                                              .current_epoch = report_.current_epoch,
                                              // A member's log may end with transactions that no quorum has.
                                              .provisional = found_.current_epoch.has_value()};
-        if (auto finished = target.finish(report_.zxid, epochs); !finished) return finished;
-        std::error_code error;
+        // First, because an import that is complete cannot be repeated.
         const auto number = options_.to / storage::kServerNumber;
-        if (!found_.server_number || fs::exists(number, error)) return {};
-        return storage::replace_file(storage::real_file_system(), number, *found_.server_number + "\n");
+        if (std::error_code error; found_.server_number && !fs::exists(number, error))
+            written = storage::replace_file(storage::real_file_system(), number, *found_.server_number + "\n");
+        return written ? target.finish(report_.zxid, epochs) : written;
     }
 
     const ImportOptions& options_;

@@ -122,7 +122,8 @@ private:
     /// Opens the requested snapshots, between two batches. Requests before the first batch wait for it.
     void open_snapshots() {
         while (!snapshots_waiting_.empty()) {
-            auto source = store_->open_snapshot(instant_of(steady_clock::now()));
+            auto source = writer_.damage().empty() ? store_->open_snapshot(instant_of(steady_clock::now()))
+                                                   : failure(ErrorKind::kDamaged, writer_.damage());
             if (source && !*source) return;
             const auto ready = std::move(snapshots_waiting_.front());
             snapshots_waiting_.pop_front();
@@ -209,6 +210,7 @@ private:
         const std::lock_guard lock(mutex_);
         figures_.size_bytes = store_->size_bytes();
         figures_.pending_bytes = writer_.bytes();
+        figures_.damage = writer_.damage();
     }
 
     // Used by the checkpoint's thread; by the core's thread before start().

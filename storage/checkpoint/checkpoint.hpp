@@ -6,7 +6,7 @@
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
 // Pace      A batch is written in slices with pauses, so that syncs of the log do not wait for it. There are no pauses
 //           when too much is waiting, and none at the end.
-// Errors    open() returns them. A commit that fails for any reason but a full disk stops the process.
+// Errors    open() returns them. A commit that fails for any reason but a full disk or damage stops the process.
 // Keys      Node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their children.
 #pragma once
 
@@ -63,6 +63,7 @@ struct CheckpointFigures {
     std::uint64_t reader_lag = 0;
     Summary write_ms{};         // working time per batch, without pauses
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
+    std::string damage{};       // CheckpointWriter::damage()
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly
@@ -87,8 +88,7 @@ class LmdbStore;
 
 class Checkpoint {
 public:
-    /// Opens the checkpoint and passes its content to `visitor`. Damage gives ErrorKind::kDamaged with the file and
-    /// what the operator can do.
+    /// Opens the checkpoint and passes its content to `visitor`. Damage gives ErrorKind::kDamaged with the file.
     static Result<std::unique_ptr<Checkpoint>> open(const CheckpointOptions& options, const CheckpointVisitor& visitor,
                                                     CheckpointSummary& summary);
     /// A checkpoint that writes into `store`, which holds the state at `zxid`.

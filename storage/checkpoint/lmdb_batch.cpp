@@ -1,5 +1,6 @@
 #include "storage/checkpoint/lmdb_batch.hpp"
 
+#include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_value.hpp"
 
 #include <lmdb.h>
@@ -51,8 +52,11 @@ private:
         table.cursor = std::move(*cursor);
         MDB_val key{};
         MDB_val value{};
-        const int code = mdb_cursor_get(table.cursor.get(), &key, &value, MDB_LAST);
-        if (code == MDB_SUCCESS) table.last_id = decode_key(view_of(key)).value_or(0);
+        const int code = guarded([&] {
+            const int got = mdb_cursor_get(table.cursor.get(), &key, &value, MDB_LAST);
+            if (got == MDB_SUCCESS) table.last_id = decode_key(view_of(key)).value_or(0);
+            return got;
+        });
         if (code != MDB_NOTFOUND) fail(code);
     }
 
@@ -112,13 +116,13 @@ private:
         if (code_ != MDB_SUCCESS) return;
         auto borrowed_key = borrowed(key);
         auto borrowed_value = borrowed(value_);
-        fail(mdb_cursor_put(table.cursor.get(), &borrowed_key, &borrowed_value, flags));
+        fail(guarded([&] { return mdb_cursor_put(table.cursor.get(), &borrowed_key, &borrowed_value, flags); }));
     }
 
     void erase(Table& table, std::uint64_t id) {
         // A record created and deleted between two batches was never stored.
         if (id > table.last_id || !subtract_stored(table, id, encode_key(id))) return;
-        fail(mdb_cursor_del(table.cursor.get(), 0));
+        fail(guarded([&] { return mdb_cursor_del(table.cursor.get(), 0); }));
         if (++puts_ % kPutsPerSlice == 0) between_slices_();
     }
 
@@ -128,10 +132,13 @@ private:
         if (code_ != MDB_SUCCESS) return false;
         auto borrowed_key = borrowed(key);
         MDB_val value{};
-        const int code = mdb_cursor_get(table.cursor.get(), &borrowed_key, &value, MDB_SET);
+        const int code = guarded([&] {
+            const int got = mdb_cursor_get(table.cursor.get(), &borrowed_key, &value, MDB_SET);
+            if (got == MDB_SUCCESS) meta_.content_sum -= weight_of(table.database, id, view_of(value));
+            return got;
+        });
         if (code == MDB_NOTFOUND) return false;
         fail(code);
-        if (code == MDB_SUCCESS) meta_.content_sum -= weight_of(table.database, id, view_of(value));
         return code == MDB_SUCCESS;
     }
 

@@ -1,6 +1,7 @@
 #include "storage/checkpoint/lmdb_environment.hpp"
 
 #include "base/assert.hpp"
+#include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_head.hpp"
 #include "storage/disk/file.hpp"
 
@@ -83,9 +84,6 @@ std::uint64_t page_bytes_of(MDB_env* env) {
     return stat.ms_psize;
 }
 
-/// LMDB calls this when one of its assertions fails, and aborts afterwards.
-void on_assertion(MDB_env*, const char* what) { fatal("checkpoint: LMDB assertion failed: " + std::string(what)); }
-
 int make_databases(MDB_env* env) {
     // Allocated first, because LMDB reports a write that a full disk cuts short as an I/O error.
     const auto bytes = kNewFilePages * static_cast<off_t>(page_bytes_of(env));
@@ -98,6 +96,18 @@ int make_databases(MDB_env* env) {
         if (const int code = mdb_dbi_open(transaction, name, MDB_CREATE, &handle); code != MDB_SUCCESS) return code;
     }
     return mdb_txn_commit(guard.release());
+}
+
+/// Returns an error number. XFS wants as much free space as a range is long, even where its blocks exist. So those that
+/// do are left out, and a copied file, which may lack some, is filled in slices.
+int allocate_up_to(int descriptor, off_t bytes) {
+    constexpr off_t kSlice = 1 << 20, kStatBlockBytes = 512;
+    struct stat status{};
+    if (::fstat(descriptor, &status) != 0) return errno;
+    const auto size = status.st_size;
+    for (off_t at = 0; at < size && status.st_blocks * kStatBlockBytes < size; at += kSlice)
+        if (const int error = ::posix_fallocate(descriptor, at, std::min(kSlice, size - at)); error != 0) return error;
+    return bytes > size ? ::posix_fallocate(descriptor, size, bytes - size) : 0;
 }
 
 /// False also if that cannot be found out.
@@ -139,7 +149,6 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open(const fs::path& d
         if (auto made = environment->make_file(); !made) return std::unexpected(made.error());
     }
     if (auto restored = environment->restore(); !restored) return std::unexpected(restored.error());
-    // Allocates the whole file, not only the missing part: a copied file may lack some of its blocks.
     const auto mapped = info_of(environment->env_).me_mapsize;
     const auto extended = environment->extend(std::max<std::uint64_t>(bytes_min, mapped));
     // Some file systems need free space even if all blocks exist. If blocks are really missing, the first batch reports
@@ -156,17 +165,22 @@ Result<void> LmdbEnvironment::restore() {
 }
 
 Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_view(const LmdbEnvironment& environment) {
-    std::unique_ptr<LmdbEnvironment> view(new LmdbEnvironment(environment.directory_));
+    return open_to_read(environment.directory_, info_of(environment.env_).me_mapsize);
+}
+
+Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs::path& directory,
+                                                                       std::uint64_t map_bytes) {
+    std::unique_ptr<LmdbEnvironment> view(new LmdbEnvironment(directory));
     view->owner_ = ::getpid();
     if (auto made = view->checked(mdb_env_create(&view->env_), "create an environment"); !made)
         return std::unexpected(made.error());
     (void)mdb_env_set_maxdbs(view->env_, kDatabaseNames.size());
-    (void)mdb_env_set_assert(view->env_, on_assertion);
-    (void)mdb_env_set_mapsize(view->env_, info_of(environment.env_).me_mapsize);
-    // Without locks: closing this opening would release those of the first one.
+    guard_environment(view->env_);
+    (void)mdb_env_set_mapsize(view->env_, map_bytes);
+    // Without locks: closing this opening would release those of another one.
     constexpr unsigned kFlags = MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS;
-    if (auto opened = view->checked(mdb_env_open(view->env_, view->directory_.c_str(), kFlags, kMode), "open"); !opened)
-        return std::unexpected(opened.error());
+    const int code = guarded([&] { return mdb_env_open(view->env_, directory.c_str(), kFlags, kMode); });
+    if (auto opened = view->checked(code, "open"); !opened) return std::unexpected(opened.error());
     (void)::fcntl(descriptor_of(view->env_), F_SETFD, FD_CLOEXEC);
     view->find_map();
     if (auto opened = view->open_handles(); !opened) return std::unexpected(opened.error());
@@ -197,6 +211,9 @@ Result<void> LmdbEnvironment::claim() {
 Result<void> LmdbEnvironment::make_file() const {
     const auto unfinished = directory_ / "data.mdb.tmp";
     std::error_code ignored;
+    if (fs::exists(head_of(file()), ignored) && !fs::exists(unfinished, ignored))
+        return std::unexpected(checkpoint_damage(directory_, "the file is missing"));
+    fs::remove(head_of(file()), ignored);
     fs::remove(unfinished, ignored);
     MDB_env* env = nullptr;
     if (auto made = checked(mdb_env_create(&env), "create an environment"); !made) return made;
@@ -214,7 +231,7 @@ Result<void> LmdbEnvironment::open_file() {
     if (auto made = checked(mdb_env_create(&env_), "create an environment"); !made) return made;
     (void)mdb_env_set_maxdbs(env_, kDatabaseNames.size());
     (void)mdb_env_set_maxreaders(env_, kReadersMax);
-    (void)mdb_env_set_assert(env_, on_assertion);
+    guard_environment(env_);
     const auto system_page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
     const auto bytes = (fs::file_size(file()) + system_page - 1) / system_page * system_page;
     if (auto sized = checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"); !sized) return sized;
@@ -236,7 +253,7 @@ Result<void> LmdbEnvironment::open_handles() {
     auto transaction = begin(Access::kRead);
     if (!transaction) return std::unexpected(transaction.error());
     for (std::size_t n = 0; n < handles_.size(); ++n) {
-        const int code = mdb_dbi_open(transaction->get(), kDatabaseNames[n], 0, &handles_[n]);
+        const int code = guarded([&] { return mdb_dbi_open(transaction->get(), kDatabaseNames[n], 0, &handles_[n]); });
         if (auto opened = checked(code, kDatabaseNames[n]); !opened) return opened;
     }
     return checked(commit(std::move(*transaction)), "open the databases");
@@ -257,12 +274,16 @@ Result<void> LmdbEnvironment::start_over() {
 Result<LmdbTransaction> LmdbEnvironment::begin(Access access) {
     if (owner_ != ::getpid()) fatal("checkpoint " + directory_.string() + ": used after a fork");
     MDB_txn* transaction = nullptr;
-    const int code = mdb_txn_begin(env_, nullptr, access == Access::kRead ? MDB_RDONLY : 0, &transaction);
+    const unsigned flags = access == Access::kRead ? MDB_RDONLY : 0;
+    const int code = guarded([&] { return mdb_txn_begin(env_, nullptr, flags, &transaction); });
     if (auto begun = checked(code, "begin"); !begun) return std::unexpected(begun.error());
     return LmdbTransaction(transaction);
 }
 
-int LmdbEnvironment::commit(LmdbTransaction transaction) { return mdb_txn_commit(transaction.release()); }
+int LmdbEnvironment::commit(LmdbTransaction transaction) {
+    auto* const released = transaction.release();
+    return guarded([released] { return mdb_txn_commit(released); });
+}
 
 Result<void> LmdbEnvironment::sync(const std::function<void()>& between_slices) {
     const int descriptor = descriptor_of(env_);
@@ -281,8 +302,8 @@ Result<void> LmdbEnvironment::publish() { return save_head(file(), page_bytes_of
 
 Result<LmdbCursor> LmdbEnvironment::cursor(MDB_txn* transaction, Database database) const {
     MDB_cursor* cursor = nullptr;
-    if (auto opened = checked(mdb_cursor_open(transaction, handle(database), &cursor), "open a cursor"); !opened)
-        return std::unexpected(opened.error());
+    const int code = guarded([&] { return mdb_cursor_open(transaction, handle(database), &cursor); });
+    if (auto opened = checked(code, "open a cursor"); !opened) return std::unexpected(opened.error());
     return LmdbCursor(cursor);
 }
 
@@ -299,7 +320,7 @@ Result<void> LmdbEnvironment::extend(std::uint64_t bytes) {
 Result<void> LmdbEnvironment::allocate(std::uint64_t bytes) const {
     const int descriptor = descriptor_of(env_);
     const auto before = file_bytes();
-    const int error = ::posix_fallocate(descriptor, 0, static_cast<off_t>(bytes));
+    const int error = allocate_up_to(descriptor, static_cast<off_t>(bytes));
     if (error == 0 && ::fsync(descriptor) == 0) return {};
     auto failed =
         error == 0 ? sync_error() : system_error(error, file(), "extend to " + std::to_string(bytes) + " bytes");
@@ -326,14 +347,18 @@ Result<LmdbSpace> LmdbEnvironment::space(MDB_txn* transaction) const {
     if (auto ok = checked(mdb_cursor_open(transaction, kFreePages, &opened), "read"); !ok)
         return std::unexpected(ok.error());
     const LmdbCursor cursor(opened);
-    MDB_val key{};
-    MDB_val value{};
-    int code = MDB_SUCCESS;
-    while ((code = mdb_cursor_get(cursor.get(), &key, &value, MDB_NEXT)) == MDB_SUCCESS) {
-        std::size_t freed_by = 0;
-        std::size_t count = 0;
+    std::size_t freed_by = 0;
+    std::size_t count = 0;
+    const auto read_next = [&] {
+        MDB_val key{};
+        MDB_val value{};
+        if (const int code = mdb_cursor_get(opened, &key, &value, MDB_NEXT); code != MDB_SUCCESS) return code;
         std::memcpy(&freed_by, key.mv_data, sizeof freed_by);
         std::memcpy(&count, value.mv_data, sizeof count);
+        return MDB_SUCCESS;
+    };
+    int code = MDB_SUCCESS;
+    while ((code = guarded(read_next)) == MDB_SUCCESS) {
         // Pages of the state before the newest one are not free: they are needed if the newest one never reaches the
         // disk.
         if (freed_by < info.me_last_txnid) space.pages_unused += count;
@@ -344,29 +369,30 @@ Result<LmdbSpace> LmdbEnvironment::space(MDB_txn* transaction) const {
 
 Result<std::uint64_t> LmdbEnvironment::entries(MDB_txn* transaction, Database database) const {
     MDB_stat stat{};
-    if (auto got = checked(mdb_stat(transaction, handle(database), &stat), "read"); !got)
-        return std::unexpected(got.error());
+    const int code = guarded([&] { return mdb_stat(transaction, handle(database), &stat); });
+    if (auto got = checked(code, "read"); !got) return std::unexpected(got.error());
     return stat.ms_entries;
 }
 
 Result<std::uint64_t> LmdbEnvironment::pages(MDB_txn* transaction, Database database) const {
     MDB_stat stat{};
-    if (auto got = checked(mdb_stat(transaction, handle(database), &stat), "read"); !got)
-        return std::unexpected(got.error());
+    const int code = guarded([&] { return mdb_stat(transaction, handle(database), &stat); });
+    if (auto got = checked(code, "read"); !got) return std::unexpected(got.error());
     return stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages;
 }
 
 /// An address inside the map. nullptr: the file cannot be read.
 const void* LmdbEnvironment::any_byte() const {
     MDB_txn* begun = nullptr;
-    if (mdb_txn_begin(env_, nullptr, MDB_RDONLY, &begun) != MDB_SUCCESS) return nullptr;
+    if (guarded([&] { return mdb_txn_begin(env_, nullptr, MDB_RDONLY, &begun); }) != MDB_SUCCESS) return nullptr;
     const LmdbTransaction transaction(begun);
     MDB_cursor* opened = nullptr;
     if (mdb_cursor_open(begun, kNames, &opened) != MDB_SUCCESS) return nullptr;
     const LmdbCursor cursor(opened);
     MDB_val key{};
     MDB_val value{};
-    return mdb_cursor_get(opened, &key, &value, MDB_FIRST) == MDB_SUCCESS ? key.mv_data : nullptr;
+    const int code = guarded([&] { return mdb_cursor_get(opened, &key, &value, MDB_FIRST); });
+    return code == MDB_SUCCESS ? key.mv_data : nullptr;
 }
 
 void LmdbEnvironment::find_map() {
@@ -422,6 +448,10 @@ Error LmdbEnvironment::error_of(int code, std::string_view call) const {
         case MDB_VERSION_MISMATCH:
         case MDB_INCOMPATIBLE:
         case MDB_BAD_VALSIZE:
+        case MDB_BAD_DBI:
+        case MDB_BAD_TXN:
+        case MDB_CURSOR_FULL:
+        case MDB_KEYEXIST:
         case MDB_PANIC: return checkpoint_damage(directory_, std::string(call) + ": " + mdb_strerror(code));
         default:
             if (code > 0) return system_error(code, file(), call);
@@ -435,8 +465,8 @@ Result<void> LmdbEnvironment::checked(int code, std::string_view call) const {
 }
 
 Error checkpoint_damage(const fs::path& directory, std::string_view what) {
-    return {ErrorKind::kDamaged, (directory / "data.mdb").string() + ": the checkpoint is damaged: " +
-                                     std::string(what) + ". Nothing was changed. Keep the file, and restore a backup"};
+    return {ErrorKind::kDamaged,
+            (directory / "data.mdb").string() + ": the checkpoint is damaged: " + std::string(what)};
 }
 
 }  // namespace zabd::storage

@@ -9,7 +9,8 @@
 // Owner      One object per directory, in one process. A second one is refused (ErrorKind::kInUse); use after a fork
 //            stops the process.
 // Threads    one at a time.
-// Errors     ErrorKind::kDamaged with the file and what the operator can do; ErrorKind::kNoSpace; ErrorKind::kIo.
+// Errors     ErrorKind::kDamaged with the file, also where LMDB crashes (lmdb_guard.hpp); ErrorKind::kNoSpace;
+//            ErrorKind::kIo.
 #pragma once
 
 #include "base/result.hpp"
@@ -59,6 +60,9 @@ public:
     /// A second, read-only map of the file that `environment` has open. Any one thread may read it while `environment`
     /// is used. It does not protect its pages: while it is read, a read transaction of `environment` must be open.
     static Result<std::unique_ptr<LmdbEnvironment>> open_view(const LmdbEnvironment& environment);
+    /// Takes no lock and writes nothing. It shows the state that the file's own first pages name.
+    static Result<std::unique_ptr<LmdbEnvironment>> open_to_read(const std::filesystem::path& directory,
+                                                                 std::uint64_t map_bytes);
     ~LmdbEnvironment();
     LmdbEnvironment(const LmdbEnvironment&) = delete;
     LmdbEnvironment& operator=(const LmdbEnvironment&) = delete;
@@ -123,7 +127,6 @@ private:
     std::string_view map_;
 };
 
-/// The error for a damaged checkpoint. It says what the operator can do.
 Error checkpoint_damage(const std::filesystem::path& directory, std::string_view what);
 
 }  // namespace zabd::storage

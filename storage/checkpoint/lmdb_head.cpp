@@ -17,8 +17,6 @@ namespace {
 constexpr std::string_view kHeadMagic = "zabdhead";
 constexpr std::uint64_t kPages = 2;
 
-fs::path head_of(const fs::path& data) { return data.parent_path() / "head"; }
-
 Result<std::string> first_bytes(File& file, std::uint64_t size) {
     std::string bytes(size, '\0');
     const auto read = file.read_at(0, bytes);
@@ -33,7 +31,7 @@ Result<std::string> read_head(const fs::path& data) {
         return std::unexpected(checkpoint_damage(data.parent_path(), "its file head " + std::string(what)));
     };
     if (!fs::exists(path)) return damaged("is missing");
-    const auto file = real_file_system().open(path);
+    const auto file = real_file_system().open_to_read(path);
     if (!file) return std::unexpected(file.error());
     const auto content = read_whole(**file);
     if (!content) return content;
@@ -46,6 +44,14 @@ Result<std::string> read_head(const fs::path& data) {
 
 }  // namespace
 
+fs::path head_of(const fs::path& data) { return data.parent_path() / "head"; }
+
+bool differs_from_head(const fs::path& data) {
+    const auto pages = read_head(data);
+    const auto file = real_file_system().open_to_read(data);
+    return pages && file && first_bytes(**file, pages->size()).value_or("") != *pages;
+}
+
 Result<void> save_head(const fs::path& data, std::uint64_t page_bytes) {
     const auto file = real_file_system().open(data);
     if (!file) return std::unexpected(file.error());
@@ -55,7 +61,7 @@ Result<void> save_head(const fs::path& data, std::uint64_t page_bytes) {
     wire::Encoder out(content);
     out.put_int(static_cast<std::int32_t>(crc32c(*pages)));
     out.put_raw(*pages);
-    return replace_file(real_file_system(), data.parent_path() / "head", content);
+    return replace_file(real_file_system(), head_of(data), content);
 }
 
 Result<void> restore_head(const fs::path& data) {

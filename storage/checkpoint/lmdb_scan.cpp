@@ -1,6 +1,7 @@
 #include "storage/checkpoint/lmdb_scan.hpp"
 
 #include "base/prefetch.hpp"
+#include "storage/checkpoint/lmdb_guard.hpp"
 #include "storage/checkpoint/lmdb_value.hpp"
 
 #include <lmdb.h>
@@ -31,37 +32,65 @@ void prefetch_page(const char* at, const char* last) {
     for (auto back = kLine; back < address % kPage; back += kLine) prefetch(at - back);
 }
 
+/// Returns LMDB's code. `content` stays empty if the record is invalid.
+int get_unsealed(const LmdbEnvironment& environment, MDB_txn* transaction, Database database, std::string_view key,
+                 MDB_val& value, std::optional<std::string_view>& content) {
+    return guarded([&] {
+        MDB_val borrowed_key = borrowed(key);
+        const int code = mdb_get(transaction, environment.handle(database), &borrowed_key, &value);
+        if (code == MDB_SUCCESS && within(environment.map(), view_of(value)))
+            content = unsealed(database, key, view_of(value));
+        return code;
+    });
+}
+
 }  // namespace
 
-Result<bool> LmdbScan::next() {
+Result<bool> LmdbScan::next() { return move(MDB_NEXT, {}); }
+
+Result<bool> LmdbScan::seek(std::uint64_t id, MDB_txn* transaction) {
+    cursor_.reset();  // it may have crashed
+    transaction_ = transaction;
+    return move(MDB_SET_RANGE, encode_key(id));
+}
+
+Result<bool> LmdbScan::move(int operation, std::string_view to) {
     if (!cursor_) {
         auto opened = environment_.cursor(transaction_, database_);
         if (!opened) return std::unexpected(opened.error());
         cursor_ = std::move(*opened);
     }
-    MDB_val key{};
-    MDB_val value{};
-    const int code = mdb_cursor_get(cursor_.get(), &key, &value, MDB_NEXT);
+    const char* flaw = nullptr;
+    const int code = guarded([&] {
+        MDB_val key = borrowed(to);
+        MDB_val value{};
+        const int got = mdb_cursor_get(cursor_.get(), &key, &value, static_cast<MDB_cursor_op>(operation));
+        if (got != MDB_SUCCESS) return got;
+        prefetch_page(static_cast<const char*>(value.mv_data), at_);
+        flaw = take(view_of(key), view_of(value));
+        return got;
+    });
     if (code == MDB_NOTFOUND) return false;
+    if (code == MDB_CORRUPTED) flaw = "a page after it cannot be read";
+    if (flaw != nullptr) return std::unexpected(damage(flaw));
     if (auto got = environment_.checked(code, "read"); !got) return std::unexpected(got.error());
-    prefetch_page(static_cast<const char*>(value.mv_data), at_);
-    return check(view_of(key), view_of(value));
+    return true;
 }
 
-Result<bool> LmdbScan::check(std::string_view key, std::string_view value) {
+const char* LmdbScan::take(std::string_view key, std::string_view value) {
     at_ = value.data();
     if (!within(environment_.map(), key) || !within(environment_.map(), value))
-        return std::unexpected(damage("a record extends beyond the file"));
+        return "a record extends beyond the file";
     const auto id = decode_key(key);
-    if (!id) return std::unexpected(damage("invalid key"));
+    if (!id) return "invalid key";
     const auto content = unsealed(database_, key, value);
-    if (!content) return std::unexpected(damage("the record of id " + std::to_string(*id) + " fails its checksum"));
-    if (count_ != 0 && *id <= id_) return std::unexpected(damage("the keys are out of order"));
+    if (!content) return "a record fails its checksum";
+    if (count_ != 0 && *id <= id_) return "the keys are out of order";
     id_ = *id;
     content_ = *content;
     content_sum_ += weight_of(database_, *id, value);
     ++count_;
-    return true;
+    return nullptr;
 }
 
 Error LmdbScan::damage(std::string_view what) const {
@@ -72,13 +101,11 @@ Error LmdbScan::damage(std::string_view what) const {
 Result<std::optional<std::string>> read_record(const LmdbEnvironment& environment, MDB_txn* transaction,
                                                Database database, std::uint64_t id) {
     const auto encoded = encode_key(id);
-    MDB_val key = borrowed(encoded);
     MDB_val value{};
-    const int code = mdb_get(transaction, environment.handle(database), &key, &value);
+    std::optional<std::string_view> content;
+    const int code = get_unsealed(environment, transaction, database, encoded, value, content);
     if (code == MDB_NOTFOUND) return std::nullopt;
     if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
-    const auto content =
-        within(environment.map(), view_of(value)) ? unsealed(database, encoded, view_of(value)) : std::nullopt;
     if (content) return std::string(*content);
     return std::unexpected(checkpoint_damage(environment.directory(),
                                              "database " + std::string(name_of(database)) +
@@ -87,13 +114,11 @@ Result<std::optional<std::string>> read_record(const LmdbEnvironment& environmen
 }
 
 Result<std::optional<CheckpointMeta>> read_meta(const LmdbEnvironment& environment, MDB_txn* transaction) {
-    MDB_val key = borrowed(kMetaKey);
     MDB_val value{};
-    const int code = mdb_get(transaction, environment.handle(Database::kMeta), &key, &value);
+    std::optional<std::string_view> content;
+    const int code = get_unsealed(environment, transaction, Database::kMeta, kMetaKey, value, content);
     if (code == MDB_NOTFOUND) return std::nullopt;
     if (auto got = environment.checked(code, "read"); !got) return std::unexpected(got.error());
-    const auto content =
-        within(environment.map(), view_of(value)) ? unsealed(Database::kMeta, kMetaKey, view_of(value)) : std::nullopt;
     const auto* at = static_cast<const char*>(value.mv_data);
     if (!content) {
         return std::unexpected(checkpoint_damage(

@@ -31,6 +31,9 @@ public:
 
     /// Moves to the next record. False: there is none.
     Result<bool> next();
+    /// Moves to the first record with this id or a higher one, which must be ahead. After an error it needs a new
+    /// transaction on the same state: LMDB refuses all calls in one that has met damage.
+    Result<bool> seek(std::uint64_t id, MDB_txn* transaction);
 
     // The functions below refer to the current record.
     [[nodiscard]] std::uint64_t id() const { return id_; }
@@ -47,7 +50,9 @@ public:
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
 private:
-    Result<bool> check(std::string_view key, std::string_view value);
+    Result<bool> move(int operation, std::string_view to);
+    /// Makes it the current record, or returns what is wrong with it.
+    const char* take(std::string_view key, std::string_view value);
 
     const LmdbEnvironment& environment_;
     MDB_txn* transaction_;

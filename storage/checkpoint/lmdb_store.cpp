@@ -2,7 +2,6 @@
 
 #include "base/assert.hpp"
 #include "storage/checkpoint/lmdb_batch.hpp"
-#include "storage/checkpoint/lmdb_damage_trap.hpp"
 #include "storage/checkpoint/lmdb_environment.hpp"
 #include "storage/checkpoint/lmdb_loading.hpp"
 #include "storage/checkpoint/lmdb_snapshot.hpp"
@@ -37,10 +36,8 @@ LmdbStore::~LmdbStore() = default;
 
 Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& options, const CheckpointVisitor& visitor,
                                                    CheckpointSummary& summary) {
-    LmdbDamageTrap trap(options.directory);
     auto environment = LmdbEnvironment::open(options.directory, options.bytes_initial);
     if (!environment) return std::unexpected(environment.error());
-    trap.watch((*environment)->map());
     const auto loaded = load_checkpoint(**environment, options.identity, visitor);
     if (!loaded) return std::unexpected(loaded.error());
     (*environment)->release_pages();
@@ -128,6 +125,7 @@ Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
     int code = write_batch(*environment_, transaction->get(), batch, [this] { between_slices(); }, meta);
     if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(*transaction));
     if (code == MDB_MAP_FULL) return false;
+    if (code == MDB_CORRUPTED) return std::unexpected(environment_->error_of(code, "write a batch"));
     if (code != MDB_SUCCESS) {
         // LMDB has undone the batch, unless it failed while writing the page that names the newest state. Then no write
         // transaction can begin any more.

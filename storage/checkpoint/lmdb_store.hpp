@@ -5,7 +5,7 @@
 //           pages of that state are not reused until the source is destroyed or idle for too long.
 // Threads   one at a time; an open source may be used on any other.
 // Errors    those of LmdbEnvironment. After ErrorKind::kNoSpace from commit() the batch must be committed again. After
-//           any other error of commit() the process must stop.
+//           ErrorKind::kDamaged no batch may follow, and after any other error of commit() the process must stop.
 #pragma once
 
 #include "base/result.hpp"

@@ -11,6 +11,7 @@ CheckpointWriter::CheckpointWriter(const CheckpointTriggers& triggers, Checkpoin
     : triggers_(triggers), store_(store), pending_(zxid), progress_{.zxid_durable = zxid} {}
 
 void CheckpointWriter::add(StateImages images, Instant now) {
+    if (!damage_.empty()) return;
     if (pending_.empty()) oldest_ = now;
     newest_ = now;
     pending_.add(std::move(images));
@@ -35,6 +36,14 @@ Result<void> CheckpointWriter::write(Instant now) {
     if (!writing_) writing_ = pending_.split();
     ZABD_ASSERT(writing_->zxid() >= progress_.zxid_durable);
     const auto committed = store_.commit(writing_->batch());
+    if (!committed && committed.error().code == ErrorKind::kDamaged) {
+        damage_ = committed.error().where;
+        pending_ = PendingImages(progress_.zxid_durable);
+        writing_.reset();
+        retry_at_.reset();
+        progress_ = {.zxid_durable = progress_.zxid_durable};
+        return {};
+    }
     if (!committed && committed.error().code != ErrorKind::kNoSpace) return committed;
     progress_.out_of_space = !committed;
     if (committed) {

@@ -5,6 +5,8 @@
 // Threads   one at a time. Callers pass the time. During commit() the store may call add().
 // Errors    are returned. After an error the process must stop, because nobody can know what reached the disk. A full
 //           disk is no error: progress() reports it, nothing was changed, and due() names the next attempt.
+// Damage    that a batch meets is no error either: the server's memory may have the only whole copy. From then on
+//           nothing is written and images are dropped, so the log keeps everything after the last batch.
 // Bounds    Pending images may reach CheckpointTriggers::bytes_max. Beyond that, progress().behind asks the caller to
 //           hold back.
 #pragma once
@@ -17,6 +19,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 namespace zabd::storage {
 
@@ -63,6 +66,8 @@ public:
     Result<void> write(Instant now);
 
     [[nodiscard]] const CheckpointProgress& progress() const { return progress_; }
+    /// What a batch has found. Empty: nothing.
+    [[nodiscard]] const std::string& damage() const { return damage_; }
     [[nodiscard]] std::uint64_t bytes() const;  // of pending images
     /// Of the pending images that are not in the batch being written.
     [[nodiscard]] std::uint64_t bytes_next() const { return pending_.bytes(); }
@@ -79,6 +84,7 @@ private:
     Instant oldest_{};                 // when the first image in pending_ was added
     Instant newest_{};                 // when the last one was added
     std::optional<Instant> retry_at_;  // the disk was full
+    std::string damage_;
 };
 
 }  // namespace zabd::storage

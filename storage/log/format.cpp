@@ -70,6 +70,10 @@ std::string encode_segment_header(const SegmentHeader& header) {
     put(encoder, header.id.number);
     ZABD_ASSERT(out.size() == kSegmentHeaderBytes);
     patch(out, 8, crc32c(std::string_view(out).substr(12)));
+    if (header.bytes != 0) {
+        put(encoder, header.bytes);
+        put(encoder, crc32c(out));
+    }
     out.resize(kBlockBytes);
     return out;
 }
@@ -82,7 +86,11 @@ std::optional<SegmentHeader> decode_segment_header(std::string_view segment) {
     const auto log_identity = get64(decoder);
     const auto number = get64(decoder);
     if (crc != crc32c(segment.substr(12, kSegmentHeaderBytes - 12)) || flags > kRecycledFlag) return std::nullopt;
-    return SegmentHeader{.id = {log_identity, number}, .recycled = flags == kRecycledFlag};
+    decoder = wire::Decoder(segment.substr(kSegmentHeaderBytes));
+    const auto bytes = get64(decoder);
+    const bool has_bytes = get32(decoder) == crc32c(segment.substr(0, kSegmentHeaderBytes + sizeof bytes));
+    return SegmentHeader{
+        .id = {log_identity, number}, .recycled = flags == kRecycledFlag, .bytes = has_bytes ? bytes : 0};
 }
 
 BatchEncoder::BatchEncoder(std::string& out, const BatchHeader& header)

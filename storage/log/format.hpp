@@ -20,7 +20,7 @@ namespace zabd::storage {
 
 /// Batches start at multiples of this, so that no later write touches a block that holds an earlier batch.
 inline constexpr std::uint64_t kBlockBytes = 4096;
-inline constexpr std::uint64_t kSegmentHeaderBytes = 32;  // the rest of the first block is unused
+inline constexpr std::uint64_t kSegmentHeaderBytes = 32;  // before its length; the rest of the first block is unused
 inline constexpr std::uint64_t kBatchHeaderBytes = 64;
 inline constexpr std::uint64_t kRecordHeaderBytes = 16;
 /// A batch ends with the record that reaches this size: large enough to share the cost of a sync, small enough to keep
@@ -46,7 +46,8 @@ struct SegmentId {
 
 struct SegmentHeader {
     SegmentId id;
-    bool recycled = false;  // after the last batch there may be bytes of an earlier use, which are ignored
+    bool recycled = false;    // after the last batch there may be bytes of an earlier use, which are ignored
+    std::uint64_t bytes = 0;  // of the file when it was built. 0: unknown, as 0.2.0 does not write it
 };
 
 /// A position in the history that the log holds.

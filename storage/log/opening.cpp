@@ -78,8 +78,7 @@ Result<std::unique_ptr<LogSegments>> LogSegments::Opening::create(Zxid zxid) {
 }
 
 std::unexpected<Error> LogSegments::Opening::damage(const std::string& what) const {
-    return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is damaged: " + what +
-                                            ". Nothing was changed. Restore a backup");
+    return failure(ErrorKind::kDamaged, options_.directory.string() + ": the log is damaged: " + what);
 }
 
 // --- before any record is read ---------------------------------------------------------------------------------------

@@ -33,6 +33,8 @@ public:
         if (header->id.log_identity != id_.log_identity) return damage(0, "it belongs to another data directory");
         if (header->id.number != id_.number)
             return damage(0, "its header says that it is " + segment_name(header->id.number));
+        if (segment_.size() < header->bytes)
+            return damage(segment_.size(), "the file ends, but was " + std::to_string(header->bytes) + " bytes long");
         if (before_) scan_.end = *before_;
         while (const auto batch = decode_batch_header(segment_, id_, scan_.end_offset)) {
             decode_batch_body(segment_, *batch, records_, broken_at_);
@@ -107,8 +109,7 @@ Result<SegmentScan> scan_segment(std::string_view segment, const SegmentId& id, 
 }
 
 Error log_damage(const std::string& file, std::uint64_t offset, std::string_view what) {
-    return {ErrorKind::kDamaged, file + ": damaged at byte " + std::to_string(offset) + ": " + std::string(what) +
-                                     ". Nothing was changed. Keep the file, and restore a backup"};
+    return {ErrorKind::kDamaged, file + ": damaged at byte " + std::to_string(offset) + ": " + std::string(what)};
 }
 
 }  // namespace zabd::storage

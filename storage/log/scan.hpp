@@ -43,7 +43,7 @@ using RecordVisitor = std::function<void(const RecordView&)>;
 Result<SegmentScan> scan_segment(std::string_view segment, const SegmentId& id, std::optional<LogPosition> before,
                                  const std::string& file, const RecordVisitor& visit);
 
-/// The error for damage at an offset of a log file. It says what the operator can do.
+/// The error for damage at an offset of a log file.
 Error log_damage(const std::string& file, std::uint64_t offset, std::string_view what);
 
 }  // namespace zabd::storage

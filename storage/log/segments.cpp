@@ -48,7 +48,7 @@ Result<Segment> build_segment(FileSystem& files, const SegmentPlan& plan) {
         if (auto allocated = (*file)->allocate(plan.bytes); !allocated) return std::unexpected(allocated.error());
     }
     (*file)->bypass_cache();  // not earlier: on some file systems allocate() writes single bytes
-    const auto header = encode_segment_header({.id = plan.id, .recycled = recycled});
+    const auto header = encode_segment_header({.id = plan.id, .recycled = recycled, .bytes = plan.bytes});
     if (auto written = (*file)->write_at(0, header); !written) return std::unexpected(written.error());
     if (!recycled && plan.zeros) {
         if (auto written = write_zeros(**file, header.size(), plan.bytes); !written)

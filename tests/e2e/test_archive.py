@@ -4,6 +4,7 @@ import concurrent.futures
 import os
 import pathlib
 import random
+import shutil
 import threading
 from typing import Any
 
@@ -12,8 +13,10 @@ import pytest
 import harness
 import wire
 from admin import admin_server
-from backups import archiving, await_archived, create, eventually, metric, restored_tree, run, session, zabd
+from backups import (archiving, await_archived, create, eventually, metric, restored_tree, run, session, zabctl, zabd,
+                     zxid_of)
 from ensemble import Ensemble
+from small_disk import SmallDisk
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -95,6 +98,7 @@ def test_a_command_that_hangs_holds_up_neither_clients_nor_the_end(tmp_path: pat
         eventually((tmp_path / "begun").exists)
         create(server, "/served")
         assert server.stop() == 0
+        assert "the archive lacks the transactions up to zxid=0x3: it did not finish" in server.log_text()
 
 
 def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib.Path) -> None:
@@ -109,6 +113,7 @@ def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib
         (tmp_path / "away").rename(archive)
         await_archived(server, archive)
         server.await_in_log("the archive has a gap")
+    assert "a gap: no file has the states" in zabd("verify", archive, code=3).stdout
     assert "first one after it" in zabd("restore", "--from", archive, "--to", tmp_path / "x", "--zxid", "0x2",
                                         code=2).stderr
     assert "/c" in restored_tree(archive, tmp_path / "restored")
@@ -125,3 +130,82 @@ def test_a_missing_file_is_named_and_the_moments_before_it_stay(tmp_path: pathli
     assert "the file before it is missing" in zabd("verify", archive, code=3).stdout
     zabd("restore", "--from", archive, "--to", tmp_path / "x", code=3)
     assert "/a" in restored_tree(archive, tmp_path / "restored", "--zxid", "0x2")
+
+
+def test_an_orderly_stop_and_archive_now_leave_nothing_out(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with admin_server(tmp_path, archiving(archive, logIntervalMs=3_600_000)) as server:
+        create(server, "/asked-for")
+        assert zabctl(server, "archive", "now").stdout == f"archived up to zxid={zxid_of(server):#x}\n"
+        assert "/asked-for" in restored_tree(archive, tmp_path / "asked for")
+        create(server, "/last")
+    assert "/last" in restored_tree(archive, tmp_path / "restored") and "lacks" not in server.log_text()
+    with admin_server(tmp_path / "other") as server:
+        assert "has no archive" in zabctl(server, "archive", "now", code=2).stderr
+
+
+def test_the_last_member_to_stop_archives_without_a_leader(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    ensemble = Ensemble(tmp_path)
+    ensemble[1].write_config(**archiving(archive, logIntervalMs=3_600_000))
+    with ensemble:
+        eventually(lambda: list(archive.glob("*.base")))
+        create(ensemble[1], "/last")
+        ensemble.kill(2, 3)
+        ensemble.await_mode(1, None)
+        assert ensemble.stop(1) == 0
+    assert "/last" in restored_tree(archive, tmp_path / "restored")
+
+
+def test_a_delivery_that_was_cut_is_made_again(tmp_path: pathlib.Path) -> None:
+    store = tmp_path / "store"
+    store.mkdir()
+    command = f"head -c 50 %p > {store}/%f; until [ -e {tmp_path}/go ]; do sleep 0.1; done; cp %p {store}"
+    with harness.zabd(tmp_path, {"zabd.archive.command": command}) as server:
+        eventually(lambda: list(store.iterdir()))
+        server.stop()
+        zabd("verify", store, code=3)
+        (tmp_path / "go").touch()
+        create(server.start(), "/later")
+    assert "bases=1 " in zabd("verify", store).stdout
+
+
+def test_a_full_archive_disk_is_pruned(tmp_path: pathlib.Path) -> None:
+    if not SmallDisk.available(tmp_path / "disk"):
+        pytest.skip("needs to mount")
+    with SmallDisk(tmp_path / "disk", mebibytes=1) as disk:
+        with harness.zabd(tmp_path, archiving(disk.path, baseIntervalSeconds=1)) as server:
+            create(server, "/large", data=random.randbytes(250_000))
+            server.await_in_log("No space left", timeout=60)
+            bases = set(disk.path.glob("*.base"))
+            server.write_config(**{"zabd.archive.keepHours": 0, "zabd.archive.keepBases": 1})
+            server.restart()
+            eventually(lambda: set(disk.path.glob("*.base")) - bases)
+        zabd("verify", disk.path)
+
+
+def test_verify_misses_logs_and_freshness(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path, archiving(archive, baseIntervalSeconds=1)) as server:
+        await_archived(server, archive)
+        eventually(lambda: create(server) or len(list(archive.glob("*.base"))) >= 3)
+    zabd("verify", archive, "--fresher-than", "5m")
+    assert "is not fresh" in zabd("verify", archive, "--fresher-than", "0s", code=3).stdout
+    zabd("verify", archive, "--fresher-than", "5", code=2)
+    for log in archive.glob("*.log"):
+        log.unlink()
+    assert "a gap" in zabd("verify", archive, code=3).stdout
+
+
+def test_verify_compares_the_trees_of_the_members(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    ensemble = Ensemble(tmp_path, config={**archiving(archive), "zabd.scrub.repair": "false"})
+    with harness.zabd(tmp_path / "alone") as alone:
+        create(alone, "/same")
+    for number, member in ensemble.members.items():  # with the same zxids
+        shutil.copytree(alone.data_dir / "zabd", member.data_dir / "zabd")
+        with harness.zabd(tmp_path / "alone", dataDir=member.data_dir) as server:
+            create(server, "/odd" if number == 1 else "/even")
+    with ensemble:
+        eventually(lambda: len(list(archive.glob("*.base"))) == 3)
+    assert "the trees of server=1 and server=2 differ" in zabd("verify", archive, code=3).stdout

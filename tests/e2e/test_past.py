@@ -106,20 +106,27 @@ def test_undo_brings_back_all_but_ephemerals(server: WithAdmin, client: KazooCli
     assert client.create("/app/a/queue/item-", sequence=True) > items[-1]
 
 
-def test_a_write_while_undo_asks_leaves_everything_as_it_is(server: WithAdmin, client: KazooClient) -> None:
+@pytest.mark.parametrize("same_version", [False, True])
+def test_a_write_while_undo_asks_leaves_everything_as_it_is(server: WithAdmin, client: KazooClient,
+                                                            same_version: bool) -> None:
     client.set_acls("/app/a", NO_DELETE)
     then = hex(zxid_of(server))
     await_archived(server, server.directory / "archive")
     client.set_acls("/app/a", OPEN_ACL_UNSAFE)
     client.delete("/app/a/deep")
     client.set("/app", b"new")
+    client.create("/app/shown")
     keyboard, terminal = pty.openpty()
     command = [os.environ["ZABCTL_BINARY"], "--server", f"{server.address}/app", "undo", "/", "--to", then,
                "--archive", server.directory / "archive"]
     with subprocess.Popen(command, stdin=terminal, stderr=subprocess.PIPE, text=True) as undo, \
             open(keyboard, "wb", buffering=0) as keys, open(terminal):
         assert undo.stderr and any("Type yes" in line for line in undo.stderr)
-        client.set("/app", b"newer")
+        if same_version:
+            client.delete("/app/shown")
+            client.create("/app/shown", b"another one")
+        else:
+            client.set("/app", b"newer")
         before = contents(server)
         keys.write(b"yes\n")
         assert "nothing was changed" in undo.stderr.read()
@@ -134,6 +141,53 @@ def test_more_than_a_transaction_holds_needs_in_parts(server: WithAdmin, client:
     assert not client.exists("/app")
     zabctl(server, "undo", "/app/a", "--to", then, "--yes", "--in-parts")
     assert client.get("/app")[0] == b"old" and sorted(client.get_children("/app/a")) == ["1", "2", "deep"]
+
+
+def test_undo_takes_no_sequence_number_back(server: WithAdmin, client: KazooClient) -> None:
+    def take(count: int) -> int:
+        numbers = [client.create_async("/app/ids/", sequence=True) for _ in range(count)]
+        for deleted in [client.delete_async(number.get()) for number in numbers]:
+            deleted.get()
+        return int(numbers[-1].get()[-10:])
+
+    client.create("/app/ids")
+    take(5)
+    then = hex(zxid_of(server))
+    undo = ("undo", "/app", "--to", then, "--yes")
+    assert take(3) == 7
+    client.delete("/app/ids")
+    assert "advance  /app/ids  its counter by 8" in zabctl(server, *undo).stderr
+    assert take(1) == 8
+
+    for _ in range(3):
+        many = client.transaction()
+        for _ in range(5000):
+            many.create("/app/ids/x")
+            many.delete("/app/ids/x")
+        many.commit()
+    client.delete("/app/ids")
+    assert "--reset-counters" in zabctl(server, *undo, code=1).stderr
+    zabctl(server, *undo, "--in-parts")
+    assert take(1) == 15_009
+    client.delete("/app/ids")
+    assert "is set back by 15010" in zabctl(server, *undo, "--reset-counters").stderr
+    assert take(1) == 0
+
+
+def test_a_moment_is_shown_as_it_was_understood_or_refused(server: WithAdmin) -> None:
+    for moment in ("10", "2026-02-31T10:00"):
+        assert "is not a moment" in zabctl(server, "undo", "/app", "--to", moment, "--yes", code=2).stderr
+    said = zabctl(server, "at", "2099-01-02T15:00", "ls", "/", TZ="TST-2").stderr
+    assert "2099-01-02 15:00:00.000 TST (2099-01-02T13:00:00.000Z)" in said
+
+
+def test_the_page_brings_back_nothing_that_it_has_not_shown(server: WithAdmin, client: KazooClient) -> None:
+    then = hex(zxid_of(server))
+    client.set("/app", b"new")
+    seen = server.get(f"/api/v1/past/app?at={then}")[1]["zxid_end"]
+    client.delete("/app/a/deep")
+    answer = server.http("POST", "/api/v1/undo/app", body={"to": then, "unchanged_since": seen})
+    assert answer.status == 409 and "/app/a/deep" in answer.text and client.get("/app")[0] == b"new"
 
 
 def test_without_an_archive_the_log_serves_while_it_is_whole(tmp_path: pathlib.Path) -> None:

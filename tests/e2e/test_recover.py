@@ -51,7 +51,7 @@ def test_the_best_whole_directory_goes_to_all(tmp_path: pathlib.Path) -> None:
         create(ensemble[2], "/newer")
         ensemble.kill_all()
         flip(next(ensemble[3].data_dir.glob("zabd/log*/*1.log")), b"/older")
-        assert "restore a backup" in zabd("recover", "--members", ensemble[3].data_dir, code=2).stderr
+        assert "the log is damaged there" in zabd("recover", "--members", ensemble[3].data_dir, code=1).stdout
         shown = zabd("recover", "--yes", "--members", *(one.data_dir for one in ensemble.members.values())).stdout
         assert f"The best is {ensemble[2].data_dir}." in shown and "damaged" in shown
         assert shown.count("quarantine-1") == 3

@@ -5,6 +5,7 @@
 //           are reached), what is done to the log, then changes: a file, an offset, and what is written there.
 #include "base/assert.hpp"
 #include "storage/disk/crc32c.hpp"
+#include "storage/log/salvage.hpp"
 #include "storage/log/segments.hpp"
 #include "tests/fuzz/input.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
@@ -94,7 +95,21 @@ void put_checksums(Disk& disk) {
     }
 }
 
+/// Before the log is opened, which repairs it.
+void check_salvage(const Disk& disk, bool changed) {
+    const auto remains = LogRemains::read(*disk.options.files, disk.options.directory, disk.options.identity);
+    ZABD_ASSERT(remains.has_value());
+    std::vector<Entry> seen;
+    const auto replayed = remains->replay({}, [&](const RecordView& record) -> Result<void> {
+        seen.emplace_back(record.zxid, record.txn);
+        ZABD_ASSERT(std::ranges::find(disk.written, seen.back()) != disk.written.end());
+        return {};
+    });
+    ZABD_ASSERT(changed || (replayed && seen == disk.history && remains->end_is_there()));
+}
+
 void check(const Disk& disk, bool changed) {
+    check_salvage(disk, changed);
     std::vector<Entry> seen;
     const auto log = open_log(disk, seen);
     if (!log) {

@@ -46,17 +46,21 @@ class ReplayedServer final : public backup::Source {
 public:
     ReplayedServer(const History& history, Random& random) : history_(history), random_(random) {}
 
-    [[nodiscard]] Zxid applied() const { return applied_.zxid_seen(); }
-    [[nodiscard]] bool at_end() const { return !history_.behind(applied()); }
+    [[nodiscard]] Zxid zxid() const { return applied_.zxid_seen(); }
+    [[nodiscard]] bool at_end() const { return !history_.behind(zxid()); }
+    [[nodiscard]] Instant now() const { return Instant{Millis(time_ms_)}; }
 
-    Result<backup::Present> present() override {
+    std::int64_t clock_error_ms = 0;
+    Lineage lineage{.id = HistoryId{0x1111'1111'1111}};
+
+    Result<backup::Present> applied() override {
         const auto stride = history_.transactions() / 40 + 2;
-        time_ms_ += static_cast<std::int64_t>(random_.below(1000));
+        time_ms_ += static_cast<std::int64_t>(1 + random_.below(1000));
         advance(applied_, random_.below(stride), kZxidUnknown);
-        advance(checkpointed_, random_.below(stride), applied());
+        advance(checkpointed_, random_.below(stride), zxid());
         log_begin_ = std::max(log_begin_, std::min(kept_, checkpointed_.zxid_seen()));
-        return backup::Present{
-            {applied(), static_cast<std::int64_t>(applied_.state().state().tree.digest()), time_ms_}};
+        const auto digest = static_cast<std::int64_t>(applied_.state().state().tree.digest());
+        return backup::Present{.point = {zxid(), digest, time_ms_ + clock_error_ms}, .lineage = lineage};
     }
     Result<std::unique_ptr<storage::SnapshotSource>> checkpoint() override {
         return std::make_unique<WrittenCheckpoint>(checkpointed_.state());
@@ -105,20 +109,30 @@ struct ArchiveRun {
         : world({.seed = seed, .planted = {}}), random(seed), server(world.history(), random) {
         world.run();
         disk.coin = [this] { return random.coin(); };
-        options.deliver = [this](const backup::Name&) {
-            return faulty && random.per_mille(100) ? failure(ErrorKind::kIo, "the command failed") : Result<void>();
+        options.deliver = [this](const backup::Name& name) -> Result<void> {
+            if (faulty && random.per_mille(100)) return failure(ErrorKind::kIo, "the command failed");
+            delivered.insert(name);
+            return {};
         };
         options.on_gap = [](const std::string& why) { FAIL(why); };
+    }
+
+    /// A log, and some pieces of a base if one is due.
+    Result<void> step(backup::Archiver& archiver, std::uint64_t pieces = 1000) {
+        auto outcome = archiver.archive_log(server.now());
+        while (outcome && archiver.base_is_due() && pieces-- > 0)
+            outcome = archiver.continue_base(server.now(), backup::Archiver::Pace::kUsual);
+        return outcome;
     }
 
     void archive_with_faults() {
         std::optional<backup::Archiver> archiver;
         while (!server.at_end() || !archiver) {
-            if (!archiver) server.keep_log_after({}), archiver.emplace(disk, server, options);
+            if (!archiver) server.keep_log_after({}), archiver.emplace(disk, server, options, server.now());
             if (random.per_mille(300)) disk.cut_after(random.below(20));
             disk.capacity = random.per_mille(200) ? disk.used_bytes() + random.below(2000) : UINT64_MAX;
-            const auto before = server.applied();
-            if (archiver->step()) {
+            const auto before = server.zxid();
+            if (step(*archiver, random.below(20)) && archiver->position()) {
                 promised = before;
                 if (!first) first = archiver->position()->file.zxid;
             }
@@ -127,9 +141,10 @@ struct ArchiveRun {
         }
         faulty = false;
         disk.capacity = UINT64_MAX;
-        if (!archiver) archiver.emplace(disk, server, options);
-        REQUIRE(archiver->step());
-        promised = server.applied();
+        if (!archiver) archiver.emplace(disk, server, options, server.now());
+        REQUIRE(step(*archiver));
+        promised = server.zxid();
+        archiver.reset();
         cut_power();
     }
 
@@ -138,17 +153,29 @@ struct ArchiveRun {
         for (auto&& one : kept) one = random.coin();
         disk.crash(kept);
         if (!first) return;
-        const auto highest = backup::Catalog::open(disk, options.directory).value().zxid_highest();
+        const auto highest = catalog().files().rbegin()->first.zxid;
         REQUIRE(highest >= promised);
         check_restore(highest);
     }
 
-    void check_restore(Zxid zxid) {
+    [[nodiscard]] backup::Catalog catalog() { return backup::Catalog::open(disk, options.directory).value(); }
+
+    [[nodiscard]] std::vector<backup::Name> names_of(backup::Kind kind) {
+        std::vector<backup::Name> names;
+        for (const auto files = catalog(); const auto& [name, path] : files.files())
+            if (name.kind == kind) names.push_back(name);
+        return names;
+    }
+
+    void check_restore(Zxid zxid, std::optional<HistoryId> history = {}) {
         CAPTURE(zxid.value);
-        const auto loaded = backup::load(backup::Catalog::open(disk, options.directory).value(), {.zxid = zxid});
-        if (!loaded) FAIL(loaded.error().where);
-        CHECK(loaded->state->zxid() == zxid);
-        check_state(*loaded->state, world.history().model_at(zxid));
+        const auto files = catalog();
+        const auto line = backup::Line::choose(files, history, {});
+        backup::Replay replay({});
+        if (const auto read = line ? replay.read_to(*line, zxid) : std::unexpected(line.error()); !read)
+            FAIL(read.error().where);
+        CHECK(replay.state().zxid() == zxid);
+        check_state(replay.state(), world.history().model_at(zxid));
     }
 
     World world;
@@ -157,11 +184,11 @@ struct ArchiveRun {
     Disk disk;
     backup::ArchiverOptions options{.directory = "/archive",
                                     .position_file = "/data/position",
-                                    .base_interval = Millis(4000),
-                                    .keep_time = std::chrono::days(1)};
+                                    .bases = {.base_interval = Millis(4000), .keep_time = std::chrono::days(1)}};
     bool faulty = true;
     std::optional<Zxid> first;  // from here on the archive must have every state
     Zxid promised;
+    std::set<backup::Name> delivered;
 };
 
 constexpr std::uint64_t kArchiveSeeds = ZABD_SIM_SLOW ? 2 : 20;
@@ -183,19 +210,86 @@ TEST_CASE("old files go only when both their age and their number allow it", "[b
     const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds / 2 + 1));
     CAPTURE(seed);
     ArchiveRun run(seed);
-    run.options.keep_bases = seed % 2 == 0 ? 3 : 1;
-    run.options.keep_time = Millis(seed % 2 == 0 ? 0 : 9000);
+    run.options.bases.keep_bases = seed % 2 == 0 ? 3 : 1;
+    run.options.bases.keep_time = Millis(seed % 2 == 0 ? 0 : 9000);
     run.archive_with_faults();
-    backup::Archiver archiver(run.disk, run.server, run.options);
-    for (int step = 0; step < 60; ++step) REQUIRE(archiver.step());
+    backup::Archiver archiver(run.disk, run.server, run.options, run.server.now());
+    for (int step = 0; step < 60; ++step) REQUIRE(run.step(archiver));
 
     const auto report = backup::verify(run.disk, {"/archive"}).value();
     CHECK(report.problems == std::vector<std::string>{});
     REQUIRE(report.spans.size() == 1);
     const auto& span = report.spans.front();
-    CHECK(span.bases >= run.options.keep_bases);
+    CHECK(span.bases >= run.options.bases.keep_bases);
     CHECK(span.bases <= 4);
-    CHECK(Millis(span.last.time_ms - span.first.time_ms) >= run.options.keep_time);
+    CHECK(Millis(span.last.time_ms - span.first.time_ms) >= run.options.bases.keep_time);
+}
+
+TEST_CASE("a clock that jumps takes no file that is still to be kept", "[backup]") {
+    const auto seed = GENERATE(range<std::uint64_t>(1, kArchiveSeeds / 4 + 2));
+    CAPTURE(seed);
+    ArchiveRun run(seed);
+    run.faulty = false;
+    std::optional<backup::Archiver> archiver;
+    for (int step = 0; step < 100; ++step) {
+        constexpr std::int64_t kEightDaysMs = 8 * 86'400'000;
+        if (step % 30 == 0) archiver.emplace(run.disk, run.server, run.options, run.server.now());
+        if (run.random.per_mille(200))
+            run.server.clock_error_ms = (static_cast<std::int64_t>(run.random.below(3)) - 1) * kEightDaysMs;
+        REQUIRE(run.step(*archiver));
+    }
+    CHECK(run.catalog().files().size() == run.delivered.size());
+    CHECK(backup::verify(run.disk, {"/archive"}).value().problems == std::vector<std::string>{});
+    run.check_restore(run.server.zxid());
+}
+
+TEST_CASE("logs are archived while a base is being written", "[backup]") {
+    ArchiveRun run(1);
+    run.faulty = false;
+    backup::Archiver archiver(run.disk, run.server, run.options, run.server.now());
+    REQUIRE(run.step(archiver));
+    while (!archiver.base_is_due()) REQUIRE(run.step(archiver, 0));
+    REQUIRE(run.step(archiver, 1));
+    const auto before = archiver.position()->file.zxid;
+    for (int step = 0; step < 5; ++step) REQUIRE(run.step(archiver, 0));
+    CHECK(archiver.position()->file.zxid > before);
+    CHECK(run.names_of(backup::Kind::kBase).size() == 1);
+    REQUIRE(run.step(archiver));
+    CHECK(run.names_of(backup::Kind::kBase).size() == 2);
+    run.check_restore(archiver.position()->file.zxid);
+}
+
+TEST_CASE("a damaged base is passed over, and retention keeps the one before it", "[backup]") {
+    ArchiveRun run(1);
+    run.archive_with_faults();
+    const auto bases = run.names_of(backup::Kind::kBase);
+    REQUIRE(bases.size() > 2);
+    const auto newest = run.options.directory / bases.back().text();
+    run.disk.put(newest, run.disk.content(newest) + "rot");
+    run.check_restore(run.server.zxid());
+
+    backup::Retention retention({.base_interval = Millis(4000), .keep_time = {}}, {});
+    REQUIRE(retention.apply(run.disk, run.options.directory, run.server.applied().value(), {}, {}));
+    CHECK(run.names_of(backup::Kind::kBase) == std::vector(bases.end() - 2, bases.end()));
+    run.check_restore(run.server.zxid());
+}
+
+TEST_CASE("files without an id belong to the history that continues them, and to no other", "[backup]") {
+    ArchiveRun run(1);
+    run.faulty = false;
+    const auto named = std::exchange(run.server.lineage, {});
+    const bool continues = GENERATE(true, false);
+    std::optional<backup::Archiver> archiver(std::in_place, run.disk, run.server, run.options, run.server.now());
+    for (int step = 0; step < 5; ++step) REQUIRE(run.step(*archiver));
+    const auto unnamed = archiver->position()->file.zxid;
+    run.server.lineage = named;
+    if (!continues) run.options.position_file = "/data/another";
+    archiver.emplace(run.disk, run.server, run.options, run.server.now());
+    for (int step = 0; step < 5; ++step) REQUIRE(run.step(*archiver));
+    const auto catalog = run.catalog();
+    CHECK(catalog.histories().size() == (continues ? 1 : 2));
+    CHECK(backup::Line::choose(catalog, {}, {}).has_value() == continues);
+    run.check_restore(unnamed, continues ? named.id : catalog.histories().front().lineage.id);
 }
 
 TEST_CASE("a changed bit or a missing end is noticed anywhere in a file", "[backup]") {

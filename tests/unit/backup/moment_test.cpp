@@ -33,11 +33,22 @@ TEST_CASE("a target is a zxid, an age, or a time with milliseconds", "[backup]")
         {"0x", ""},
         {"0x1g", ""},
         {"10w", ""},
+        {"10", ""},
+        {"1700000000", ""},
+        {"2026-02-31T10:00Z", ""},
+        {"2026-11-23T15:00:61Z", ""},
+        {"1969-12-31T23:00Z", ""},
         {"", ""},
     }));
     CAPTURE(text);
     const auto target = parse_target(text, WallTime{86'400'000});
     CHECK((target ? target->text() : "") == expected);
+}
+
+TEST_CASE("a target is shown with its zone", "[backup]") {
+    const TimeZone zone;
+    CHECK(parse_target("2026-11-23T15:00", {})->text_with_zone() ==
+          "2026-11-23 15:00:00.000 TST (2026-11-23T13:00:00.000Z)");
 }
 
 TEST_CASE("a time of day is the last one, a date is exact", "[admin][moment]") {

@@ -280,8 +280,7 @@ TEST_CASE("S-22: a flipped bit in a record is told by its checksum", "[storage][
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
     CHECK_THAT(loaded.error.where, ContainsSubstring(file.string()) && ContainsSubstring("at byte ") &&
-                                       ContainsSubstring("id 2 fails its checksum") &&
-                                       ContainsSubstring("restore a backup"));
+                                       ContainsSubstring("fails its checksum"));
 }
 
 TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[storage][checkpoint]") {
@@ -337,8 +336,7 @@ TEST_CASE("S-11 S-22: a page that rots is refused or means nothing, and is never
             ::_exit(!loaded.checkpoint ? 1 : loaded.model == models[loaded.summary.zxid] ? 0 : 2);
         });
         CAPTURE(round, kind, page, ending.exit_code, ending.signal, ending.said);
-        if (ending.signal == SIGABRT) CHECK_THAT(ending.said, ContainsSubstring("checkpoint"));
-        CHECK((ending.signal == SIGABRT || ending.exit_code == 0 || ending.exit_code == 1));
+        CHECK((ending.exit_code == 0 || ending.exit_code == 1));
         refused += ending.exit_code != 0;
     }
     CHECK(refused > 20);
@@ -444,7 +442,7 @@ TEST_CASE("S-22: a checkpoint without its head, or with another's, is refused", 
     SECTION("another file") { write_file(head, "something else"); }
     const auto loaded = load(options);
     CHECK(loaded.error.code == ErrorKind::kDamaged);
-    CHECK_THAT(loaded.error.where, ContainsSubstring("its file head") && ContainsSubstring("restore a backup"));
+    CHECK_THAT(loaded.error.where, ContainsSubstring("its file head"));
 }
 
 TEST_CASE("S-22: what LMDB's first pages say does not count", "[storage][checkpoint]") {

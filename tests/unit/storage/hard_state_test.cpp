@@ -31,6 +31,7 @@ StoredHardState state_of(Epoch epoch) {
     state.fuzzy_until = Zxid::of(epoch, 11);
     state.mixed_from = Zxid::of(epoch, 12);
     state.mixed_until = Zxid::of(epoch, 13);
+    state.lineage = {HistoryId{epoch + 14}, HistoryId{15}, Zxid::of(epoch, 16), Zxid::of(epoch, 17)};
     return state;
 }
 
@@ -50,7 +51,7 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
     REQUIRE(back);
     CHECK(back->write == slot.write);
     CHECK(back->state == slot.state);
-    for (std::size_t at = 0; at < 100; ++at) {
+    for (std::size_t at = 0; at < 136; ++at) {
         auto changed = bytes;
         changed[at] ^= 1;
         CAPTURE(at);
@@ -97,25 +98,44 @@ TEST_CASE("Z-16: a power cut at any call of the disk leaves the old state or the
     }
 }
 
-TEST_CASE("Z-16: with one slot damaged the other counts, with both it is an error", "[storage][hard_state]") {
+TEST_CASE("Z-16: damage to one slot loses nothing, and to both is an error", "[storage][hard_state]") {
+    const auto damaged = GENERATE(std::uint64_t{0}, kHardStateSlotBytes);
+    const auto at = GENERATE(30, 110);
     MemoryFileSystem files;
     {
         const auto file = open_file(files);
         REQUIRE(file->save(state_of(1)));
         REQUIRE(file->save(state_of(2)));
     }
-    auto content = files.content(kPath);
-    REQUIRE(content.size() == kHardStateSlots * kHardStateSlotBytes);
-    const bool first = decode_slot(content)->state == state_of(2);
-    content[first ? 30 : kHardStateSlotBytes + 30] ^= 1;
-    files.put(kPath, content);
-    CHECK(open_file(files)->current() == state_of(1));
-    content[first ? kHardStateSlotBytes + 30 : 30] ^= 1;
-    files.put(kPath, content);
+    const auto flip = [&](std::uint64_t slot) {
+        auto content = files.content(kPath);
+        content.at(slot + at) ^= 1;
+        files.put(kPath, content);
+    };
+    flip(damaged);
+    CHECK(open_file(files)->current() == state_of(2));
+    REQUIRE(open_file(files)->ensure_copy());
+    flip(kHardStateSlotBytes - damaged);
+    CHECK(open_file(files)->current() == state_of(2));
+    flip(damaged);
     const auto opened = HardStateFile::open(files, kPath, state_of(0));
     REQUIRE_FALSE(opened);
     CHECK(opened.error().code == ErrorKind::kDamaged);
-    CHECK_THAT(opened.error().where, ContainsSubstring(kPath.string()) && ContainsSubstring("Restore"));
+    CHECK_THAT(opened.error().where, ContainsSubstring(kPath.string()));
+}
+
+TEST_CASE("Z-16: an invalid slot of 0.2.0 may have been the newer one, so the other is not trusted",
+          "[storage][hard_state]") {
+    auto older = state_of(1), newer = state_of(2);
+    older.lineage = newer.lineage = {};
+    auto content = encode_slot({.write = 4, .state = newer, .copied = false}) +
+                   encode_slot({.write = 3, .state = older, .copied = false});
+    MemoryFileSystem files;
+    files.put(kPath, content);
+    CHECK(open_file(files)->current() == newer);
+    content[30] ^= 1;
+    files.put(kPath, content);
+    CHECK(HardStateFile::open(files, kPath, std::nullopt).error().code == ErrorKind::kDamaged);
 }
 
 TEST_CASE("Z-15: a hard state that should be there is not made anew", "[storage][hard_state]") {

@@ -105,7 +105,9 @@ TEST_CASE("the example of docs/storage.md is what is written", "[storage][log]")
         "9e0a09a0"
         "00000000"
         "1122334455667788"
-        "0000000000000001";
+        "0000000000000001"
+        "0000000000100000"
+        "6766f6db";
     const std::string batch =
         "7a626174"
         "838270a3"
@@ -127,7 +129,8 @@ TEST_CASE("the example of docs/storage.md is what is written", "[storage][log]")
         "7365636f6e64";
     SegmentBuilder segment;
     segment.add({Zxid::of(0, 1), {"first", "second"}});
-    CHECK(in_hex(segment.content_.substr(0, header.size() / 2)) == header);
+    const auto first_block = encode_segment_header({.id = {kScannedIdentity, 1}, .bytes = 1 << 20});
+    CHECK(in_hex(first_block.substr(0, header.size() / 2)) == header);
     CHECK(in_hex(segment.content_.substr(kBlockBytes, batch.size() / 2)) == batch);
 }
 

@@ -1,0 +1,153 @@
+#include "backup/line.hpp"
+
+#include "base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+#include <set>
+
+namespace zabd::backup {
+namespace {
+
+/// The parent has nothing that the child lacks, and was silent from the child's first file on.
+bool replaces(const HistoryFiles& child, const HistoryFiles& parent) {
+    return parent.names.back().zxid <= child.lineage.branched_at &&
+           std::ranges::max(parent.names, {}, &Name::time_ms).time_ms < child.names.front().time_ms;
+}
+
+std::vector<const HistoryFiles*> latest_histories(const Catalog& catalog) {
+    std::vector<const HistoryFiles*> latest;
+    for (const auto& history : catalog.histories()) {
+        latest.push_back(&history);
+        if (const auto* parent = catalog.parent_of(history); parent != nullptr && replaces(history, *parent))
+            std::erase(latest, parent);
+    }
+    return latest;
+}
+
+std::string name_text(const Name& name) { return moment_text(name.zxid, name.time_ms); }
+
+std::unexpected<Error> question(const Catalog& catalog, std::string_view why) {
+    auto text = fmt::format("{}: {}. Choose one with --history:", catalog.place().string(), why);
+    for (const auto& history : catalog.histories())
+        text += fmt::format("\n    {} from {} to {}", history.text(), name_text(history.names.front()),
+                            name_text(history.names.back()));
+    return failure(ErrorKind::kBadConfig, text);
+}
+
+}  // namespace
+
+Line::Line(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
+    auto end = kZxidUnknown;
+    for (const auto* one = &history; one != nullptr; one = catalog.parent_of(*one)) {
+        histories_.push_back(one);
+        std::set<std::int32_t> beyond;  // members
+        for (const auto& name : one->names) {
+            if (name.zxid <= end) names_.push_back(name);
+            if (name.kind == Kind::kLog && (name.zxid <= end || beyond.insert(name.server).second))
+                logs_[name.server].push_back(name);
+        }
+        end = std::min(end, one->lineage.branched_at);
+    }
+    std::ranges::sort(names_);
+    for (auto& logs : logs_ | std::views::values) std::ranges::sort(logs);
+}
+
+Result<Line> Line::choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target) {
+    if (wanted) {
+        if (const auto* history = catalog.find(*wanted)) return Line(catalog, *history);
+        return question(catalog, "has no file of history=" + history_text(*wanted));
+    }
+    const auto latest = latest_histories(catalog);
+    if (latest.size() == 1) return Line(catalog, *latest.front());
+    std::set<const HistoryFiles*> having;
+    for (const auto* history : latest)
+        if (target.zxid) having.insert(Line(catalog, *history).history_of(*target.zxid));
+    having.erase(nullptr);
+    if (having.size() == 1) return Line(catalog, **having.begin());
+    return question(catalog, "has several histories");
+}
+
+const HistoryFiles* Line::history_of(Zxid zxid) const {
+    auto end = names_.back().zxid;
+    for (const auto* history : histories_) {
+        if (zxid > end) break;
+        if (zxid >= history->names.front().zxid) return history;
+        end = history->lineage.branched_at;
+    }
+    return nullptr;
+}
+
+std::int64_t Line::last_time_at(Zxid zxid) const {
+    const auto found = std::ranges::equal_range(names_, zxid, {}, &Name::zxid);
+    return found.empty() ? 0 : found.back().time_ms;
+}
+
+/// The first zxid from this one on after which the line leaves a history; the highest possible one if it does not.
+Zxid Line::branch_from(Zxid zxid) const {
+    auto branch = kZxidUnknown;
+    for (const auto* history : histories_)
+        if (zxid < history->lineage.first) branch = std::min(branch, history->lineage.branched_at);
+    return branch;
+}
+
+/// Two of each member, because after a crash the second may begin before the first one's end.
+std::vector<Name> Line::logs_after(Zxid zxid, std::int32_t server_first) const {
+    std::vector<Name> found;
+    for (const auto& [server, logs] : logs_) {
+        const auto first = std::ranges::upper_bound(logs, zxid, {}, &Name::zxid);
+        found.insert(server == server_first ? found.begin() : found.end(), first,
+                     std::ranges::next(first, 2, logs.end()));
+    }
+    return found;
+}
+
+Result<void> Line::follow(const Reader& reader) const {
+    for (std::int32_t server = 0; !reader.done();) {
+        const auto at = reader.zxid(), branch = branch_from(at);
+        if (at >= branch) break;
+        Result<void> outcome;
+        for (const auto& log : logs_after(at, server)) {
+            const auto opened = catalog_->reader(log);
+            if (opened && opened->header().from.zxid > at) continue;
+            outcome = opened ? reader.read(log, branch) : std::unexpected(opened.error());
+            // What was read before the damage has passed its checksums. But at its end a file has led to a wrong tree.
+            const auto kind = outcome ? ErrorKind::kIo : outcome.error().code;
+            const bool passable = kind == ErrorKind::kIo || kind == ErrorKind::kDamaged;
+            if (!outcome && (!passable || reader.zxid() == log.zxid)) return outcome;
+            server = log.server;
+            if (reader.zxid() != at || reader.done()) break;
+        }
+        if (reader.zxid() == at && !reader.done()) return outcome;
+    }
+    return {};
+}
+
+Error Line::why_not_reached(Zxid reached, Zxid target) const {
+    const auto next = std::ranges::upper_bound(names_, reached, {}, &Name::zxid);
+    if (next == names_.end() || next->kind == Kind::kBase || history_of(target) == nullptr)
+        return not_covered({.zxid = target});
+    return {ErrorKind::kDamaged,
+            fmt::format("{}: the file before it is missing. The last state that can be had is zxid={}",
+                        catalog_->files().at(*next).string(), hex(reached))};
+}
+
+Error Line::not_covered(const Target& target) const {
+    std::optional<Name> earlier, later;
+    for (const auto& name : names_) {
+        if (target.zxid ? name.zxid <= *target.zxid : name.time_ms <= target.time_ms) {
+            earlier = name;
+        } else if (!later && name.kind == Kind::kBase) {
+            later = name;
+        }
+    }
+    auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place().string(),
+                            target.text(), history_text(histories_.front()->lineage.id));
+    if (earlier) text += ". The last one before it is " + name_text(*earlier);
+    if (later) text += ". The first one after it is " + name_text(*later);
+    return {ErrorKind::kBadConfig, text};
+}
+
+}  // namespace zabd::backup

@@ -1,0 +1,180 @@
+#include "backup/time_search.hpp"
+
+#include "backup/crossings.hpp"
+#include "base/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <ranges>
+
+namespace zabd::backup {
+namespace {
+
+constexpr std::int64_t kClocksApartMs = 60'000;  // more than this between a leader and the members is a doubt
+
+/// Up to where the names leave it open whether the time comes again: the file of each member that follows its last one
+/// up to that time, or a step back of its clock.
+Zxid end_of_doubt(const Line& line, std::int64_t time_ms) {
+    Zxid end;
+    std::map<std::int32_t, std::int64_t> last_ms;  // of each member
+    for (const auto& name : line.names()) {
+        const auto before_ms =
+            std::exchange(last_ms.try_emplace(name.server, name.time_ms).first->second, name.time_ms);
+        if (before_ms <= time_ms || name.time_ms <= time_ms || name.time_ms + Crossings::kSkewMs <= before_ms)
+            end = name.zxid;
+    }
+    return end;
+}
+
+/// Whether all members that can tell had a later zxid long before the time, or did not have this one long after it.
+bool names_contradict(const Line& line, Zxid zxid, std::int64_t time_ms) {
+    struct Times {
+        std::optional<std::int64_t> without, with,
+            beyond;  // of its last file before the zxid, its first with, its first after
+    };
+    std::map<std::int32_t, Times> members;
+    for (const auto& name : line.names()) {
+        auto& times = members[name.server];
+        if (name.zxid < zxid) times.without = name.time_ms;
+        if (name.zxid >= zxid && !times.with) times.with = name.time_ms;
+        if (name.zxid > zxid && !times.beyond) times.beyond = name.time_ms;
+    }
+    std::erase_if(members, [](const auto& member) { return !member.second.with; });
+    const auto contradicts = [time_ms](const Times& times) {
+        return (times.beyond && *times.beyond < time_ms - kClocksApartMs) ||
+               std::min(times.without, times.with) > time_ms + kClocksApartMs;
+    };
+    return !members.empty() && std::ranges::all_of(members | std::views::values, contradicts);
+}
+
+class TimeSearch {
+public:
+    TimeSearch(std::int64_t time_ms, const Line* line, Source* server)
+        : time_ms_(time_ms), line_(line), server_(server) {}
+
+    Result<Zxid> run() {
+        if (server_ != nullptr) {
+            auto present = server_->present();
+            if (!present) return std::unexpected(present.error());
+            present_ = std::move(*present);
+        }
+        const auto found = line_ != nullptr ? search_line() : read_from(std::nullopt);
+        if (!found) return std::unexpected(found.error());
+        if (found->size() > 1) return doubt("a clock was set back, so it may be", *found);
+        if (!found->front()) return std::unexpected(line_->not_covered({.time_ms = time_ms_}));
+        if (line_ == nullptr || !names_contradict(*line_, *found->front(), time_ms_)) return *found->front();
+        std::optional<Zxid> by_names;
+        for (const auto& name : line_->names())
+            if (name.time_ms <= time_ms_) by_names = name.zxid;
+        return doubt("the clocks of the leader and of the archiving members differed, so it may be",
+                     {found->front(), by_names});
+    }
+
+private:
+    using Candidates = std::vector<std::optional<Zxid>>;
+
+    /// Begins before the first file with a later time, and earlier until it has read a transaction that is not later.
+    Result<Candidates> search_line() {
+        const auto& names = line_->names();
+        const bool clock_was_ahead = present_ && present_->point.time_ms + Crossings::kSkewMs <= names.back().time_ms;
+        end_ = clock_was_ahead ? kZxidUnknown : end_of_doubt(*line_, time_ms_);
+        auto first = std::ranges::find_if(names, [this](const Name& name) { return name.time_ms > time_ms_; });
+        for (std::ptrdiff_t back = 1;; back *= 2) {
+            first = std::ranges::prev(first, back, names.begin());
+            auto found = read_from(*first);
+            if (!found || first->zxid == names.front().zxid || found->front() != first->zxid) return found;
+        }
+    }
+
+    Result<Candidates> read_from(const std::optional<Name>& first) {
+        crossings_ = Crossings(time_ms_);
+        add_state(first.value_or(Name{}));
+        if (line_ != nullptr) read_archive();
+        if (done()) return crossings_.candidates();
+        if (present_ && at_ >= present_->log_begin) {
+            const auto visit = [this](const Transaction& transaction) { return add(transaction.header), true; };
+            if (auto read = read_server_log(*server_, at_, present_->point.zxid, visit); !read)
+                return std::unexpected(read.error());
+            crossings_.add_silence(present_->point.time_ms);
+        } else {
+            if (line_ != nullptr) crossings_.add_silence(line_->last_time_at(at_));
+            if (present_ && !crossings_.passed()) return log_begins_later(present_->log_begin);
+        }
+        return crossings_.candidates();
+    }
+
+    void read_archive() {
+        const auto& names = line_->names();
+        const Line::Reader reader{.zxid = [this] { return at_; },
+                                  .done = [this] { return done(); },
+                                  .read = [this](const Name& log, Zxid up_to) { return read_log(log, up_to); }};
+        for (;;) {
+            (void)line_->follow(reader);  // damage is a gap here, and an error for whoever needs the file
+            const auto next = std::ranges::upper_bound(names, at_, {}, &Name::zxid);
+            if (done() || next == names.end()) return;
+            crossings_.add_silence(line_->last_time_at(at_));
+            add_state(*next);
+        }
+    }
+
+    Result<void> read_log(const Name& log, Zxid up_to) {
+        auto reader = line_->catalog().reader(log);
+        if (!reader) return std::unexpected(reader.error());
+        return reader->read({.on_transaction = [&](const Transaction& transaction) -> Result<void> {
+            if (transaction.header.zxid > at_ && transaction.header.zxid <= up_to) add(transaction.header);
+            return {};
+        }});
+    }
+
+    void add_state(const Name& name) { crossings_.add_state(at_ = name.zxid, name.time_ms); }
+    void add(const wire::TxnHeader& header) { crossings_.add_transaction(at_ = header.zxid, header.time_ms); }
+    [[nodiscard]] bool done() const { return at_ >= end_ && crossings_.passed(); }
+
+    [[nodiscard]] std::unexpected<Error> doubt(std::string_view why, const Candidates& candidates) const {
+        constexpr std::size_t kNamedMax = 10;
+        std::string list;
+        for (const auto& zxid : candidates | std::views::take(kNamedMax))
+            list += (list.empty() ? "" : " or ") + (zxid ? hex(*zxid) : "a state that the archive lacks");
+        return failure(ErrorKind::kBadConfig, fmt::format("{} is not certain: {} {}. Give a zxid instead of the time",
+                                                          time_text(time_ms_), why, list));
+    }
+
+    const std::int64_t time_ms_;
+    const Line* line_;
+    Source* server_;
+    std::optional<Present> present_;
+    Zxid end_ = kZxidUnknown;  // the search goes at least up to here
+    Crossings crossings_{time_ms_};
+    Zxid at_;
+};
+
+}  // namespace
+
+Result<Zxid> zxid_at(std::int64_t time_ms, const Line* line, Source* server) {
+    return TimeSearch(time_ms, line, server).run();
+}
+
+Result<void> read_server_log(Source& server, Zxid after, Zxid end,
+                             const std::function<Result<bool>(const Transaction&)>& visit) {
+    while (after < end) {
+        const auto records = server.read_log(after);
+        if (!records) return std::unexpected(records.error());
+        for (const auto& record : *records) {
+            if (record.zxid > end) return {};
+            const auto goes_on = visit(Transaction::of(record.txn.view()).value());
+            if (!goes_on) return std::unexpected(goes_on.error());
+            if (!*goes_on) return {};
+            after = record.zxid;
+        }
+    }
+    return {};
+}
+
+std::unexpected<Error> log_begins_later(Zxid log_begin) {
+    return failure(ErrorKind::kBadConfig,
+                   "this server's log begins after " + hex(log_begin) +
+                       ", and no archive leads there. To keep the past, set zabd.archive.directory");
+}
+
+}  // namespace zabd::backup

@@ -1,0 +1,57 @@
+#include "storage/checkpoint/lmdb_guard.hpp"
+
+#include "base/assert.hpp"
+
+#include <signal.h>
+
+#include <array>
+#include <mutex>
+#include <string>
+#include <utility>
+
+namespace zabd::storage {
+namespace {
+
+constexpr std::array kCrashSignals{SIGSEGV, SIGBUS, SIGFPE};
+std::array<struct sigaction, NSIG> former_handlers;
+
+void land_if_guarded() {
+    if (auto* const landing = std::exchange(guard_landing(), nullptr)) siglongjmp(*landing, 1);
+}
+
+void on_crash(int signal, siginfo_t* info, void*) {
+    const bool sent = info->si_code <= 0;
+    if (!sent) land_if_guarded();
+    ::sigaction(signal, &former_handlers[signal], nullptr);
+    if (sent) (void)::raise(signal);  // else the instruction fails again
+}
+
+void on_assertion(MDB_env*, const char* what) {
+    land_if_guarded();
+    fatal("checkpoint: LMDB assertion failed: " + std::string(what));
+}
+
+}  // namespace
+
+sigjmp_buf*& guard_landing() {
+    thread_local sigjmp_buf* landing = nullptr;
+    return landing;
+}
+
+void guard_environment(MDB_env* env) {
+    (void)mdb_env_set_assert(env, on_assertion);
+    static std::mutex mutex;
+    const std::lock_guard lock(mutex);
+    for (const int signal : kCrashSignals) {
+        struct sigaction action{};
+        ::sigaction(signal, nullptr, &action);
+        if (action.sa_sigaction == on_crash) continue;
+        former_handlers[signal] = std::exchange(action, {});
+        action.sa_sigaction = on_crash;
+        action.sa_flags =
+            SA_SIGINFO | SA_NODEFER;  // the jump does not restore the mask, which would cost a system call
+        ::sigaction(signal, &action, nullptr);
+    }
+}
+
+}  // namespace zabd::storage

@@ -1,0 +1,32 @@
+// Turns damage that would crash LMDB into an error. LMDB trusts its pages: a damaged one may make it fail an assertion
+// or read any address, and a block that the disk cannot read raises SIGBUS in the map.
+//
+// How       Both jump back to guarded(). So the call must hold no lock and no object with a destructor, and the cursor
+//           or write transaction that it used may only be closed afterwards.
+// Signals   The handlers belong to the whole process. Outside guarded() they pass a signal on to the former ones.
+// Limit     A write on a damaged page that does not crash may still do harm.
+#pragma once
+
+#include <lmdb.h>
+#include <setjmp.h>
+
+namespace zabd::storage {
+
+/// Before the first guarded() call on this environment.
+void guard_environment(MDB_env* env);
+
+/// Where this thread goes on after a crash; nullptr outside guarded().
+sigjmp_buf*& guard_landing();
+
+/// Returns the code of `call()`, or MDB_CORRUPTED if it crashed.
+template <class Call>
+[[gnu::noinline]] int guarded(const Call& call) {
+    sigjmp_buf landing;
+    if (sigsetjmp(landing, 0) != 0) return MDB_CORRUPTED;
+    guard_landing() = &landing;
+    const int code = call();
+    guard_landing() = nullptr;
+    return code;
+}
+
+}  // namespace zabd::storage

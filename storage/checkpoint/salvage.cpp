@@ -1,0 +1,193 @@
+#include "storage/checkpoint/salvage.hpp"
+
+#include "storage/checkpoint/lmdb_head.hpp"
+#include "storage/checkpoint/lmdb_scan.hpp"
+#include "storage/disk/file.hpp"
+
+#include <cerrno>
+#include <cstdlib>
+#include <limits>
+
+namespace zabd::storage {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+/// A scan that goes on after records and pages that it cannot read.
+class LenientScan {
+public:
+    LenientScan(LmdbEnvironment& environment, Database database)
+        : environment_(environment), database_(database), scan_(environment, nullptr, database) {}
+
+    /// False at the end.
+    bool next() {
+        const auto moved = transaction_ ? scan_.next() : seek(scan_, 0, transaction_);
+        skipped_ = !moved;
+        there_ = moved ? *moved : skip_damage();
+        return there_;
+    }
+
+    [[nodiscard]] bool there() const { return there_; }
+    /// Records may be missing between the former one and this one, or the end.
+    [[nodiscard]] bool skipped() const { return skipped_; }
+    [[nodiscard]] const LmdbScan& record() const { return scan_; }
+
+private:
+    /// In a new transaction, which `transaction` then holds.
+    Result<bool> seek(LmdbScan& scan, std::uint64_t id, LmdbTransaction& transaction) const {
+        auto begun = environment_.begin(LmdbEnvironment::Access::kRead);
+        if (!begun) return std::unexpected(begun.error());
+        std::swap(transaction, *begun);
+        return scan.seek(id, transaction.get());
+    }
+
+    /// Whether the first record from `id` on is whole, or there is none.
+    [[nodiscard]] bool is_readable(std::uint64_t id) const {
+        LmdbTransaction transaction;
+        LmdbScan probe(environment_, nullptr, database_);
+        const auto found = seek(probe, id, transaction);
+        return found && (!*found || probe.id() >= id);
+    }
+
+    /// Ids may be far apart, so it doubles the distance until it is past the damage, and then halves it.
+    bool skip_damage() {
+        std::uint64_t bad = scan_.id(), good = bad;
+        for (std::uint64_t step = 1;; step *= 2, bad = good) {
+            if (step == 0 || std::numeric_limits<std::uint64_t>::max() - bad < step) return false;
+            good = bad + step;
+            if (is_readable(good)) break;
+        }
+        while (good - bad > 1) {
+            const auto middle = bad + (good - bad) / 2;
+            (is_readable(middle) ? good : bad) = middle;
+        }
+        return seek(scan_, good, transaction_).value_or(false);
+    }
+
+    LmdbEnvironment& environment_;
+    Database database_;
+    LmdbTransaction transaction_;
+    LmdbScan scan_;
+    bool there_ = false;
+    bool skipped_ = false;
+};
+
+class CheckpointSalvage {
+public:
+    CheckpointSalvage(LmdbEnvironment& environment, const CheckpointVisitor& visitor)
+        : environment_(environment), visitor_(visitor) {}
+
+    Result<CheckpointRemains> run() {
+        const auto transaction = environment_.begin(LmdbEnvironment::Access::kRead);
+        if (!transaction) return std::unexpected(transaction.error());
+        const auto meta = read_meta(environment_, transaction->get());
+        if (!meta) return std::unexpected(meta.error());
+        if (!*meta) {
+            if (!scan_of(Database::kNodes).next()) return remains_;
+            return std::unexpected(checkpoint_damage(environment_.directory(), "its state record is missing"));
+        }
+        remains_.meta = *meta;
+        for (const auto read :
+             {&CheckpointSalvage::read_sessions, &CheckpointSalvage::read_acls, &CheckpointSalvage::read_nodes}) {
+            if (auto visited = (this->*read)(**meta); !visited) return std::unexpected(visited.error());
+        }
+        remains_.whole = remains_.whole && content_sum_ == (*meta)->content_sum;
+        return remains_;
+    }
+
+private:
+    [[nodiscard]] LenientScan scan_of(Database database) const { return {environment_, database}; }
+
+    /// Returns whether the scan has found all records.
+    bool count(const LenientScan& scan, std::uint64_t expected) {
+        content_sum_ += scan.record().content_sum();
+        const bool all = scan.record().count() == expected;
+        remains_.whole = remains_.whole && all;
+        return all;
+    }
+
+    Result<void> read_sessions(const CheckpointMeta& meta) {
+        auto scan = scan_of(Database::kSessions);
+        while (scan.next()) {
+            const SessionImage session{static_cast<SessionId>(scan.record().id()), scan.record().read(decode_timeout)};
+            if (auto visited = visitor_.on_session(session); !visited) return visited;
+        }
+        count(scan, meta.session_count);
+        return {};
+    }
+
+    Result<void> read_acls(const CheckpointMeta& meta) {
+        auto scan = scan_of(Database::kAcls);
+        while (scan.next()) {
+            const AclImage acl{static_cast<AclId>(scan.record().id()),
+                               scan.record().read([](auto list) { return std::string(list); })};
+            if (auto visited = visitor_.on_acl(acl); !visited) return visited;
+        }
+        count(scan, meta.acl_count);
+        return {};
+    }
+
+    Result<void> read_nodes(const CheckpointMeta& meta) {
+        auto nodes = scan_of(Database::kNodes);
+        auto data = scan_of(Database::kData);
+        for (data.next(); nodes.next();) {
+            const auto id = nodes.record().id();
+            while (data.there() && data.record().id() < id) data.next();
+            const bool has_data = data.there() && data.record().id() == id;
+            if (!has_data && data.skipped()) remains_.without_data.push_back(NodeId{id});
+            const auto node = nodes.record().read([&](auto content) { return decode_node(NodeId{id}, content); });
+            if (!node) continue;
+            auto bytes = has_data ? data.record().read([](auto content) { return Bytes::copy_of(content); }) : Bytes();
+            if (auto visited = visitor_.on_node(*node, std::move(bytes)); !visited) return visited;
+        }
+        count(nodes, meta.node_count);
+        if (count(data, meta.data_count)) remains_.without_data.clear();
+        return {};
+    }
+
+    LmdbEnvironment& environment_;
+    const CheckpointVisitor& visitor_;
+    CheckpointRemains remains_;
+    std::uint64_t content_sum_ = 0;
+};
+
+Result<CheckpointRemains> salvage_in_place(const fs::path& directory, const CheckpointVisitor& visitor) {
+    std::error_code error;
+    const auto bytes = fs::file_size(directory / "data.mdb", error);
+    if (error || bytes == 0) return std::unexpected(checkpoint_damage(directory, "the file is missing or empty"));
+    const auto environment = LmdbEnvironment::open_to_read(directory, bytes);
+    if (!environment) return std::unexpected(environment.error());
+    return CheckpointSalvage(**environment, visitor).run();
+}
+
+Result<CheckpointRemains> salvage_copy(const fs::path& data, const fs::path& scratch,
+                                       const CheckpointVisitor& visitor) {
+    for (const auto& file : {data, head_of(data)}) {
+        std::error_code error;
+        if (fs::copy_file(file, scratch / file.filename(), error))
+            fs::permissions(scratch / file.filename(), fs::perms::owner_read | fs::perms::owner_write, error);
+        if (error) return std::unexpected(system_error(error.value(), file, "copy it to " + scratch.string()));
+    }
+    const auto restored = restore_head(scratch / data.filename());
+    auto remains = restored ? salvage_in_place(scratch, visitor) : std::unexpected(restored.error());
+    if (!remains && remains.error().where.starts_with(scratch.string()))
+        remains.error().where.replace(0, scratch.string().size(), data.parent_path().string());
+    return remains;
+}
+
+}  // namespace
+
+Result<CheckpointRemains> salvage_checkpoint(const fs::path& directory, const CheckpointVisitor& visitor) {
+    const auto data = directory / "data.mdb";
+    std::error_code error;
+    if (!fs::exists(data, error) && !fs::exists(head_of(data), error) && !error) return CheckpointRemains{};
+    if (!differs_from_head(data)) return salvage_in_place(directory, visitor);
+    auto scratch = (fs::temp_directory_path(error) / "zabd-checkpoint-XXXXXX").string();
+    if (::mkdtemp(scratch.data()) == nullptr) return std::unexpected(system_error(errno, scratch, "create"));
+    auto remains = salvage_copy(data, scratch, visitor);
+    fs::remove_all(scratch, error);
+    return remains;
+}
+
+}  // namespace zabd::storage

@@ -1,0 +1,50 @@
+#include "storage/generations.hpp"
+
+#include "storage/disk/file.hpp"
+#include "storage/log/format.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace zabd::storage {
+
+namespace fs = std::filesystem;
+
+std::string generation_name(std::string_view kind, std::uint64_t generation) {
+    return std::string(kind) + (generation == 0 ? "" : "." + std::to_string(generation));
+}
+
+std::optional<std::uint64_t> generation_of(const std::string& name) {
+    for (const auto kind : {kLogDirectory, kCheckpointDirectory}) {
+        if (!name.starts_with(kind)) continue;
+        std::uint64_t generation = 0;
+        const auto digits = std::string_view(name).substr(std::min(name.size(), kind.size() + 1));
+        (void)std::from_chars(digits.data(), digits.data() + digits.size(), generation);
+        if (generation_name(kind, generation) == name) return generation;
+    }
+    return std::nullopt;
+}
+
+std::vector<fs::path> generations_in(const fs::path& place) {
+    std::vector<fs::path> found;
+    std::error_code error;
+    for (auto entry = fs::directory_iterator(place, error); !error && entry != fs::directory_iterator();
+         entry.increment(error)) {
+        if (generation_of(entry->path().filename())) found.push_back(entry->path());
+    }
+    return found;
+}
+
+bool has_segment(const fs::path& log_directory) {
+    const auto names = real_file_system().list(log_directory);
+    return names && std::ranges::any_of(*names, [](const auto& name) { return segment_number(name).has_value(); });
+}
+
+std::optional<std::uint64_t> newest_with_log(const fs::path& place) {
+    std::optional<std::uint64_t> newest;
+    for (const auto& directory : generations_in(place))
+        if (has_segment(directory)) newest = std::max(newest, generation_of(directory.filename()));
+    return newest;
+}
+
+}  // namespace zabd::storage

@@ -1,0 +1,107 @@
+#include "storage/log/salvage.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace zabd::storage {
+
+Result<LogRemains> LogRemains::read(FileSystem& files, const std::filesystem::path& directory,
+                                    std::optional<std::uint64_t> identity) {
+    LogRemains log(files, directory);
+    log.identity_ = identity;
+    const auto names = files.list(directory);
+    if (std::error_code error; !names && (std::filesystem::exists(directory, error) || error))
+        return std::unexpected(names.error());
+    std::uint64_t former = 0;
+    for (const auto& name : names.value_or(std::vector<std::string>())) {
+        const auto number = segment_number(name);
+        if (!number) continue;
+        const auto content = log.content_of(*number);
+        if (!content) return std::unexpected(content.error());
+        log.add_segment(*number, *content, *number == former + 1);
+        former = *number;
+    }
+    if (!log.batches_.empty() && !log.batches_.back().intact && log.end_is_there_) {
+        auto& torn = log.batches_.back();
+        torn.last = torn.header.before.zxid;  // which it proves to be durable
+    }
+    log.apply_truncations();
+    return log;
+}
+
+Result<std::string> LogRemains::content_of(std::uint64_t segment) const {
+    const auto file = files_->open_to_read(directory_ / segment_name(segment));
+    if (!file) return std::unexpected(file.error());
+    if (auto whole = read_whole(**file)) return whole;
+    const auto size = (*file)->size();
+    if (!size) return std::unexpected(size.error());
+    std::string content(*size, '\xff');
+    for (std::uint64_t at = 0; at < *size; at += kBlockBytes)
+        (void)(*file)->read_at(at, std::span(content).subspan(at, std::min(kBlockBytes, *size - at)));
+    return content;
+}
+
+void LogRemains::add_segment(std::uint64_t number, std::string_view content, bool follows_former) {
+    const auto header = decode_segment_header(content);
+    if (header && !identity_) identity_ = header->id.log_identity;
+    const SegmentId id{identity_.value_or(0), number};
+    const auto batches_before = batches_.size();
+    std::vector<RecordView> records;
+    std::uint64_t end = kBlockBytes;
+    for (auto at = end; at < content.size(); at = std::max(at + kBlockBytes, end)) {
+        const auto batch = decode_batch_header(content, id, at);
+        if (!batch) continue;
+        std::optional<std::uint64_t> broken_at;
+        decode_batch_body(content, *batch, records, broken_at);
+        batches_.push_back({*batch, records.empty() ? batch->before.zxid : records.back().zxid, !broken_at});
+        end = batch->end();
+    }
+    const bool has_batch = batches_.size() != batches_before;
+    const bool is_ours = header ? header->id == id : has_batch || number != 1;
+    const bool uncut = (header && content.size() >= header->bytes) || end + kBlockBytes <= content.size();
+    end_is_there_ = is_ours && uncut && (has_batch || number == 1 || (follows_former && end_is_there_));
+}
+
+/// No record counts beyond the position that a later batch continues.
+void LogRemains::apply_truncations() {
+    if (!batches_.empty()) last_ = batches_.back().last;
+    auto limit = kZxidUnknown;
+    for (auto batch = batches_.rbegin(); batch != batches_.rend(); ++batch) {
+        batch->last = std::min(batch->last, limit);
+        limit = std::min(limit, batch->header.before.zxid);
+    }
+    std::erase_if(batches_, [](const Batch& batch) { return batch.last <= batch.header.before.zxid; });
+}
+
+Zxid LogRemains::reach(Zxid after) const {
+    for (const auto& batch : batches_) {
+        if (batch.header.before.zxid > after) break;
+        after = std::max(after, batch.last);
+    }
+    return after;
+}
+
+Result<void> LogRemains::replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const {
+    const auto end = reach(after);
+    Result<std::string> content;
+    std::uint64_t segment = 0;
+    std::vector<RecordView> records;
+    for (const auto& [header, last, intact] : batches_) {
+        if (last <= after || last > end) continue;
+        if (std::exchange(segment, header.segment.number) != header.segment.number) content = content_of(segment);
+        if (!content) return std::unexpected(content.error());
+        std::optional<std::uint64_t> broken_at;
+        if (decode_batch_header(*content, header.segment, header.offset))
+            decode_batch_body(*content, header, records, broken_at);
+        for (const auto& record : records) {
+            if (record.zxid > last || !follows(after, record.zxid)) continue;
+            if (auto visited = visit(record); !visited) return visited;
+            after = record.zxid;
+        }
+    }
+    if (after == end) return {};
+    return failure(ErrorKind::kDamaged, directory_.string() + ": the log does not continue the checkpoint");
+}
+
+}  // namespace zabd::storage

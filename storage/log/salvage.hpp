@@ -1,0 +1,57 @@
+// Reads what is whole of a log that may be damaged. Each batch names its segment, its offset and the record before it,
+// so it can be found without the bytes before it.
+//
+// Effects   writes nothing. A block that the disk cannot read counts as damaged.
+// Torn tail A last batch that fails its checks is left out, as at a start.
+// Bounds    One segment is in memory, and a few numbers for each batch.
+#pragma once
+
+#include "base/log_record.hpp"
+#include "base/result.hpp"
+#include "storage/disk/file.hpp"
+#include "storage/log/format.hpp"
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+namespace zabd::storage {
+
+class LogRemains {
+public:
+    /// `identity`: of the data directory. nullopt: that of the first segment with a valid header. A directory that is
+    /// missing counts as one without segments. `files` must outlive the object.
+    static Result<LogRemains> read(FileSystem& files, const std::filesystem::path& directory,
+                                   std::optional<std::uint64_t> identity);
+
+    [[nodiscard]] std::optional<std::uint64_t> identity() const { return identity_; }
+    /// The highest zxid that the log is known to have had.
+    [[nodiscard]] Zxid last() const { return last_; }
+    /// No file is missing or cut off where later records would be.
+    [[nodiscard]] bool end_is_there() const { return end_is_there_; }
+    /// How far whole records lead from `after` without a gap.
+    [[nodiscard]] Zxid reach(Zxid after) const;
+    /// Visits these records.
+    Result<void> replay(Zxid after, const std::function<Result<void>(const RecordView&)>& visit) const;
+
+private:
+    struct Batch {
+        BatchHeader header;
+        Zxid last;  // of its whole records that no later batch has truncated
+        bool intact = true;
+    };
+
+    LogRemains(FileSystem& files, std::filesystem::path directory) : files_(&files), directory_(std::move(directory)) {}
+    [[nodiscard]] Result<std::string> content_of(std::uint64_t segment) const;
+    void add_segment(std::uint64_t number, std::string_view content, bool follows_former);
+    void apply_truncations();
+
+    FileSystem* files_;
+    std::filesystem::path directory_;
+    std::optional<std::uint64_t> identity_;
+    std::vector<Batch> batches_;  // in the order in which they were written
+    Zxid last_;
+    bool end_is_there_ = false;
+};
+
+}  // namespace zabd::storage

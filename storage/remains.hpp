@@ -1,0 +1,34 @@
+// Finds the log and the checkpoint of a stopped server, whatever else is damaged or missing. Changes nothing.
+//
+// Place     a dataDir, or a directory that has log and checkpoint right in it, such as a quarantine.
+// Errors    ErrorKind::kInUse if a server runs there; ErrorKind::kUnsupported for a later format.
+#pragma once
+
+#include "base/hard_state.hpp"
+#include "base/result.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <vector>
+
+namespace zabd::storage {
+
+struct DataPlace {
+    std::filesystem::path root;
+    std::filesystem::path log_root;
+};
+
+struct Remains {
+    std::filesystem::path checkpoint;  // these two need not exist
+    std::filesystem::path log;
+    std::optional<std::uint64_t> identity{};  // that they must have. nullopt: `format` is damaged or missing
+    Result<HardState> hard_state{};           // without the members
+};
+
+/// nullopt: there is no log and no checkpoint.
+Result<std::optional<Remains>> find_remains(const DataPlace& place);
+/// Those of a dataDir, the newest first.
+[[nodiscard]] std::vector<DataPlace> quarantines_of(const DataPlace& place);
+
+}  // namespace zabd::storage
