@@ -17,7 +17,7 @@ if(ZABD_SANITIZE)       # the client, the recipes and zabctl, which show little 
     return()
 endif()
 
-foreach(shim slow_disk_shim full_disk_shim)
+foreach(shim slow_disk_shim full_disk_shim interrupting_shim)
     add_library(zabd_${shim} MODULE ${shim}.cpp)
     target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
     string(TOUPPER zabd_${shim} variable)
@@ -42,6 +42,8 @@ endforeach()
 set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy PROPERTIES LABELS e2e-long)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
+zabd_e2e_test(damage-long test_damage.py e2e-long 7200 --stride 1)
+zabd_e2e_test(interruption-long test_interruption.py e2e-long 7200 --stride 1)
 zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
 zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)

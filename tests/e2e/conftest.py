@@ -24,6 +24,7 @@ def pytest_addoption(parser):
     parser.addoption("--kill-every", type=float, default=10, help="seconds between kills of zabd-ensemble's leader")
     parser.addoption("--seed", type=int, default=None, help="replays a random test; default: a new seed, printed")
     parser.addoption("--operations", type=int, default=20000, help="length of the differential test")
+    parser.addoption("--stride", type=int, help="the sweeps of damage and interruption take every n-th case")
     parser.addoption("--rounds", type=int, default=None,
                      help="of the kill -9 test (default 50, ZooKeeper 4), of the ensemble's nemesis (4) and rollover (20)")
 

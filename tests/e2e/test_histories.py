@@ -1,0 +1,192 @@
+"""Every history has an id, and neither members nor archives mix two of them up (hazard Z-52)."""
+
+import os
+import pathlib
+import re
+import shutil
+
+import pytest
+
+import harness
+import releases
+import wire
+from admin import admin_server
+from admin_ensemble import AdminEnsemble
+from backups import archiving, await_archived, create, eventually, restored_tree, run, session, zabctl, zabd, zxid_of
+from ensemble import Ensemble
+from every_kind import tree_of
+from test_adoption import RECORDED
+from test_upgrade import PACKAGES
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+def histories_in(archive):
+    return re.findall(r"^history=(\w+)", zabd("verify", archive).stdout, re.MULTILINE)
+
+
+def test_a_drill_with_productions_settings_takes_nothing_from_production(tmp_path):
+    archive = tmp_path / "archive"
+    keys = archiving(archive, keepHours=0, keepBases=1)
+    with admin_server(tmp_path / "production", keys) as production:
+        create(production, "/monday")
+        await_archived(production, archive)
+        restored_tree(archive, tmp_path / "drill", config=keys)
+        own, drill = histories_in(archive)
+        create(production, "/friday")
+        friday = hex(zxid_of(production))
+        create(production, "/mistake")
+        assert f"of history={own}" in zabctl(production, "undo", "/", "--to", friday, "--yes").stderr
+        zabctl(production, "undo", "/", "--to", "0s", "--yes")
+        assert set(tree_of(production.server)) >= {"/monday", "/friday"}
+
+    asked = zabd("restore", "--from", archive, "--to", tmp_path / "x", code=2).stderr
+    assert "--history" in asked and f"history={drill} (restored from history={own}" in asked
+    zabd("verify", archive, "--fresher-than", "5m", code=2)
+    zabd("verify", archive, "--fresher-than", "5m", "--history", own)
+    run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive, code=1)
+    assert "friday" in run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive,
+                           "--history", own).stdout
+    assert "/friday" in restored_tree(archive, tmp_path / "own", "--history", own)
+    assert "/friday" in restored_tree(archive, tmp_path / "by zxid", "--zxid", friday)
+    assert "/friday" not in restored_tree(archive, tmp_path / "of the drill", "--history", drill)
+
+
+def test_a_restored_server_looks_back_along_its_own_line(tmp_path):
+    archive = tmp_path / "archive"
+    with admin_server(tmp_path / "former", archiving(archive, logIntervalMs=10_000)) as former:
+        await_archived(former, archive)
+        create(former, "/early")
+        early = hex(zxid_of(former))
+        create(former, "/kept")
+        kept = hex(zxid_of(former))
+        create(former, "/given-up")
+        given_up = hex(zxid_of(former))
+    restored = admin_server(tmp_path / "restored", archiving(archive))
+    zabd("restore", "--from", archive, "--to", restored.data_dir, "--zxid", kept)
+    with restored:
+        await_archived(restored, archive)
+        assert zabctl(restored, "at", early, "ls", "/").stdout == "[early, zookeeper]\n"
+        assert "given-up" not in zabctl(restored, "at", early, "diff", "/").stdout
+        assert "does not have the state" in zabctl(restored, "at", given_up, "ls", "/", code=2).stderr
+
+
+def test_the_manuals_drill_leaves_the_archive_as_it_is(tmp_path):
+    archive = tmp_path / "archive"
+    page = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
+    commands = re.search(r"## A drill\n.*?```sh[^\n]*\n(.*?)```", page, re.DOTALL)[1]
+    commands = commands.replace("/mnt/archive", str(archive)).replace("2191", str(harness.free_port()))
+    programs = ":".join(os.path.dirname(os.environ[name]) for name in ("ZABD_BINARY", "ZABCTL_BINARY"))
+    with harness.zabd(tmp_path, archiving(archive)) as production:
+        create(production, "/app")
+        await_archived(production, archive)
+        said = run("bash", "-ec", commands, PATH=f"{programs}:{os.environ['PATH']}", TMPDIR=str(tmp_path)).stdout
+    assert "[app, zookeeper]" in said and len(histories_in(archive)) == 1
+
+
+def token_at(server):
+    with session(server) as link:
+        return link.result(wire.Op.CREATE2, wire.create("/lock-", flags=wire.Mode.EPHEMERAL_SEQUENTIAL))[1].czxid
+
+
+@pytest.mark.parametrize("passed", ["", r"--zxid \S+ --epoch \d+", r"--zxid .* --history \w+"],
+                         ids=["nothing", "what 0.2.0 printed", "all"])
+def test_a_member_that_a_second_restore_missed_stays_out(passed, tmp_path):
+    with AdminEnsemble(tmp_path) as ensemble:
+        create(ensemble[1], "/good")
+        zabctl(ensemble.admin(1), "backup", tmp_path / "backups")
+
+        def restore(*numbers):
+            options = []
+            for number in numbers:
+                ensemble.wipe(number)
+                said = zabd("restore", "--from", tmp_path / "backups", "--to", ensemble[number].data_dir, *options)
+                options = re.search(passed, said.stdout)[0].split()
+
+        ensemble.kill_all()
+        restore(1, 2, 3)
+        ensemble.launch(1, 2)
+        create(ensemble[ensemble.await_leader()], "/spoiled")
+        ensemble.launch(3)
+        ensemble.await_converged()
+        before = token_at(ensemble[3])
+
+        ensemble.kill(1, 2)
+        restore(1, 2)
+        ensemble.launch(1)
+        ensemble[3].await_in_log("has the history of another ensemble")
+        ensemble.launch(2)
+        leader = ensemble.await_leader()
+        assert set(ensemble.tree(leader)) == {"/", "/good"} and token_at(ensemble[leader]) > before
+        assert ensemble.mode(3) is None and not any(tmp_path.rglob("quarantine-*"))
+
+
+def test_a_client_of_an_earlier_restore_is_told_that_its_session_has_ended(tmp_path):
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
+    tokens = []
+    for name in ("first", "second"):
+        server = harness.zabd(tmp_path / name)
+        zabd("restore", "--from", tmp_path / "backup", "--to", server.data_dir)
+        with server:
+            for seen in tokens:
+                with pytest.raises(wire.ConnectionClosed, match="session refused"):
+                    wire.open_session(server, session_id=77, last_zxid=seen)
+            tokens.append(token_at(server))
+    assert tokens[1] > tokens[0]
+
+
+@pytest.mark.parametrize("origin", ["all at once", "one by one"])
+def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(origin, tmp_path):
+    if origin == "one by one":
+        ensemble = releases.ensemble_with(tmp_path, releases.ROOT / "0.2.0/adopted-member.tar.xz")
+    else:
+        ensemble = Ensemble(tmp_path)
+        for member in ensemble.members.values():
+            shutil.copytree(RECORDED, member.data_dir, dirs_exist_ok=True)
+    with ensemble:
+        ensemble[1].await_in_log("now have an id")
+        create(ensemble[1], "/precious")
+        ensemble.await_converged(node_by_node=False)
+        assert len(set(re.findall(r"have an id: history=(\w+)", "".join(
+            member.log_text() for member in ensemble.members.values())))) == 1
+        ensemble.kill_all()
+        ensemble.wipe(2)
+        ensemble.wipe(3)
+        ensemble.launch(2, 3)
+        create(ensemble[ensemble.await_leader()], "/new")
+        ensemble.launch(1)
+        ensemble[1].await_in_log("has the history of another ensemble")
+        assert ensemble.mode(1) is None and not any(tmp_path.rglob("quarantine-*"))
+
+
+def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
+    with Ensemble(tmp_path) as ensemble:
+        create(ensemble[1], "/old")
+        zxid = zxid_of(ensemble[1])
+        ensemble.kill_all()
+        ensemble.wipe(2)
+        ensemble.wipe(3)
+        ensemble.start()
+        ensemble[1].await_in_log(f"error.*most voters have no data: server=2 server=3.*zxid={zxid:#x}.*are lost")
+
+
+@pytest.mark.full
+def test_two_releases_share_a_restored_history_and_its_archive(tmp_path):
+    harness.run("dpkg-deb", "--extract", next(file for file in PACKAGES if "0.2.0" in file.name), tmp_path / "old")
+    old, archive = tmp_path / "old/usr/bin/zabd", tmp_path / "archive"
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
+    ensemble = Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1))
+    zabd("restore", "--from", tmp_path / "backup", "--to", *(one.data_dir for one in ensemble.members.values()))
+    with ensemble:
+        for program in (old, harness.zabd_binary()):
+            for number in ensemble.members:
+                assert ensemble.stop(number) == 0
+                ensemble[number].use_program(program)
+                ensemble.launch(number)
+                ensemble.await_all_in()
+                create(ensemble[number], f"/{number}-{program == old}")
+                eventually(lambda: any(int(file.name.split("-")[1], 16) >= zxid_of(ensemble[number])
+                                       for file in archive.glob(f"2*-{number}.*")))
+    assert "another ensemble" not in ensemble.logs() and len(histories_in(archive)) == 1
+    assert "/3-False" in restored_tree(archive, tmp_path / "restored", config=releases.CONFIG)
+    run(old, "restore", "--from", archive, "--to", tmp_path / "by the old one")
