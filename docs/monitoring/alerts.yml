@@ -132,6 +132,15 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
           description: Its directory or its command fails, or the server has no leader. The server's log says why.
+      - alert: ZabdArchiveHasGap
+        # The second part is for a gap right after a start, which the first scrape has already.
+        expr: >-
+          increase(zabd_archive_gaps_total[1h]) > 0
+          or (zabd_archive_gaps_total > 0 unless zabd_archive_gaps_total offset 1h > 0)
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has a gap"
+          description: Its log says why. zabd verify shows whether another member's files close it.
       - alert: ZabdDataDamaged
         expr: zabd_data_damaged > 0 or zabd_members_differing > 0
         for: 5m
