@@ -54,6 +54,18 @@ Result<void> prepare_empty_directory(const fs::path& root) {
     return real_file_system().sync_directory(root);
 }
 
+HardState ImportedEpochs::applied_to(const HardState& former) const {
+    HardState state{.accepted_epoch = std::max(accepted_epoch, former.accepted_epoch),
+                    .current_epoch = current_epoch,
+                    .secret = former.secret,
+                    .provisional = provisional,
+                    .members = former.members,
+                    .lineage = lineage};
+    state.has_history = true;
+    if (ensemble) wire::mark_as_new(state.secret, *ensemble);
+    return state;
+}
+
 NewDirectory::NewDirectory() : pending_(Zxid{}) {}
 
 NewDirectory::~NewDirectory() {
@@ -125,14 +137,7 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
     if (former.current_epoch > brought.current_epoch)
         return failure(ErrorKind::kBadConfig,
                        directory_->hard_state_path().string() + ": has a later epoch than the new state");
-    HardState state{.accepted_epoch = std::max(brought.accepted_epoch, former.accepted_epoch),
-                    .current_epoch = brought.current_epoch,
-                    .secret = former.secret,
-                    .provisional = brought.provisional,
-                    .members = former.members,
-                    .lineage = brought.lineage};
-    if (brought.ensemble) wire::mark_as_new(state.secret, *brought.ensemble);
-    return switch_to(zxid, std::move(state));
+    return switch_to(zxid, brought.applied_to(former));
 }
 
 Result<void> NewDirectory::finish_same_history(Zxid zxid) {

@@ -43,6 +43,10 @@ public:
     };
     using Records = std::map<Zxid, Record>;
 
+    /// For a world that was restored: the state with which it begins, in place of an empty one.
+    void begin_with(Zxid zxid, Model model) { models_.emplace(origin_ = zxid, std::move(model)); }
+    [[nodiscard]] Zxid origin() const { return origin_; }
+
     void asked(SessionId session, Xid xid, Request request);
     /// The transaction enters a server's log. `first`: no other log had it before, so this server has proposed it.
     struct Appended {
@@ -61,8 +65,10 @@ public:
     [[nodiscard]] const Record& record(Zxid zxid) const { return records_.at(zxid); }
     /// True also for the start of an epoch (counter 0): ZooKeeper gives that zxid to the state with which an epoch
     /// begins.
-    [[nodiscard]] bool committed(Zxid zxid) const { return zxid.counter() == 0 || committed_.contains(zxid); }
-    [[nodiscard]] Zxid zxid_committed() const { return committed_.empty() ? Zxid{} : committed_.rbegin()->first; }
+    [[nodiscard]] bool committed(Zxid zxid) const {
+        return zxid.counter() == 0 || zxid == origin_ || committed_.contains(zxid);
+    }
+    [[nodiscard]] Zxid zxid_committed() const { return committed_.empty() ? origin_ : committed_.rbegin()->first; }
     [[nodiscard]] std::size_t transactions() const { return committed_.size(); }
     [[nodiscard]] std::size_t reconfigs() const { return reconfigs_; }  // committed ones
     /// The next committed transaction after `zxid`; nullopt: there is none.
@@ -105,6 +111,7 @@ private:
     std::map<Zxid, Committed> committed_;
     std::set<SessionId> sessions_given_;  // all that ever existed
     std::map<Zxid, Model> models_;
+    Zxid origin_;
     Zxid acknowledged_;
     std::size_t reconfigs_ = 0;
 };

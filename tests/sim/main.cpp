@@ -33,32 +33,64 @@ struct Totals {
     FaultCounts faults;
 };
 
-std::string replay_line(const WorldOptions& options) {
+std::string replay_line(const WorldOptions& options, bool restores) {
     std::string planted;
     for (const auto& [bug, name] : kBugs)
         if (options.planted.is(bug)) planted = fmt::format(" --planted {}", name);
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
-    return fmt::format("zabd-sim --seed {}{}{}{} --trace", options.seed, servers,
+    return fmt::format("zabd-sim --seed {}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
                        options.reconfigures ? " --reconfigure" : "", planted);
 }
 
-int run(const WorldOptions& options, bool prints_hash, Totals& totals) {
-    crash_text =
-        fmt::format("FAILED: {}: crash: production code stopped the process, see above\n", replay_line(options));
-    World world(options);
-    try {
-        world.run();
-    } catch (const Violation& violation) {
-        std::fflush(stdout);
-        fmt::print(stderr, "FAILED: {}: {}: {}\n", replay_line(options), violation.invariant, violation.what);
-        return violation.invariant == "I-LIVE" ? kNotLive : kIncorrect;
-    }
-    if (prints_hash) fmt::print("{} {:016x}\n", options.seed, world.hash());
-    ++totals.seeds;
+void conclude(const World& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
+    if (prints_hash) fmt::print("{} {:016x}\n", seed, world.hash());
     totals.virtual_time += world.virtual_time();
     totals.transactions += world.transactions();
     totals.reconfigs += world.reconfigs();
     totals.faults.add(world.faults());
+}
+
+void run_world(const WorldOptions& options, bool prints_hash, Totals& totals) {
+    World world(options);
+    world.run();
+    conclude(world, options.seed, prints_hash, totals);
+}
+
+/// A world ends in the middle of its faults. Two others, one after the other, begin with what one of its disks has.
+void run_restored_worlds(WorldOptions options, bool prints_hash, Totals& totals) {
+    constexpr Origin::Way kWays[] = {Origin::Way::kRestoredWithId, Origin::Way::kRestoredApart,
+                                     Origin::Way::kRecovered};
+    const auto seed = options.seed;
+    World former(options);
+    auto origin = former.run_to_disaster(kWays[seed % std::size(kWays)]);
+    auto token = former.history().zxid_committed();
+    options.origin = &origin;
+    for (const std::uint64_t again : {1, 2}) {
+        options.seed = seed + (again << 32);
+        World world(options);
+        world.run();
+        const auto& history = world.history();
+        if (const auto first = history.behind(history.origin())) {  // none, if its only disk was damaged at once
+            if (*first <= token)
+                violated("I-MONO", fmt::format("a restored world gives {:#x} after {:#x}", first->value, token.value));
+            token = history.zxid_committed();
+        }
+        origin.wait(world.virtual_time() + minutes(1));
+        conclude(world, seed, prints_hash, totals);
+    }
+}
+
+int run(const WorldOptions& options, bool restores, bool prints_hash, Totals& totals) {
+    const auto line = replay_line(options, restores);
+    crash_text = fmt::format("FAILED: {}: crash: production code stopped the process, see above\n", line);
+    try {
+        restores ? run_restored_worlds(options, prints_hash, totals) : run_world(options, prints_hash, totals);
+    } catch (const Violation& violation) {
+        std::fflush(stdout);
+        fmt::print(stderr, "FAILED: {}: {}: {}\n", line, violation.invariant, violation.what);
+        return violation.invariant == "I-LIVE" ? kNotLive : kIncorrect;
+    }
+    ++totals.seeds;
     return kPassed;
 }
 
@@ -95,7 +127,7 @@ int main(int argc, char** argv) {
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
     bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false;
+    bool wants_floors = false, restores = false;
     std::string planted;
     app.add_option("--seed", options.seed, "run this one");
     app.add_option("--seeds", seeds, "run so many");
@@ -110,14 +142,15 @@ int main(int argc, char** argv) {
     app.add_flag("--no-faults", no_faults, "let nothing go wrong");
     app.add_option("--servers", options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
         ->check(CLI::IsMember({1, 3, 5, 7}));
-    app.add_flag("--reconfigure", options.reconfigures, "change the members at random");
+    app.add_flag("--restore", restores, "restore or recover further worlds from each")
+        ->excludes(app.add_flag("--reconfigure", options.reconfigures, "change the members at random"));
     app.add_option("--planted", planted, "plant this bug");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
     if (!planted.empty() && options.planted.is(Bug::kNone)) return kUsage;
     options.faults = !no_faults;
-    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures))
+    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures || restores))
         return kUsage;  // they are those of the usual mixture
 
     std::signal(SIGABRT, on_abort);
@@ -134,7 +167,7 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
     for (auto seed = from; seed < from + seeds || took().count() < minutes * 60; ++seed) {
         options.seed = seed;
-        const auto exit = run(options, prints_hashes, totals);
+        const auto exit = run(options, restores, prints_hashes, totals);
         if (exit != kPassed && !keeps_going) return exit;
         if (first_failure == kPassed) first_failure = exit;
     }

@@ -270,6 +270,7 @@ void Nemesis::restart_in_turn(std::size_t next) {
 
 bool Nemesis::may_lose_disk(Server& server) {
     if (!server.hard_state().has_history) return false;
+    if (world_.began(Origin::Way::kRestoredApart)) return false;  // a late member could not make up for it
     if (auto* person = world_.operator_of_members()) return person->spares_disk_of(server);
     if (!server.votes()) return true;
     std::size_t voters = 0;

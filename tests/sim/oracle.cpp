@@ -107,6 +107,7 @@ void Oracle::room_told(bool limited) {
 // --- the model -------------------------------------------------------------------------------------------------------
 
 void Oracle::advance_to(Zxid zxid) {
+    if (zxid_ < history_.origin() && history_.origin() <= zxid) model_ = history_.model_at(zxid_ = history_.origin());
     while (zxid_ < zxid) {
         auto next = log_.upper_bound(zxid_);
         const bool logged = next != log_.end() && *next <= zxid;

@@ -42,6 +42,13 @@ CheckpointTwin& Store::twin_of(std::uint64_t generation) {
 
 // --- the machine -----------------------------------------------------------------------------------------------------
 
+void Store::create(const Images& state, const storage::ImportedEpochs& marks) {
+    const storage::StoredHardState stored{marks.applied_to({.secret = options_.secret}), 1};
+    const bool written = storage::HardStateFile::open(files_, kHardStatePath, stored) && twin_of(1).fill(state) &&
+                         storage::LogSegments::create(log_options(1), state.summary.zxid);
+    ZABD_ASSERT(written);
+}
+
 void Store::wipe() {
     disk_.become(Disk());
     options_.secret.back() ^= 0x80;  // of another data directory

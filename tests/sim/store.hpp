@@ -10,6 +10,7 @@
 #include "storage/checkpoint/writer.hpp"
 #include "storage/hard_state.hpp"
 #include "storage/log/writer.hpp"
+#include "storage/new_directory.hpp"
 #include "tests/sim/checkpoint_twin.hpp"
 #include "tests/sim/disk.hpp"
 #include "tests/sim/images.hpp"
@@ -39,6 +40,8 @@ public:
 
     // --- the machine's ---
     [[nodiscard]] Disk& disk() { return disk_; }
+    /// Does the work of storage/new_directory.cpp on an empty disk.
+    void create(const Images& state, const storage::ImportedEpochs& marks);
     /// Empties the disk.
     void wipe();
     /// The next open() puts log and checkpoint aside.

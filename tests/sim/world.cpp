@@ -94,6 +94,7 @@ World::World(const WorldOptions& options)
     : stage_(options.seed, options.planted, options.trace), options_(options), mesh_(stage_) {
     auto& random = stage_.random;
     make_servers(options.voters != 0 ? options.voters : drawn_voters(random, options.reconfigures));
+    if (options.origin) options.origin->plant(servers_, history_, random);
     course_ = ensemble() ? seconds(drawn(random, {10, 30, 120})) : seconds(drawn(random, {20, 120, 1200}));
     if (options.reconfigures) course_ = std::min<Duration>(course_, seconds(30));  // more seeds instead
     std::vector<Server*> addresses;
@@ -152,15 +153,26 @@ void World::make_servers(std::size_t voters) {
         }
 }
 
-void World::run() {
+void World::run_course() {
     for (auto& client : clients_) client->start();
     look_now_and_then();
-    if (ensemble() && !operator_) liveness_.start();
+    // A member that was restored apart, and has missed the first write, does not help to form a quorum.
+    if (ensemble() && !operator_ && !began(Origin::Way::kRestoredApart)) liveness_.start();
     begin();
     if (options_.faults) nemesis_->start();
     if (operator_ && !options_.faults) nemesis_->heal();
     if (operator_) operator_->start();
     run_for(course_);
+}
+
+Origin World::run_to_disaster(Origin::Way way) {
+    run_course();
+    heal();
+    return {way, *stage_.random.pick(std::span(servers_)), history_};
+}
+
+void World::run() {
+    run_course();
     if (!damaged_) heal();
     if (!damaged_) demand_convergence();
     if (!damaged_) demand_progress();
@@ -175,8 +187,11 @@ void World::run() {
 /// Some voters may come late, but never so many that the others are no quorum.
 void World::begin() {
     auto& random = stage_.random;
-    if (!ensemble() || random.coin()) {
+    const bool recovered = began(Origin::Way::kRecovered);
+    if (!ensemble() || recovered || random.coin()) {
         for (auto& server : servers_) start(*server);
+        // Empty members that do not hear a recovered one would form an ensemble of their own.
+        if (recovered) demand_convergence();
         return;
     }
     std::vector<Server*> order;

@@ -15,6 +15,7 @@
 #include "tests/sim/liveness.hpp"
 #include "tests/sim/nemesis.hpp"
 #include "tests/sim/operator.hpp"
+#include "tests/sim/origin.hpp"
 #include "tests/sim/server.hpp"
 #include "tests/sim/stage.hpp"
 
@@ -28,11 +29,12 @@ namespace zabd::sim {
 
 struct WorldOptions {
     std::uint64_t seed = 1;
-    Planted planted;
+    Planted planted{};
     bool trace = false;
     bool faults = true;
-    std::size_t voters = 0;     // 1, 3, 5 or 7; 0: chosen at random
-    bool reconfigures = false;  // an operator changes the members
+    std::size_t voters = 0;          // 1, 3, 5 or 7; 0: chosen at random
+    bool reconfigures = false;       // an operator changes the members
+    const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 
 class World final : private Network {
@@ -40,6 +42,8 @@ public:
     explicit World(const WorldOptions& options);
 
     void run();
+    /// In place of run(): stops after the faults, and returns what one of the disks has.
+    [[nodiscard]] Origin run_to_disaster(Origin::Way way);
 
     [[nodiscard]] const History& history() const { return history_; }
     [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
@@ -57,6 +61,7 @@ public:
     /// nullptr: the members are fixed.
     [[nodiscard]] Operator* operator_of_members() { return operator_.get(); }
     [[nodiscard]] bool ensemble() const { return servers_.size() > 1; }
+    [[nodiscard]] bool began(Origin::Way way) const { return options_.origin && options_.origin->way() == way; }
     /// The voter that leads and serves; nullptr: there is none.
     [[nodiscard]] Server* leader();
     /// All servers serve, under one leader.
@@ -73,6 +78,7 @@ private:
 
     void start(Server& server);
     void begin();
+    void run_course();
     void run_for(Duration time);
     /// Returns false if `done` did not become true within `time`.
     bool run_until(Duration time, const std::function<bool()>& done);

@@ -1,0 +1,65 @@
+#include "tests/sim/origin.hpp"
+
+#include "backup/file_reader.hpp"
+#include "backup/new_history.hpp"
+#include "base/assert.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::sim {
+
+Origin::Origin(Way way, Server& survivor, const History& history) : way_(way) {
+    survivor.cut_power();
+    if (auto opened = survivor.store().open()) {  // else it is damaged, and nothing is left
+        checkpoint_ = std::move(opened->checkpoint);
+        if (way == Way::kRecovered) {
+            records_ = std::move(opened->records);
+            epoch_accepted_ = survivor.store().hard_state().accepted_epoch;
+        }
+    }
+    model_ = history.model_at(checkpoint_.summary.zxid);
+    for (const auto& record : records_) (void)History::carry_out(history.record(record.zxid), model_);
+}
+
+std::unique_ptr<core::ImportedState> Origin::state() const {
+    auto recovered = restored(checkpoint_);
+    ZABD_ASSERT(recovered.has_value());
+    auto state = std::make_unique<core::ImportedState>();
+    state->load(std::move(recovered->state), std::move(recovered->sessions), recovered->zxid);
+    for (const auto& record : records_) {
+        const auto transaction = backup::Transaction::of(record.txn.view());
+        const bool replayed = transaction && state->replay(transaction->header, transaction->body);
+        ZABD_ASSERT(replayed);
+    }
+    return state;
+}
+
+void Origin::plant(const std::vector<std::unique_ptr<Server>>& servers, History& history, Random& random) const {
+    constexpr std::int64_t kFirstRestoreMs = 1'700'000'000'000;
+    auto now_ms = kFirstRestoreMs + waited_.count() / 1000;
+    backup::HistoryWishes wishes{.epoch_replaced = epoch_accepted_};
+    Zxid first;
+    for (const auto& server : servers) {
+        if (way_ == Way::kRecovered && first != Zxid{} && random.coin()) continue;
+        wishes.now = WallTime{now_ms};
+        wishes.random = random.next();
+        now_ms += static_cast<std::int64_t>(random.below(3000));
+        const auto begun = state();
+        const auto made = backup::NewHistory::begin(*begun, wishes);
+        if (!made) violated("I-DUR", "a member cannot be restored: " + made.error().where);
+        if (way_ != Way::kRestoredApart) {
+            wishes.id = made->marks().lineage.id;
+            wishes.epoch = made->marks().accepted_epoch;
+        }
+        Images images;
+        begun->for_each_images([&](const StateImages& part) { images.add(part); });
+        first = begun->zxid();
+        server->store().create(images, made->marks());
+    }
+    auto model = model_;
+    while (!model.sessions().empty()) (void)model.close_session({first, 0, model.sessions().begin()->first});
+    history.begin_with(first, std::move(model));
+}
+
+}  // namespace zabd::sim
