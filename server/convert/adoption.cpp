@@ -78,7 +78,7 @@ Result<Adoption> check_adoption(const AdoptionOptions& options) {
                        fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",
                                    options.data_dir.string(), *process));
     }
-    const bool has_own = is_there(options.data_dir / "zabd" / "format");
+    const bool has_own = is_there(options.data_dir / "zabd/format") || is_there(options.data_dir / "zabd/hard-state");
     if (!is_there(options.data_dir / storage::kAdoptionFile)) {
         if (has_own) return two_states(options, "it is not known which are newer");
         return Adoption::kDue;

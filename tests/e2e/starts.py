@@ -32,7 +32,7 @@ def start_once(server: harness.Server, lone: bool = True) -> Start:
             return Start(None, server.process.returncode, server.log_text())
         server.await_in_log(RECOVERED.pattern)
         zxid, nodes = RECOVERED.findall(server.log_text())[-1]
-        digest = re.search(r"zk_zabd_digest\s+(\S+)", server.word("mntr"))[1] if lone else None
+        digest = re.findall(r"zk_zabd_digest\s+(\S+)", server.word("mntr"))[0] if lone else None
         return Start(f"{zxid} {nodes} digest={digest}" if lone else zxid, None, server.log_text())
     finally:
         server.kill()

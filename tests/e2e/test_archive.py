@@ -188,7 +188,12 @@ def test_verify_misses_logs_and_freshness(tmp_path: pathlib.Path) -> None:
     archive = tmp_path / "archive"
     with harness.zabd(tmp_path, archiving(archive, baseIntervalSeconds=1)) as server:
         await_archived(server, archive)
-        eventually(lambda: create(server) or len(list(archive.glob("*.base"))) >= 3)
+
+        def write_and_count_bases() -> int:
+            create(server)  # a session is a transaction
+            return len(list(archive.glob("*.base")))
+
+        eventually(lambda: write_and_count_bases() >= 3)
     zabd("verify", archive, "--fresher-than", "5m")
     assert "is not fresh" in zabd("verify", archive, "--fresher-than", "0s", code=3).stdout
     zabd("verify", archive, "--fresher-than", "5", code=2)

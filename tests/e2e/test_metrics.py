@@ -396,12 +396,12 @@ def test_rules_and_dashboard_ask_for_metrics_that_exist(tmp_path):
     with ensemble:
         found = Metrics(admin.http(ports[ensemble.await_all_in()], "GET", "/metrics").text)   # the leader tells most
     names = {name for name, _ in found.samples} | {"up"}
-    expressions = re.findall(r"^\s+expr: (.+)$", (DOCS / "alerts.yml").read_text(), re.MULTILINE)
+    expressions = re.findall(r"expr: (?:>-)?(.*(?:\n {10}.*)*)", (DOCS / "alerts.yml").read_text())
     dashboard = json.loads((DOCS / "grafana.json").read_text())
     expressions += [target["expr"] for panel in dashboard["panels"] for target in panel.get("targets", ())]
     assert len(expressions) > 20
     for expression in expressions:
-        bare = re.sub(r"\{[^}]*\}|\[[^]]*\]|\b(?:by|without|on|ignoring) *\([^)]*\)", "", expression)
+        bare = re.sub(r"\{[^}]*\}|\[[^]]*\]|offset \w+|\b(?:by|without|on|ignoring) *\([^)]*\)", "", expression)
         used = set(re.findall(rf"\b({NAME})\b(?! *\()", bare)) - {"and", "or", "unless", "bool", "by", "without"}
         used = {name for name in used if not re.fullmatch(r"\d.*|e\d*", name)}
         assert used and used <= names, (expression, used - names)
