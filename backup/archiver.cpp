@@ -31,10 +31,15 @@ Archiver::Writing::Writing(storage::FileSystem& files, const std::filesystem::pa
 
 Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions options, Instant now)
     : files_(files), source_(source), options_(std::move(options)), retention_(options_.bases, now), log_at_(now) {
-    position_ = wire::decoded<Position>(content_of(files_, options_.position_file) + wire::encoded(HistoryId::kNone));
+    position_ = read_position(files_, options_.position_file);
     if (position_ && position_->destination != storage::crc32c(options_.destination)) position_.reset();
     if (position_) zxid_saved_ = position_->file.zxid;
     if (options_.deliver) find_undelivered();
+}
+
+std::optional<Archiver::Position> Archiver::read_position(storage::FileSystem& files,
+                                                          const std::filesystem::path& file) {
+    return wire::decoded<Position>(content_of(files, file) + wire::encoded(HistoryId::kNone));
 }
 
 void Archiver::find_undelivered() {

@@ -54,6 +54,8 @@ public:
                   self.destination, self.history);
         }
     };
+    /// nullopt: the file is missing or malformed.
+    static std::optional<Position> read_position(storage::FileSystem& files, const std::filesystem::path& file);
     /// nullopt: the next file is a base.
     [[nodiscard]] const std::optional<Position>& position() const { return position_; }
 

@@ -45,6 +45,7 @@ public:
         for (const auto& names : groups | std::views::values) sort_group(names);
         sort_unreadable();
         for (const auto& [log, before] : continuations_) join(log, before);
+        join_upgrades();
         for (const auto& [name, id] : ids_) add(name, id);
     }
 
@@ -84,6 +85,19 @@ private:
             auto earlier = joined(before->second), later = joined(ids_.at(log));
             if (is_made_up(later)) std::swap(earlier, later);
             if (earlier != later) joined_[earlier] = later;
+        }
+    }
+
+    /// No log connects the backups from before and after an upgrade or a migration.
+    void join_upgrades() {
+        std::map<HistoryId, Name> last_names;
+        for (const auto& [name, id] : ids_) last_names[joined(id)] = name;
+        for (const auto& [id, last] : last_names) {
+            const auto next = ids_.upper_bound(last);
+            if (!is_made_up(id) || next == ids_.end()) continue;
+            const auto later = joined(next->second);
+            const bool goes_on = next->first.time_ms > last.time_ms && id_or_made_up({}, next->first.zxid) == id;
+            if (goes_on && !is_made_up(later) && !lineages_[later].restored()) joined_[id] = later;
         }
     }
 

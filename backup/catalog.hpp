@@ -2,8 +2,9 @@
 //
 // Effects   lists the directory once. Reads the headers of the bases, and of the first and last file that a member
 //           wrote in an epoch; all of that epoch only if these name different histories. Changes nothing.
-// Unnamed   Files without an id belong to the history whose logs continue them. Otherwise they count as a history for
-//           each thousand epochs, because a restore by 0.2.0 skips as many.
+// Unnamed   Files without an id belong to the history whose logs continue them, or that follows them and was not
+//           restored. Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as
+//           many.
 // Errors    ErrorKind::kBadConfig if there is no such archive; those of FileReader.
 #pragma once
 

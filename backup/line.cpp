@@ -11,10 +11,13 @@
 namespace zabd::backup {
 namespace {
 
-/// The parent has nothing that the child lacks, and was silent from the child's first file on.
+/// The parent has nothing that the child lacks, and has been silent for longer than a drill takes.
 bool replaces(const HistoryFiles& child, const HistoryFiles& parent) {
+    constexpr std::int64_t kDayMs = 24 * 3'600'000;
+    const auto began_ms = child.names.front().time_ms;
     return parent.names.back().zxid <= child.lineage.branched_at &&
-           std::ranges::max(parent.names, {}, &Name::time_ms).time_ms < child.names.front().time_ms;
+           std::ranges::max(parent.names, {}, &Name::time_ms).time_ms < began_ms &&
+           child.names.back().time_ms - began_ms >= kDayMs;
 }
 
 std::vector<const HistoryFiles*> latest_histories(const Catalog& catalog) {

@@ -17,8 +17,8 @@ namespace zabd::backup {
 class Line {
 public:
     Line(const Catalog& catalog, const HistoryFiles& history);
-    /// The line of `wanted`, or else the only one that can be meant. A history that was restored from counts as long as
-    /// anything was archived of it afterwards: the restore may have been a drill.
+    /// The line of `wanted`, or else the only one that can be meant. A history that was restored from counts for a
+    /// day, and for ever if it has anything later: the restore may have been a drill.
     static Result<Line> choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target);
 
     [[nodiscard]] const Catalog& catalog() const { return *catalog_; }

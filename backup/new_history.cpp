@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <random>
+#include <thread>
 
 namespace zabd::backup {
 namespace {
@@ -14,6 +15,19 @@ constexpr int kCheckBits = 16;  // at the end of an id: they show which state it
 HistoryId id_for(std::uint64_t ensemble, std::uint64_t random) {
     constexpr std::uint64_t kNotSmall = std::uint64_t{1} << 62;
     return static_cast<HistoryId>(kNotSmall | random << kCheckBits | ensemble >> (64 - kCheckBits));
+}
+
+/// The epoch of the state itself, which must not depend on the moment of the command. A whole step would take a history
+/// that was restored a short while ago above the floor, and the next restore of an older backup would be below it.
+Epoch epoch_of_state(const core::ImportedState& state, const HistoryWishes& wishes) {
+    constexpr Epoch kFloorsFrom = 100'000'000;  // no ensemble has had so many elections
+    const auto known = std::max(state.zxid().epoch(), wishes.epoch_replaced);
+    if (known < kFloorsFrom || known >= kNewEpochMax || wishes.replaced_differs) return raised_epoch(known);
+    std::int64_t written_ms = 0;
+    const auto& tree = state.state().tree;
+    tree.for_each_in_subtree(*tree.find("/"),
+                             [&](const znode::Node& node) { written_ms = std::max(written_ms, node.mtime_ms()); });
+    return raised_epoch(known) <= epoch_floor(WallTime{written_ms}) ? raised_epoch(known) : known + 1;
 }
 
 /// Also rises with the clock if the state is of a history that was restored a moment ago, and so is above the floor.
@@ -44,7 +58,7 @@ HistoryWishes wishes_now() {
 
 Result<NewHistory> NewHistory::begin(core::ImportedState& state, const HistoryWishes& wishes) {
     const auto former = state.zxid();
-    const auto raised = raised_epoch(std::max(former.epoch(), wishes.epoch_replaced));
+    const auto raised = epoch_of_state(state, wishes);
     const auto usual = epoch_above_all(raised, wishes);
     const auto wanted = wishes.epoch.value_or(usual);
     if (wanted <= former.epoch() || wanted > kNewEpochMax) {
@@ -59,11 +73,12 @@ Result<NewHistory> NewHistory::begin(core::ImportedState& state, const HistoryWi
                            " is of another state: give all options that the first restore printed");
     }
     NewHistory history(state);
-    const bool as_first_member = wishes.id && wishes.epoch >= raised;
-    history.marks_ = {.accepted_epoch = as_first_member ? wanted : std::clamp(usual, wanted, kNewEpochMax),
+    // The floor counts even with the first member's epoch: the same command may be typed again for a second attempt.
+    history.marks_ = {.accepted_epoch = std::clamp(usual, wanted, kNewEpochMax),
                       .current_epoch = first.epoch(),
                       .ensemble = ensemble,
                       .lineage = {wishes.id.value_or(id_for(ensemble, wishes.random)), wishes.parent, former, first}};
+    history.epoch_ = wishes.id && wishes.epoch >= raised ? wanted : history.marks_.accepted_epoch;
     history.sessions_ended_ = state.sessions().size();
     history.ephemerals_deleted_ = state.begin_anew(first);
     return history;
@@ -74,11 +89,29 @@ Result<void> NewHistory::write(storage::NewDirectory& target) const {
     return target.finish(state_->zxid(), marks_);
 }
 
+void NewHistory::await_floor() const {
+    constexpr Epoch kSecondsMax = 4;
+    const auto is_near = [this](Epoch floor) {
+        return floor <= marks_.accepted_epoch && marks_.accepted_epoch - floor < kSecondsMax;
+    };
+    while (is_near(epoch_floor(wall_clock()))) std::this_thread::sleep_for(Millis(20));
+}
+
+std::string NewHistory::warning() const {
+    const auto floor = epoch_floor(wall_clock());
+    if (floor == 0) return "this machine's clock is wrong, so zxids of a former history may be given out again";
+    if (floor >= marks_.accepted_epoch) return {};
+    return fmt::format(
+        "the epoch is {} s ahead of the clock. Another restore before then needs --epoch with more than the last epoch "
+        "of this history, or fencing tokens go back",
+        marks_.accepted_epoch - floor);
+}
+
 std::string NewHistory::text() const {
     return fmt::format(
         "a new history begins: epoch={} ensemble={:016x} nodes={} sessions_ended={} ephemerals_deleted={} history={}",
-        marks_.accepted_epoch, marks_.ensemble.value_or(0), state_->state().tree.node_count(), sessions_ended_,
-        ephemerals_deleted_, history_text(marks_.lineage.id));
+        epoch_, marks_.ensemble.value_or(0), state_->state().tree.node_count(), sessions_ended_, ephemerals_deleted_,
+        history_text(marks_.lineage.id));
 }
 
 }  // namespace zabd::backup

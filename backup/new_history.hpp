@@ -32,8 +32,9 @@ inline constexpr Epoch kNewEpochMax = 0x7f000000;  // leaves room for elections 
 
 struct HistoryWishes {
     HistoryId parent = HistoryId::kNone;
-    Epoch epoch_replaced = 0;  // the highest one of the directories that get the state
-    Epoch epoch_known = 0;     // the highest one anywhere else
+    Epoch epoch_replaced = 0;       // the highest one of the directories that get the state
+    bool replaced_differs = false;  // a little, among members that must come to the same history each by itself
+    Epoch epoch_known = 0;          // the highest one anywhere else
     WallTime now{};
     WallTime state_time{};     // 0: unknown
     std::uint64_t random = 0;  // for the id
@@ -54,6 +55,12 @@ public:
     Result<void> write(storage::NewDirectory& target) const;
     /// What write() stores besides the state.
     [[nodiscard]] const storage::ImportedEpochs& marks() const { return marks_; }
+    /// For further members, whose own may be higher.
+    [[nodiscard]] Epoch epoch() const { return epoch_; }
+    /// Waits until the floor is above the epoch, if that takes only seconds. So the next restore gets a higher one.
+    void await_floor() const;
+    /// After that: why the next restore may not get a higher one. Empty: it will.
+    [[nodiscard]] std::string warning() const;
     /// One line for the operator.
     [[nodiscard]] std::string text() const;
 
@@ -62,6 +69,7 @@ private:
 
     const core::ImportedState* state_;
     storage::ImportedEpochs marks_;
+    Epoch epoch_ = 0;
     std::size_t sessions_ended_ = 0;
     std::size_t ephemerals_deleted_ = 0;
 };

@@ -42,7 +42,10 @@ Result<void> Replay::read_to(const Line& line, Zxid target) {
             passed_over_.push_back(std::move(loaded.error()));
             continue;
         }
-        if (auto followed = read_logs(line, target); !followed || zxid_seen_ == target || ended_) return followed;
+        auto followed = read_logs(line, target);
+        if (!followed && followed.error().code == ErrorKind::kDamaged && zxid_seen_ < target)
+            followed.error().where += ". The last state that can be had is zxid=" + hex(zxid_seen_);
+        if (!followed || zxid_seen_ == target || ended_) return followed;
         if (passed_over_.empty()) return std::unexpected(line.why_not_reached(zxid_seen_, target));
         return failure(ErrorKind::kDamaged,
                        passed_over_.front().where + ". Without it, the last state is zxid=" + hex(zxid_seen_));

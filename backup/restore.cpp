@@ -9,7 +9,6 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <thread>
 
 namespace zabd::backup {
 namespace {
@@ -17,10 +16,9 @@ namespace {
 using NewDirectories = std::vector<std::unique_ptr<storage::NewDirectory>>;
 
 /// All before any is filled, so that a wrong one is noticed first.
-Result<NewDirectories> begin_directories(const RestoreOptions& options) {
+Result<void> begin_directories(const RestoreOptions& options, NewDirectories& directories) {
     if (!options.log_to.empty() && options.log_to.size() != options.to.size())
         return failure(ErrorKind::kBadConfig, "give one --log-to for each --to, or none");
-    NewDirectories directories;
     std::map<std::filesystem::path, std::size_t> members;
     for (std::size_t member = 0; member < options.to.size(); ++member) {
         const auto& root = options.to[member];
@@ -36,7 +34,7 @@ Result<NewDirectories> begin_directories(const RestoreOptions& options) {
         if (!directory) return std::unexpected(directory.error());
         directories.push_back(std::move(*directory));
     }
-    return directories;
+    return {};
 }
 
 Result<Zxid> zxid_of(const Target& target, const Line& line) {
@@ -54,22 +52,34 @@ std::string notes_of(const Replay& replay, const Line& line, const Target& targe
     return notes;
 }
 
-/// So that the next restore gets a higher floor, however soon it follows.
-void await_next_second(WallTime began) {
-    const auto next_ms = (std::to_underlying(began) / 1000 + 1) * 1000;
-    std::this_thread::sleep_for(Millis(std::min<std::int64_t>(next_ms - std::to_underlying(wall_clock()), 1000)));
+std::string notes_of(const NewHistory& history, const Catalog& catalog) {
+    const auto warning = history.warning();
+    auto notes = warning.empty() ? "" : "note: " + warning + "\n";
+    if (catalog.find(history.marks().lineage.id) != nullptr)
+        notes +=
+            "note: this history has served already. That is right for a member that comes late. For a second attempt, "
+            "restore again without --id: otherwise the archive cannot tell the two apart\n";
+    return notes;
 }
 
-}  // namespace
+/// All are complete before the first appears, so that an interrupted restore can be repeated.
+Result<void> write_all(const NewHistory& history, const NewDirectories& directories) {
+    for (const auto& directory : directories) {
+        directory->hold_back();
+        if (auto written = history.write(*directory); !written) return written;
+    }
+    for (const auto& directory : directories)
+        if (auto moved = directory->move_into_place(); !moved) return moved;
+    return {};
+}
 
-Result<std::string> restore(const RestoreOptions& options) {
+Result<std::string> restore_into(NewDirectories& directories, const RestoreOptions& options) {
     auto wishes = wishes_now();
     const auto catalog = Catalog::open(storage::real_file_system(), options.from);
     if (!catalog) return std::unexpected(catalog.error());
     const auto line = Line::choose(*catalog, options.history, options.target);
     if (!line) return std::unexpected(line.error());
-    const auto directories = begin_directories(options);
-    if (!directories) return std::unexpected(directories.error());
+    if (auto begun = begin_directories(options, directories); !begun) return std::unexpected(begun.error());
     const auto target = zxid_of(options.target, *line);
     if (!target) return std::unexpected(target.error());
     Replay replay({});
@@ -85,21 +95,28 @@ Result<std::string> restore(const RestoreOptions& options) {
     const auto state = replay.release();
     const auto history = NewHistory::begin(*state, wishes);
     if (!history) return std::unexpected(history.error());
-    for (const auto& directory : *directories) {
-        if (auto written = history->write(*directory); !written) return std::unexpected(written.error());
-    }
-    if (!options.id) await_next_second(wishes.now);
+    if (auto written = write_all(*history, directories); !written) return std::unexpected(written.error());
+    history->await_floor();
 
     auto report =
         fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
-    report += notes_of(replay, *line, options.target);
+    report += notes_of(replay, *line, options.target) + notes_of(*history, *catalog);
     if (replay.header().members.empty()) return report;
-    return report +
-           fmt::format(
-               "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
-               hex(zxid), options.epoch.value_or(history->marks().accepted_epoch),
-               history_text(history->marks().lineage.id), history_text(parent.lineage.id),
-               members_text(replay.header().members));
+    return report + fmt::format(
+                        "further members get the same with --zxid {} --epoch {} --id {} --history {}. A second attempt "
+                        "must not use this id. The members were:\n{}",
+                        hex(zxid), options.epoch.value_or(history->epoch()), history_text(history->marks().lineage.id),
+                        history_text(parent.lineage.id), members_text(replay.header().members));
+}
+
+}  // namespace
+
+Result<std::string> restore(const RestoreOptions& options) {
+    NewDirectories directories;
+    auto report = restore_into(directories, options);
+    if (!report && report.error().code != ErrorKind::kBadConfig)
+        for (const auto& directory : directories) directory->keep_mark();
+    return report;
 }
 
 }  // namespace zabd::backup

@@ -11,8 +11,6 @@
 namespace zabd::backup {
 namespace {
 
-constexpr std::int64_t kClocksApartMs = 60'000;  // more than this between a leader and the members is a doubt
-
 /// Up to where the names leave it open whether the time comes again: the file of each member that follows its last one
 /// up to that time, or a step back of its clock.
 Zxid end_of_doubt(const Line& line, std::int64_t time_ms) {
@@ -30,8 +28,9 @@ Zxid end_of_doubt(const Line& line, std::int64_t time_ms) {
 /// Whether all members that can tell had a later zxid long before the time, or did not have this one long after it.
 bool names_contradict(const Line& line, Zxid zxid, std::int64_t time_ms) {
     struct Times {
-        std::optional<std::int64_t> without, with,
-            beyond;  // of its last file before the zxid, its first with, its first after
+        std::optional<std::int64_t> without;  // of its last file before the zxid
+        std::optional<std::int64_t> with;     // of its first file that has the zxid
+        std::optional<std::int64_t> beyond;   // of its first file that has a later one
     };
     std::map<std::int32_t, Times> members;
     for (const auto& name : line.names()) {
@@ -42,8 +41,8 @@ bool names_contradict(const Line& line, Zxid zxid, std::int64_t time_ms) {
     }
     std::erase_if(members, [](const auto& member) { return !member.second.with; });
     const auto contradicts = [time_ms](const Times& times) {
-        return (times.beyond && *times.beyond < time_ms - kClocksApartMs) ||
-               std::min(times.without, times.with) > time_ms + kClocksApartMs;
+        return (times.beyond && *times.beyond < time_ms - Crossings::kApartMs) ||
+               std::min(times.without, times.with) > time_ms + Crossings::kApartMs;
     };
     return !members.empty() && std::ranges::all_of(members | std::views::values, contradicts);
 }
@@ -96,6 +95,7 @@ private:
             const auto visit = [this](const Transaction& transaction) { return add(transaction.header), true; };
             if (auto read = read_server_log(*server_, at_, present_->point.zxid, visit); !read)
                 return std::unexpected(read.error());
+            crossings_.add_witness(present_->point.time_ms);
             crossings_.add_silence(present_->point.time_ms);
         } else {
             if (line_ != nullptr) crossings_.add_silence(line_->last_time_at(at_));
@@ -121,10 +121,13 @@ private:
     Result<void> read_log(const Name& log, Zxid up_to) {
         auto reader = line_->catalog().reader(log);
         if (!reader) return std::unexpected(reader.error());
-        return reader->read({.on_transaction = [&](const Transaction& transaction) -> Result<void> {
+        auto read = reader->read({.on_transaction = [&](const Transaction& transaction) -> Result<void> {
             if (transaction.header.zxid > at_ && transaction.header.zxid <= up_to) add(transaction.header);
             return {};
         }});
+        for (const auto& name : std::ranges::equal_range(line_->names(), at_, {}, &Name::zxid))
+            crossings_.add_witness(name.time_ms);
+        return read;
     }
 
     void add_state(const Name& name) { crossings_.add_state(at_ = name.zxid, name.time_ms); }

@@ -122,17 +122,19 @@ private:
     std::vector<Span> spans_;
 };
 
+/// Before a member's first file no other is expected. The files of a stopped member get old there.
 void report_gaps(std::vector<Span> spans, VerifyReport& report) {
     std::ranges::sort(spans, {}, &Span::first);
     Name reached;
-    bool in_archive = false;
+    std::set<std::int32_t> archiving;  // members
     for (const auto& span : spans) {
-        if (in_archive && span.of_archive && span.first.zxid > reached.zxid)
-            report.problems.push_back(fmt::format("a gap: no file has the states between {} and {}",
-                                                  moment_text(reached.zxid, reached.time_ms),
-                                                  moment_text(span.first.zxid, span.first.time_ms)));
+        if (!archiving.empty() && span.of_archive && span.first.zxid > reached.zxid)
+            (archiving.contains(span.first.server) ? report.problems : report.notes)
+                .push_back(fmt::format("a gap: no file has the states between {} and {}",
+                                       moment_text(reached.zxid, reached.time_ms),
+                                       moment_text(span.first.zxid, span.first.time_ms)));
         reached = std::max(reached, span.last);
-        in_archive = in_archive || span.of_archive;
+        if (span.of_archive) archiving.insert(span.first.server);
     }
 }
 
@@ -170,10 +172,13 @@ Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& opt
     const auto catalog = Catalog::open(files, options.place);
     if (!catalog) return std::unexpected(catalog.error());
     const auto line = Line::choose(*catalog, options.history, {});
-    if (!line && (options.history || options.fresher_than)) return std::unexpected(line.error());
+    if (!line && options.history) return std::unexpected(line.error());
     VerifyReport report;
     if (!line) report.notes.emplace_back("there are several histories, so a restore needs --history");
-    if (options.fresher_than) check_freshness(*line, options, *options.fresher_than, report);
+    const auto end_ms = [](const HistoryFiles& history) { return history.names.back().time_ms; };
+    if (options.fresher_than)
+        check_freshness(line ? *line : Line(*catalog, *std::ranges::max_element(catalog->histories(), {}, end_ms)),
+                        options, *options.fresher_than, report);
     for (const auto& history : catalog->histories())
         if (!options.history || std::ranges::count(line->histories(), &history) != 0)
             verify_history(*catalog, history, report);

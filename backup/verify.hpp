@@ -19,7 +19,7 @@ namespace zabd::backup {
 struct VerifyOptions {
     std::filesystem::path place;
     std::optional<HistoryId> history{};    // only its line. nullopt: all files
-    std::optional<Millis> fresher_than{};  // the line must have ended no longer ago than this
+    std::optional<Millis> fresher_than{};  // the age of the line's end; of several lines, the newest
     WallTime now{};
 };
 

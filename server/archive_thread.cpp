@@ -12,6 +12,8 @@ Instant archive_clock() { return instant_of(std::chrono::steady_clock::now()); }
 
 }  // namespace
 
+std::filesystem::path archive_position_file(const Config& config) { return config.data_dir / "zabd/archive-position"; }
+
 ArchiveThread::ArchiveThread(const Config& config, DataAccess& access)
     : config_(config),
       access_(access),
@@ -42,7 +44,7 @@ backup::ArchiverOptions ArchiveThread::options() {
         ++figures_.gaps;
     };
     return {.directory = directory,
-            .position_file = config_.data_dir / "zabd" / "archive-position",
+            .position_file = archive_position_file(config_),
             .destination = keys.archive_directory.string() + "\n" + keys.archive_command,
             .bases = {keys.base_interval, keys.keep_time, keys.keep_bases},
             .keeps_files = keeps_files,

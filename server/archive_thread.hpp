@@ -11,6 +11,8 @@
 
 namespace zabd::server {
 
+[[nodiscard]] std::filesystem::path archive_position_file(const Config& config);
+
 class ArchiveThread {
 public:
     /// The references must outlive the object. Create it before the storage starts, so that no log is discarded.

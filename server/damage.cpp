@@ -56,21 +56,23 @@ Result<void> mend_or_advise(const Config& config, const Error& damage) {
         }
         if (former.error().code != ErrorKind::kDamaged) return std::unexpected(former.error());
     }
-    return failure(damage.code, damage.where + ". Nothing was changed. " + advice_for(config, alone));
+    return failure(damage.code, fmt::format("{}{} Nothing was changed. {}", damage.where,
+                                            damage.where.ends_with('?') ? "" : ".", advice_for(config, alone)));
 }
 
 std::string advice_while_running(const Config& config) {
     if (!votes_alone(config)) return "This member needs the state of the others";
-    return "The tree in memory is whole, and an orderly stop writes it anew. Save it with zabctl export in case the "
-           "disk fails at that, and restart the server";
+    return "The tree in memory is whole, and an orderly stop writes it beside the damaged files. Save it with "
+           "zabctl export in case the disk fails at that, and restart the server";
 }
 
-void save_from_memory(const Config& config, const core::Core& core) {
+Result<void> save_from_memory(const Config& config, const core::Core& core) {
     const auto zxid = core.zxid_applied();
     const auto former = write_anew(config, core, zxid);
-    if (!former) return spdlog::error("the data stay damaged: {}", former.error().where);
+    if (!former) return std::unexpected(former.error());
     spdlog::warn("the data were damaged: the state at zxid={} is written anew from memory. The former files are in {}",
                  hex(zxid), former->string());
+    return {};
 }
 
 }  // namespace zabd::server

@@ -14,7 +14,7 @@ Result<void> mend_or_advise(const Config& config, const Error& damage);
 /// For damage that a running server has found. On the io thread, which may change the members in `config`.
 [[nodiscard]] std::string advice_while_running(const Config& config);
 
-/// For a server that votes alone, has found damage, and has closed its data. Logs the outcome.
-void save_from_memory(const Config& config, const core::Core& core);
+/// For a server that votes alone, has found damage, and has closed its data.
+Result<void> save_from_memory(const Config& config, const core::Core& core);
 
 }  // namespace zabd::server

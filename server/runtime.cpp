@@ -17,6 +17,7 @@
 #include "server/reload_signals.hpp"
 #include "server/security_shell.hpp"
 #include "server/server_log.hpp"
+#include "server/set_back.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
 #include "server/upkeep_shell.hpp"
@@ -78,6 +79,7 @@ public:
     [[nodiscard]] Queries& queries() { return queries_; }
     [[nodiscard]] DataAccess& data() { return data_; }
     [[nodiscard]] bool reopens() const { return reopens_; }
+    Result<void> save_only_copy() { return ends_with_only_copy_ ? save_from_memory(config_, *core_) : Result<void>(); }
 
 private:
     class Context final : public QueryContext {
@@ -154,6 +156,9 @@ private:
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
+    [[nodiscard]] bool has_only_copy() const {
+        return found_damage() && votes_alone(config_) && core_->status().serving;
+    }
     void drain();
     bool reopen(DataAccess::Work work);
     void close_once_drained();
@@ -180,6 +185,7 @@ private:
     std::optional<UpkeepShell> upkeep_;
     DataAccess::Work closed_work_;
     bool reopens_ = false;
+    bool ends_with_only_copy_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     ServiceManager service_manager_;
     ReloadSignals reloads_{io_, service_manager_};
@@ -237,6 +243,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
+    HardState hard_state;
     const auto on_record = [&](core::LogRecovered record) {
         core_->step(record, outputs_);
         ++records;
@@ -254,12 +261,14 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         auto options = core_options(config_, wall_now());
         options.repairs = config_.backup.repairs;
         options.repaired_at = last_repair->at;
+        hard_state = recovered.hard_state;
         core_.emplace(options, std::move(recovered));
     };
     if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}); !opened) return opened;
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
+    if (auto newest = check_not_set_back(config_, hard_state, core_->status().zxid_proposed); !newest) return newest;
     if (config_.ensemble) join_ensemble();
     upkeep_.emplace(io_, config_, data_, std::move(last_repair));
     storage_.start();
@@ -523,13 +532,11 @@ void Runtime::Impl::finish() {
     if (successor_) collect_clients();
     storage_.stop_checkpoint();
     queries_.close();
-    if (!closed_work_ && found_damage() && votes_alone(config_) && core_->status().serving)
-        closed_work_ = [this] { save_from_memory(config_, *core_); };
+    ends_with_only_copy_ = !closed_work_ && has_only_copy();
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
-    if (!closed_work_) return;
-    storage_.close();
-    closed_work_();
+    if (closed_work_ || ends_with_only_copy_) storage_.close();
+    if (closed_work_) closed_work_();
 }
 
 // --- another process takes over --------------------------------------------------------------------------------------
@@ -538,6 +545,7 @@ void Runtime::Impl::on_successor(Successor successor) {
     if (draining_ || successor_) return successor.refuse("it is stopping already");
     if (!core_->status().serving || !server_->obstacle().empty() || members_.client_port_moves())
         return successor.refuse("it does not serve clients now");
+    if (has_only_copy()) return successor.refuse("its files are damaged. Stop it, so that it writes them anew");
     if (!service_manager_.would_follow(successor.process()))
         return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
     spdlog::info("another process takes this server's place");
@@ -598,6 +606,7 @@ DataAccess& Runtime::data() { return impl_->data(); }
 bool Runtime::reopens() const { return impl_->reopens(); }
 void Runtime::set_observer(RuntimeObserver& observer) { impl_->set_observer(observer); }
 std::uint16_t Runtime::port() const { return impl_->port(); }
+Result<void> Runtime::save_only_copy() { return impl_->save_only_copy(); }
 void Runtime::run() { impl_->run(); }
 void Runtime::stop() { impl_->stop(); }
 

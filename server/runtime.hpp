@@ -48,6 +48,8 @@ public:
 
     /// Serves clients until the server is stopped, or another process takes its place. Call it once.
     void run();
+    /// After run(): if the files are damaged and no other server has the state, writes it anew. May be repeated.
+    Result<void> save_only_copy();
     /// After run(): it ended for DataAccess::reopen(), so the server shall start again.
     [[nodiscard]] bool reopens() const;
     struct Succession {

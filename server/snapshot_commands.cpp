@@ -65,6 +65,7 @@ Result<void> replace_data(const Config& config, const backup::NewHistory& histor
     const bool joined_meanwhile = (*directory)->ensemble() == ensemble;
     if (auto written = joined_meanwhile ? Result<void>() : history.write(**directory); !written) return written;
     spdlog::warn("restored a snapshot, and {}", history.text());
+    if (const auto warning = history.warning(); !warning.empty()) spdlog::warn("{}", warning);
     if (const auto& aside = (*directory)->quarantine(); !aside.empty())
         spdlog::info("the former data are in {}", aside.string());
     if (auto noted = note_restore(config, ensemble.value_or(0)); !noted) return std::unexpected(noted.error());
@@ -115,6 +116,7 @@ RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, std:
 
     auto wishes = backup::wishes_now();
     wishes.epoch_replaced = own->current_epoch;
+    wishes.replaced_differs = config.ensemble.has_value();
     const auto history = backup::NewHistory::begin(**state, wishes);
     if (!history) return {std::unexpected(history.error())};
     return replace_when_closed(config, access, *history, zxid);

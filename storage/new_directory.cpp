@@ -71,7 +71,8 @@ NewDirectory::NewDirectory() : pending_(Zxid{}) {}
 NewDirectory::~NewDirectory() {
     store_.reset();
     std::error_code error;  // the next attempt removes what remains
-    for (const auto& root : roots_) fs::remove_all(root / kUnfinishedDirectory, error);
+    for (const auto& root : roots_)
+        fs::remove_all(keeps_mark_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
 }
 
 Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, const fs::path& log_root) {
@@ -81,12 +82,15 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
     if (two_roots)
         if (auto taken = take_back_log(root, log_root); !taken) return std::unexpected(taken.error());
     std::unique_ptr<NewDirectory> made(new NewDirectory);
+    const bool was_marked = fs::exists(root / kUnfinishedDirectory, error);
+    made->keeps_mark_ = was_marked;
     for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
         if (auto cleared = prepare_empty_directory(place); !cleared) return std::unexpected(cleared.error());
         made->roots_.insert(made->roots_.begin(), place);
     }
-    if (auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory); !opened)
-        return std::unexpected(opened.error());
+    const auto opened = made->open(root / kUnfinishedDirectory, made->roots_.front() / kUnfinishedDirectory);
+    made->keeps_mark_ = was_marked || !opened;
+    if (!opened) return std::unexpected(opened.error());
     return made;
 }
 
@@ -127,6 +131,7 @@ Result<void> NewDirectory::put(StateImages images) {
 }
 
 Result<void> NewDirectory::commit() {
+    keeps_mark_ = true;
     if (pending_.empty()) return {};
     auto written = pending_.split();
     return store_->commit(written.batch());
@@ -161,7 +166,7 @@ Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
     if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
     if (!keeps_members_)  // only now: the former history must never go by other members
         if (auto forgotten = hard_state_->forget_members(); !forgotten) return forgotten;
-    if (!had_data) return move_into_place();
+    if (!had_data) return holds_back_ ? Result<void>() : move_into_place();
     auto moved = directory_->quarantine(generation_ - 1);
     if (!moved) return std::unexpected(moved.error());
     quarantine_ = std::move(*moved);

@@ -6,8 +6,8 @@
 // Replacing In an existing data directory the state becomes the next generation, and one write of the hard state
 //           switches to it. The old log and checkpoint then go to quarantine, after a crash at the next start.
 // Threads   the caller's.
-// Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. An unfinished
-//           directory is removed.
+// Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. ROOT/unfinished is
+//           emptied. It stays if it was there before or writing had begun, so that no server starts with nothing.
 // Bounds    Images wait in memory up to kBatchBytes.
 #pragma once
 
@@ -60,6 +60,11 @@ public:
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
     /// The same, after replace(), for the state that the directory had: its hard state stays as it is.
     Result<void> finish_same_history(Zxid zxid);
+    /// After begin(): finish() leaves the last step, move_into_place(), to the caller.
+    void hold_back() { holds_back_ = true; }
+    Result<void> move_into_place();
+    /// ROOT/unfinished stays even if nothing has been written.
+    void keep_mark() { keeps_mark_ = true; }
     /// The id of the ensemble that the directory belongs to now.
     [[nodiscard]] std::optional<std::uint64_t> ensemble() const;
     /// After finish(): where the replaced data are. Empty: there were none.
@@ -69,13 +74,14 @@ private:
     NewDirectory();
     Result<void> open(const std::filesystem::path& root, const std::filesystem::path& log_root);
     Result<void> switch_to(Zxid zxid, HardState state);
-    Result<void> move_into_place();
     Result<void> commit();
 
     /// In which ROOT/unfinished is built, the dataDir last; none when replacing.
     std::vector<std::filesystem::path> roots_;
     std::filesystem::path quarantine_;
     bool keeps_members_ = false;
+    bool holds_back_ = false;
+    bool keeps_mark_ = false;  // ROOT/unfinished, after an error
     DataDir::Generation generation_ = 0;
     std::unique_ptr<DataDir> directory_;
     std::unique_ptr<HardStateFile> hard_state_;

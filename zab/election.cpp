@@ -30,6 +30,11 @@ Epoch epoch_in(const Notification& said) {
     return said.epoch > 0 && said.epoch < kEpochMax ? static_cast<Epoch>(said.epoch) : 0;
 }
 
+/// Of the server that `vote` names.
+bool is_used_sibling(Kinship kinship, const Vote& vote, const auto& own) {
+    return kinship == Kinship::kSibling && vote.zxid != own.zxid;
+}
+
 /// A leader that no quorum has followed yet still does. Without us it may never have one.
 bool wants_votes(const Notification& said) {
     return said.state == PeerState::kLooking ||
@@ -147,7 +152,9 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     if (!admissible(message) || part_ != Part::kTakes) return;
     if (wants_votes(said)) record_round(message);
     new_ensemble_.on(now, message);
-    if (foreign(message.from)) report_foreign(now, message.from, out);
+    const bool stands = takes_part() && said.state == PeerState::kLooking && said.leader == number(message.from);
+    if (foreign(message.from) || (stands && is_used_sibling(kinship_of(message.from), vote_of(said), own_)))
+        report_foreign(now, message.from, out);
     if (!looking()) return check_superseded(message);
     const bool leads = said.state == PeerState::kLeading && said.leader == number(message.from);
     if (leads && reconfigurable_) {
@@ -216,7 +223,7 @@ Vote Election::best_vote() const {
         if (successor_ && from == self_) continue;  // our vote from before we heard our successor
         if (heard.state != PeerState::kLooking || !beats(heard.vote, best)) continue;
         const auto leader = *server_id(heard.vote.leader);
-        if (foreign(leader) || (kinship_of(leader) == Kinship::kSibling && heard.vote.zxid != own_.zxid)) continue;
+        if (foreign(leader) || is_used_sibling(kinship_of(leader), heard.vote, own_)) continue;
         const auto looked = looked_in_.find(leader);
         if (leader == self_ || (looked != looked_in_.end() && looked->second == round_)) best = heard.vote;
     }
@@ -510,6 +517,13 @@ void Election::report_foreign(Instant now, ServerId server, std::vector<Output>&
     const auto reported = foreign_reported_.find(server);
     if (reported != foreign_reported_.end() && now - reported->second < kForeignPause) return;
     foreign_reported_[server] = now;
+    if (!foreign(server)) {
+        return void(out.emplace_back(
+            Note{server_name(server) +
+                     " was restored from the same state by another command, and has written since, so it gets no vote "
+                     "from this server. If the last restore has missed it, stop it and move zabd/ out of its dataDir",
+                 true}));
+    }
     out.emplace_back(Note{server_name(server) +
                               " has the history of another ensemble, so it cannot work together with this server. "
                               "To make one of them join the other, stop it and move zabd/ out of its dataDir",

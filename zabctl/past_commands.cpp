@@ -6,6 +6,7 @@
 #include "zabctl/http_get.hpp"
 
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -58,6 +59,26 @@ struct PastArguments {
         const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
         context.output.message("zabctl: the state is that at zxid=" + hex(past.zxid) + of);
         co_return past;
+    }
+
+    /// The server that has told the past must know our session. It may lag a little behind the one that opened it.
+    asio::awaitable<void> check_same_ensemble(const Context& context, SessionId session) const {
+        constexpr int kTries = 20;
+        asio::steady_timer pause(context.executor());
+        for (int tries = 0; tries < kTries; ++tries) {
+            try {
+                auto asking = http_get(http_endpoint(context.settings, http), "/api/v1/sessions/" + hex(session));
+                co_await std::move(asking);
+                co_return;
+            } catch (const Failure& failure) {
+                if (failure.code() != kFailed) throw;
+            }
+            pause.expires_after(client::Millis(100));
+            co_await pause.async_wait(asio::use_awaitable);
+        }
+        throw Failure(kFailed,
+                      "the HTTP endpoint does not know this session, so its past is that of another ensemble. Set "
+                      "--http to a member of this one; nothing was changed");
     }
 
 private:
@@ -182,6 +203,8 @@ class Undo : public Command {
         auto* client = co_await context.root_client();
         auto plan = co_await backup::prepare_undo(*client, query.path, past);
         if (!plan) throw failure(plan.error());
+        if (arguments_.archive.empty()) co_await arguments_.check_same_ensemble(context, client->session_id());
+        if (!arguments_.archive.empty()) check_counters(*plan, past);
         if (resets_counters_) plan->reset_counters();
         const auto steps = show(*plan, context.output);
         if (!confirmed_ && !plan->steps.empty()) {
@@ -199,6 +222,17 @@ class Undo : public Command {
         context.output.show(
             {{"zxid", hex(past.zxid)}, {"steps", steps}, {"notes", plan->notes}},
             fmt::format("{} is as it was at {}, after {} writes", query.path, hex(past.zxid), steps.size()));
+    }
+
+    /// For a past that may end before the present.
+    void check_counters(backup::UndoPlan& plan, const backup::Past& past) const {
+        const auto doubt = "sequence numbers that were given out after zxid=" + hex(past.zxid_end) + " may come again";
+        if (const auto path = backup::first_with_unknown_counter(plan, past); path && !resets_counters_)
+            throw Failure(kFailed, fmt::format("{} was deleted after the archive's end, so {}. Use a newer archive or "
+                                               "the server's past, or add --reset-counters; nothing was changed",
+                                               printable(*path), doubt));
+        const auto creates = [](const auto& step) { return step.action == backup::UndoStep::Action::kCreate; };
+        if (std::ranges::any_of(plan.steps, creates)) plan.notes.push_back(doubt);
     }
 
     static Json show(const backup::UndoPlan& plan, const Output& output) {
@@ -229,8 +263,8 @@ class Undo : public Command {
     static Failure failure(const backup::UndoFailure& failed) {
         if (failed.error == client::Errc::kRequestTooLarge)
             return {kFailed,
-                    "this is too much for one transaction: add --in-parts, or leave out the advances with "
-                    "--reset-counters; " +
+                    "this is too much for one transaction: add --in-parts, or leave out advances of counters, if there "
+                    "are any, with --reset-counters; " +
                         failed.effect};
         const auto cause = failure_of(failed.error, failed.path);
         return {cause.code(), fmt::format("{}; {}", cause.what(), failed.effect)};

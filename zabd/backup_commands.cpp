@@ -89,7 +89,7 @@ struct RecoverCommand {
                        "The zoo.cfg, the dataDir or a quarantine of each member that this machine can read")
             ->required();
         app.add_option("--to", to, "Empty directories that also get the state: the zoo.cfg or the dataDir of each");
-        app.add_flag("--yes", confirmed, "Do not ask");
+        app.add_flag("-y,--yes", confirmed, "Do not ask");
     }
 
     [[nodiscard]] int run() const {

@@ -113,6 +113,11 @@ Outcome serve_once(const Config& config, const ServingOptions& options, Handover
     (*runtime)->run();
     auto succession = (*runtime)->succession();
     admin->reset();
+    patience.emplace(service_manager);
+    if (const auto saved =
+            wait.repeat("write the only whole copy of its data", [&] { return (*runtime)->save_only_copy(); });
+        !saved)
+        return {fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData)};
     if ((*runtime)->reopens()) return {.reopens = true};
     if (!succession) end_soon();
     return {kExitNormal, std::move(succession)};

@@ -31,6 +31,9 @@ bool is_present(const fs::path& path) {
 
 HardState hard_state_of(const StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
 
+/// As far as its data show: a member has promised an epoch.
+bool was_standalone(const StoredState& stored) { return stored.hard_state && stored.hard_state->accepted_epoch == 0; }
+
 /// The current epoch vouches only for a log that has lost nothing.
 Epoch epoch_of(const StoredState& stored) {
     return std::max(stored.losses.empty() ? hard_state_of(stored).current_epoch : 0, stored.state->zxid().epoch());
@@ -167,10 +170,11 @@ std::string Survivors::plan() const {
         "- Writes after {} are lost, even if other members have acknowledged them.\n"
         "- Its last writes count, even if they were never acknowledged.\n"
         "- All sessions end, and their ephemerals and locks are gone: sessions={}.\n"
-        "- The other members must stay stopped until their directories are empty.\n",
+        "{}",
         findings_, best_place_.string(), targets,
         best_.whole_tree ? "" : "- Its tree has holes, as said above. A backup may be the better choice.\n",
-        hex(best_.state->zxid()), best_.state->sessions().size());
+        hex(best_.state->zxid()), best_.state->sessions().size(),
+        was_standalone(best_) ? "" : "- The other members must stay stopped until their directories are empty.\n");
 }
 
 Result<std::string> Survivors::recover() {
@@ -183,6 +187,7 @@ Result<std::string> Survivors::recover() {
         if (!target) return std::unexpected(target.error());
         targets.push_back(std::move(*target));
     }
+    const bool alone = was_standalone(best_) && targets_.size() == 1;
     auto wishes = backup::wishes_now();
     wishes.parent = zab::lineage_of(hard_state_of(best_), best_.state->zxid()).id;
     wishes.epoch_replaced = epoch_highest_;
@@ -193,6 +198,9 @@ Result<std::string> Survivors::recover() {
         if (auto written = history->write(*target); !written) return std::unexpected(written.error());
         if (!target->quarantine().empty()) report += "the former data are in " + target->quarantine().string() + "\n";
     }
+    history->await_floor();
+    if (const auto warning = history->warning(); !warning.empty()) report += "note: " + warning + "\n";
+    if (alone) return report + "Start the server with " + targets_.front().root.string() + " as its dataDir.\n";
     return report +
            "List the members that you have now in every zoo.cfg, as server.N lines without dynamicConfigFile.\n"
            "Start the recovered ones. Then start all others with empty directories.\n";

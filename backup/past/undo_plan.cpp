@@ -14,6 +14,11 @@ using Action = UndoStep::Action;
 
 bool is_ephemeral(const PastNode& node) { return node.stat.ephemeral_owner != 0; }
 
+bool looks_sequential(std::string_view path) {
+    constexpr std::size_t kDigits = 10;
+    return path.size() - path.find_last_not_of("0123456789") > kDigits;
+}
+
 /// The living ephemerals, and what they keep from being changed.
 class Ephemerals {
 public:
@@ -101,6 +106,18 @@ std::optional<std::string> UndoPlan::first_not_in(const UndoPlan& shown) const {
     for (const auto& step : shown.steps) keys.insert(key(step));
     for (const auto& step : steps)
         if (step.action != Action::kAdvance && !keys.contains(key(step))) return step.then.path;
+    return std::nullopt;
+}
+
+std::optional<std::string> first_with_unknown_counter(const UndoPlan& plan, const Past& past) {
+    std::set<std::string_view> numbering, last_seen;
+    for (const auto* nodes : {&past.nodes, &past.nodes_end})
+        for (const auto& node : *nodes)
+            if (looks_sequential(node.path)) numbering.insert(znode::parent_path(node.path));
+    for (const auto& node : past.nodes_end) last_seen.insert(node.path);
+    for (const auto& [action, then, now, padding] : plan.steps)
+        if (action == Action::kCreate && numbering.contains(then.path) && last_seen.contains(then.path))
+            return then.path;
     return std::nullopt;
 }
 

@@ -34,6 +34,10 @@ struct UndoPlan {
     [[nodiscard]] std::optional<std::string> first_not_in(const UndoPlan& shown) const;
 };
 
+/// The first node that the plan creates although `past` has not seen it go, and that has had sequential children. Its
+/// counter may have risen further than anybody knows. nullopt: there is none.
+[[nodiscard]] std::optional<std::string> first_with_unknown_counter(const UndoPlan& plan, const Past& past);
+
 /// `then`: the subtree, and those of its ancestors that no longer exist.
 [[nodiscard]] UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
                                  const std::vector<PastCounter>& counters);

@@ -99,7 +99,7 @@ def test_what_cannot_be_restored_changes_nothing(server: WithAdmin, tmp_path: pa
     flip(file, b"/leased")
     assert "wrong checksum" in zabd("verify", file, code=3).stdout
     assert "at byte" in zabd(*restore, code=3).stderr
-    assert list(target.iterdir()) == []
+    assert list(target.rglob("*")) == [target / "unfinished"]
     assert "has no file of a backup" in zabd("verify", target, code=2).stderr
 
 
@@ -111,7 +111,7 @@ def test_a_full_disk_leaves_no_half_of_a_backup_or_restore(server: WithAdmin, tm
     with SmallDisk(tmp_path / "disk", mebibytes=2) as disk:
         assert "No space" in zabctl(server, "backup", disk.path, code=1).stderr
         zabd("restore", "--from", tmp_path / "backups", "--to", disk.path, code=3)
-        assert list(disk.path.iterdir()) == []
+        assert list(disk.path.rglob("*")) == [disk.path / "unfinished"]  # so that no server starts with nothing
 
 
 def test_clients_that_saw_more_come_back_to_a_restored_ensemble(tmp_path: pathlib.Path) -> None:

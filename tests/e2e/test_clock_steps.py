@@ -66,6 +66,26 @@ def test_a_step_of_a_members_clock_moves_no_moment(role, offset, tmp_path):
         check_moments(ensemble.admin(number), clocks[number], tmp_path / "archive", offset, tmp_path)
 
 
+@pytest.mark.parametrize("offset", ["+2h", "-2h"])
+def test_a_wrong_time_next_to_the_moment_makes_it_a_question(offset, tmp_path):
+    archive = tmp_path / "archive"
+    server = admin_server(tmp_path / "server", archiving(archive, logIntervalMs=10_000))
+    clock = Clock(server)
+    with server, session(server) as link:
+        await_archived(server, archive)
+        link.result(wire.Op.CREATE, wire.create("/app"))
+        before = int(time.time() * 1000) + 1
+        clock.set(offset)
+        link.result(wire.Op.SET_DATA, wire.set_data("/app", b"meanwhile"))
+        clock.set("+0")
+        after = int(time.time() * 1000)
+        time.sleep(0.01)
+        link.result(wire.Op.CREATE, wire.create("/later"))
+        moment = after if offset == "+2h" else before
+        assert "is not certain" in zabctl(server, "at", moment, "get", "/app", code=2).stderr
+    assert "is not certain" in zabd("restore", "--from", archive, "--to", tmp_path / "x", "--at", moment, code=2).stderr
+
+
 def test_a_leader_whose_clock_stays_wrong_makes_a_time_a_question(tmp_path):
     archive = tmp_path / "archive"
     ensemble = AdminEnsemble(tmp_path)

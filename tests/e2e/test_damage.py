@@ -196,3 +196,24 @@ def test_a_running_server_survives_a_zeroed_page(finder, tmp_path: pathlib.Path)
         assert "written anew from memory" in server.log_text()
         assert tree_of(server.start()) == nodes
         zabctl(server, "backup", tmp_path / "backups")
+
+
+@pytest.mark.parametrize("then", ["space is freed", "a second signal"])
+def test_the_only_whole_copy_waits_for_space_at_a_stop(then, tmp_path):
+    if not SmallDisk.available(tmp_path / "disk"):
+        pytest.skip("needs to mount")
+    keys = {"zabd.checkpoint.quietMs": 100, "zabd.scrub.intervalSeconds": 1, "dataDir": tmp_path / "disk/data"}
+    with SmallDisk(tmp_path / "disk", mebibytes=64) as disk, admin_server(tmp_path / "server", keys) as server:
+        create(server, *(f"/n{number}" for number in range(300)))
+        await_checkpoint(server)
+        zero_page(disk.path / "data/zabd/checkpoint/data.mdb", b"n150")
+        server.await_in_log("the scrubber found damage")
+        assert "files are damaged" in zabd("--take-over", server.config_file, code=1).stderr
+        nodes = tree_of(server.server)
+        disk.fill()
+        server.process.terminate()
+        server.await_in_log("waits to write the only whole copy")
+        disk.empty() if then == "space is freed" else server.process.terminate()
+        assert server.process.wait(60) == (0 if then == "space is freed" else 3)
+        if then == "space is freed":
+            assert tree_of(server.start()) == nodes

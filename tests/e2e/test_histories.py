@@ -15,6 +15,7 @@ from admin_ensemble import AdminEnsemble
 from backups import archiving, await_archived, create, eventually, restored_tree, run, session, zabctl, zabd, zxid_of
 from ensemble import Ensemble
 from every_kind import tree_of
+from starts import put_back, start_once
 from test_adoption import RECORDED
 from test_upgrade import PACKAGES
 
@@ -42,7 +43,7 @@ def test_a_drill_with_productions_settings_takes_nothing_from_production(tmp_pat
 
     asked = zabd("restore", "--from", archive, "--to", tmp_path / "x", code=2).stderr
     assert "--history" in asked and f"history={drill} (restored from history={own}" in asked
-    zabd("verify", archive, "--fresher-than", "5m", code=2)
+    assert "several histories" in zabd("verify", archive, "--fresher-than", "5m").stdout
     zabd("verify", archive, "--fresher-than", "5m", "--history", own)
     run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive, code=1)
     assert "friday" in run(os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive,
@@ -50,6 +51,97 @@ def test_a_drill_with_productions_settings_takes_nothing_from_production(tmp_pat
     assert "/friday" in restored_tree(archive, tmp_path / "own", "--history", own)
     assert "/friday" in restored_tree(archive, tmp_path / "by zxid", "--zxid", friday)
     assert "/friday" not in restored_tree(archive, tmp_path / "of the drill", "--history", drill)
+
+
+def test_a_drill_while_production_is_down_is_not_taken_for_production(tmp_path):
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path / "production", archiving(archive)) as production:
+        create(production, "/app")
+    restored_tree(archive, tmp_path / "drill", config=archiving(archive))
+    assert "--history" in zabd("restore", "--from", archive, "--to", tmp_path / "x", code=2).stderr
+
+
+def test_backups_from_before_and_after_an_upgrade_are_one_history(tmp_path):
+    server = releases.lone_server(tmp_path / "server", releases.ROOT / "0.2.0/lone.tar.xz")
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backups")
+    server.write_config(**archiving(tmp_path / "backups"))
+    with server:
+        create(server, "/upgraded")
+    assert "/upgraded" in restored_tree(tmp_path / "backups", tmp_path / "restored", config=releases.CONFIG)
+
+
+@pytest.mark.parametrize("witness", ["the archive", "its position"])
+def test_a_lone_server_that_was_set_back_is_refused(witness, tmp_path):
+    archive, position = tmp_path / "archive", "zabd/archive-position"
+    server = harness.zabd(tmp_path / "server", archiving(archive))
+    with server:
+        create(server, "/early")
+    put_back(server.data_dir, tmp_path / "copy")
+    with server:
+        create(server, "/late")
+        token = token_at(server)
+    if witness == "its position":
+        shutil.copy(server.data_dir / position, tmp_path / "copy" / position)
+        archive.rename(tmp_path / "away")
+    put_back(tmp_path / "copy", server.data_dir)
+    start = start_once(server)
+    assert start.code == 3 and "is an old copy" in start.log
+    assert "Start the server with" in zabd("recover", "-y", "--members", server.data_dir).stdout
+    with server:
+        assert "/early" in tree_of(server) and token_at(server) > token
+
+
+def test_undo_refuses_the_past_of_another_ensemble(tmp_path):
+    with admin_server(tmp_path / "one") as one, admin_server(tmp_path / "other") as other:
+        create(one, "/app", "/app/precious")
+        create(other, "/app")
+        other.admin_port, one.admin_port = one.admin_port, other.admin_port
+        assert "another ensemble" in zabctl(one, "undo", "/app", "--to", "0s", "--yes", code=1).stderr
+        assert "/app/precious" in tree_of(one.server)
+
+
+def test_undo_from_a_backup_does_not_guess_a_counter(tmp_path):
+    with admin_server(tmp_path / "server") as server:
+        create(server, "/queue", "/queue/item-0000000000")
+        zabctl(server, "backup", tmp_path / "backups")
+        command = (os.environ["ZABCTL_BINARY"], "--server", server.address)
+        run(*command, "deleteall", "/queue")
+        undo = (*command, "undo", "/queue", "--to", "0s", "--archive", tmp_path / "backups", "--yes")
+        assert "--reset-counters" in run(*undo, code=1).stderr
+        assert "may come again" in run(*undo, "--reset-counters").stderr
+
+
+def test_tokens_rise_whichever_backup_is_restored_next(tmp_path):
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "old")
+    tokens = []
+    for number, source in enumerate(["old", "new", "new", "old"]):
+        server = admin_server(tmp_path / str(number), releases.CONFIG)
+        assert "note" not in zabd("restore", "--from", tmp_path / source, "--to", server.data_dir).stdout
+        with server:
+            tokens.append(token_at(server))
+            if number == 0:
+                zabctl(server, "backup", tmp_path / "new")
+    assert tokens == sorted(set(tokens))
+
+
+def test_a_second_attempt_with_the_first_ones_options_keeps_its_writes(tmp_path):
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
+    ensemble = Ensemble(tmp_path, config=releases.CONFIG)
+    command = ("restore", "--from", tmp_path / "backup", "--to", ensemble[1].data_dir, ensemble[2].data_dir)
+    epoch, history = re.search(r"epoch=(\d+).*history=(\w+)", zabd(*command, ensemble[3].data_dir).stdout).groups()
+    with ensemble:
+        create(ensemble[1], "/given-up", "/given-up/too")
+        before = token_at(ensemble[1])
+        ensemble.await_converged()
+        ensemble.kill_all()
+        ensemble.wipe(1)
+        ensemble.wipe(2)
+        zabd(*command, "--epoch", epoch, "--id", history)
+        ensemble.launch(1, 2)
+        assert token_at(ensemble[ensemble.await_leader()]) > before
+        ensemble.launch(3)
+        ensemble.await_converged()
+        assert "given-up" not in run(os.environ["ZABCTL_BINARY"], "--server", ensemble[3].address, "ls", "/").stdout
 
 
 def test_a_restored_server_looks_back_along_its_own_line(tmp_path):

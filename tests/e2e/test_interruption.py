@@ -72,9 +72,8 @@ def make_anew(interruptions, server, command):
     for environment in interruptions.below(top):
         shutil.rmtree(top)
         top.mkdir()
-        if interruptions.run(environment, *command) == 3 and not any(top.glob("*/zabd")):
-            assert not any(top.glob("*/unfinished"))
-        elif not server.data_dir.exists() or not any(server.data_dir.iterdir()):
+        interruptions.run(environment, *command)
+        if not server.data_dir.exists() or not any(server.data_dir.iterdir()):
             pass  # it had not begun
         elif (start := start_once(server)).state:
             assert nodes_of(start) == expected
@@ -92,6 +91,15 @@ def test_restore(interruptions, tmp_path):
     first = zabd("restore", "--from", tmp_path / "archive", "--to", tmp_path / "first").stdout
     make_anew(interruptions, server, ("restore", "--from", tmp_path / "archive", "--to", server.data_dir, "--log-to",
                                       tmp_path / "disks/log", "--id", re.search(r"begins: .*history=(\w+)", first)[1]))
+
+
+def test_restore_of_several_members_can_be_repeated(tmp_path):
+    releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
+    command = ("restore", "--from", tmp_path / "backup", "--to", tmp_path / "first", tmp_path / "second")
+    full = Interruptions(tmp_path / "interrupted", "space", 20)
+    assert full.run(next(full.below(tmp_path / "second")) | {"ZABD_INTERRUPT_AT": "21"}, *command) == 3
+    assert [[file.name for file in (tmp_path / name).iterdir()] for name in ("first", "second")] == [["unfinished"]] * 2
+    zabd(*command)
 
 
 def test_import(interruptions, tmp_path):

@@ -22,6 +22,10 @@ TEST_CASE("a time is found although a clock has jumped, or else all places are n
         {"ahead for the last transaction", {100, 7300, 102}, 115, {2}},
         {"behind for a moment, later", {9100, 9110, 9120, 1930, 9140}, 9115, {1}},
         {"behind for a moment, earlier", {9100, 1905, 9110, 9120}, 9115, {2}},
+        {"behind for the write next to the moment", {9100, 9110, 1918, 9120}, 9115, {1, 2}},
+        {"ahead for the write next to the moment", {100, 110, 7312, 120}, 115, {1, 2}},
+        {"a small correction before a long pause", {100, 110, 108, 500}, 300, {2}},
+        {"a correction that the clock has caught up with", {100, 400, 110, 410, 9000}, 5000, {3}},
         {"set back for good, so the time came twice", {100, 110, 120, 7300, 105, 112, 118}, 115, {1, 5}},
         {"too few transactions to tell ahead from behind", {100, 7300, 400, 20'000}, 3000, {0, 2}},
     }));
@@ -32,6 +36,17 @@ TEST_CASE("a time is found although a clock has jumped, or else all places are n
     std::vector<int> found;
     for (const auto& zxid : crossings.candidates()) found.push_back(zxid ? static_cast<int>(zxid->value) : -1);
     CHECK(found == c.zxids);
+}
+
+TEST_CASE("a member's clock shows a write from the future, and settles one from the past", "[backup][clock]") {
+    const bool ahead = GENERATE(true, false);
+    Crossings crossings(9'115'000);
+    crossings.add_state({}, 9'100'000);
+    crossings.add_transaction(Zxid{1}, ahead ? 16'000'000 : 1'000'000);
+    crossings.add_witness(9'112'000);
+    if (!ahead) crossings.add_transaction(Zxid{2}, 9'120'000);
+    using Zxids = std::vector<std::optional<Zxid>>;
+    CHECK(crossings.candidates() == (ahead ? Zxids{Zxid{}, Zxid{1}} : Zxids{Zxid{1}}));
 }
 
 TEST_CASE("a new leader whose clock is a little behind raises no doubt", "[backup][clock]") {
