@@ -13,7 +13,7 @@ namespace {
 
 /// The parent has nothing that the child lacks, and has been silent for longer than a drill takes.
 bool replaces(const HistoryFiles& child, const HistoryFiles& parent) {
-    constexpr std::int64_t kDayMs = 24 * 3'600'000;
+    constexpr std::int64_t kDayMs = 86'400'000;
     const auto began_ms = child.names.front().time_ms;
     return parent.names.back().zxid <= child.lineage.branched_at &&
            std::ranges::max(parent.names, {}, &Name::time_ms).time_ms < began_ms &&

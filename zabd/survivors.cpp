@@ -198,7 +198,6 @@ Result<std::string> Survivors::recover() {
         if (auto written = history->write(*target); !written) return std::unexpected(written.error());
         if (!target->quarantine().empty()) report += "the former data are in " + target->quarantine().string() + "\n";
     }
-    history->await_floor();
     if (const auto warning = history->warning(); !warning.empty()) report += "note: " + warning + "\n";
     if (alone) return report + "Start the server with " + targets_.front().root.string() + " as its dataDir.\n";
     return report +

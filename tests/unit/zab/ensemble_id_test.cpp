@@ -47,7 +47,7 @@ TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper serv
 
 TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
     using enum Kinship;
-    constexpr HistoryId kOne{11}, kOther{12}, kNone{};
+    constexpr HistoryId kOurs{11}, kOther{12}, kNone{};
     struct Case {
         const char* name;
         Identity own;
@@ -56,15 +56,15 @@ TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
         Kinship expected;
     };
     const auto c = GENERATE_COPY(values<Case>({
-        {"migrated, and an ensemble that formed without us", {0, kOne, 11}, 77, kNone, kForeign},
+        {"migrated, and an ensemble that formed without us", {0, kOurs, 11}, 77, kNone, kForeign},
         {"still mixed, and an ensemble that formed without us", {0, kNone, 11}, 77, kNone, kForeign},
         {"mixed, and a member that was away all that time", {0, kNone, 77}, 77, kNone, kSame},
-        {"two migrated ensembles", {0, kOne, 11}, 0, kOther, kForeign},
-        {"migrated, and a member that has no id yet, or runs 0.2.0", {0, kOne, 11}, 0, kNone, kSame},
-        {"migrated, and a member that joined afterwards", {0, kOne, 11}, 1, kOne, kSame},
-        {"one backup, restored twice", {77, kOne, 77}, 77, kOther, kForeign},
-        {"the same, before we have logged anything", {77, kOne, 77, true}, 77, kOther, kSibling},
-        {"another backup, before we have logged anything", {77, kOne, 77, true}, 78, kOther, kForeign},
+        {"two migrated ensembles", {0, kOurs, 11}, 0, kOther, kForeign},
+        {"migrated, and a member that has no id yet, or runs 0.2.0", {0, kOurs, 11}, 0, kNone, kSame},
+        {"migrated, and a member that joined afterwards", {0, kOurs, 11}, 1, kOurs, kSame},
+        {"one backup, restored twice", {77, kOurs, 77}, 77, kOther, kForeign},
+        {"the same, before we have logged anything", {77, kOurs, 77, true}, 77, kOther, kSibling},
+        {"another backup, before we have logged anything", {77, kOurs, 77, true}, 78, kOther, kForeign},
     }));
     CAPTURE(c.name);
     const wire::NotificationExtension other{.ensemble = c.ensemble, .history = c.history};
