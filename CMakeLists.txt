@@ -161,6 +161,8 @@ endif()
 # Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces
 # comparisons, which finds more, but would slow down the unit tests.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND ZABD_SANITIZE MATCHES address AND NOT ZABD_FUZZ)
+    set(zabd_sanitizes_briefly ON)      # for every change; the builds with g++ leave out nothing
+    set_target_properties(zabctl zabd_zabctl PROPERTIES EXCLUDE_FROM_ALL ON)
     set(zabd_branch_counters -fsanitize-coverage=inline-8bit-counters,pc-table)
     foreach(target backup base core http net sasl server session storage tls wire zab znode)
         target_compile_options(zabd_${target} PRIVATE ${zabd_branch_counters})

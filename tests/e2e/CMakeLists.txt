@@ -10,10 +10,14 @@ endfunction()
 
 if(ZABD_SANITIZE)       # the client, the recipes and zabctl, which show little without a server
     list(APPEND zabd_pytest_environment TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.suppressions)
-    foreach(name client recipes zabctl zabctl_top)
+    set(names client recipes)
+    if(NOT zabd_sanitizes_briefly)
+        list(APPEND names zabctl zabctl_top)
+    endif()
+    foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
     endforeach()
-    set_tests_properties(e2e/recipes e2e/zabctl PROPERTIES COST 100)
+    set_tests_properties(e2e/recipes PROPERTIES COST 100)
     return()
 endif()
 
@@ -39,7 +43,7 @@ foreach(file ${files})
         zabd_e2e_test(${name} ${file} e2e 900)
     endif()
 endforeach()
-set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy PROPERTIES LABELS e2e-long)
+set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures PROPERTIES LABELS e2e-long)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
 zabd_e2e_test(damage-long test_damage.py e2e-long 7200 --stride 1)
@@ -61,7 +65,7 @@ set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT
 set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed_failures e2e/mixed e2e/migrate e2e/recipes e2e/kill9 PROPERTIES COST 200)
+set_tests_properties(install e2e/mixed e2e/migrate e2e/recipes e2e/kill9 e2e/damage PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/ensemble_rollover e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
     e2e/cut_off_members PROPERTIES COST 100)

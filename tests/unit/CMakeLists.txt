@@ -2,6 +2,12 @@
 
 add_custom_target(unit-tests)       # scripts/test builds and runs these before anything else
 
+# [.] are the measurements. [sweep] repeats with many cases what other tests do with a few.
+set(left_out "~[.]")
+if(zabd_sanitizes_briefly)
+    string(APPEND left_out "~[sweep]")
+endif()
+
 # zabd_unit_test(<name> <program> <its arguments>...)
 function(zabd_unit_test name program)
     add_dependencies(unit-tests ${program})
@@ -13,7 +19,7 @@ foreach(folder storage znode core server admin net zab client wire recipes sessi
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
     zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
     if(NOT folder STREQUAL storage)
-        zabd_unit_test(${folder} zabd_unit_${folder})
+        zabd_unit_test(${folder} zabd_unit_${folder} ${left_out})
     endif()
 endforeach()
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
@@ -21,7 +27,7 @@ target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
 
-# These take as long as all others together, so they run in two halves. [.] are the measurements.
+# These take as long as all others together, so they run in two halves.
 zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
-zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]~[.]")
+zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]${left_out}")
 set_tests_properties(unit/storage unit/storage-checkpoint unit/zab PROPERTIES COST 100)     # ctest begins with these

@@ -174,7 +174,7 @@ TEST_CASE("S-01: any other failure of an install stops the server", "[storage][i
 }
 
 TEST_CASE("Z-12 Z-16: killed at any call of the disk, an install leaves the old state or the new one",
-          "[storage][install]") {
+          "[storage][install][sweep]") {
     const TemporaryDirectory top;
     make_server(installer_options(top.path() / "made"), 9, 5);
     std::uint64_t call = 1;

@@ -279,7 +279,8 @@ private:
 
 }  // namespace
 
-TEST_CASE("S-18 S-22 S-25: whatever a crash leaves of a batch, it is there whole or not at all", "[storage][lmdb]") {
+TEST_CASE("S-18 S-22 S-25: whatever a crash leaves of a batch, it is there whole or not at all",
+          "[storage][lmdb][sweep]") {
     constexpr int kBatches = 100;
     const auto seed = GENERATE(1u, 2u);
     CAPTURE(seed);

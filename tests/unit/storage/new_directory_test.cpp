@@ -10,7 +10,7 @@
 namespace zabd::storage {
 
 TEST_CASE("killed at any call of the disk, a restore leaves what was there or the whole new history",
-          "[storage][restore]") {
+          "[storage][restore][sweep]") {
     const bool replaces = GENERATE(false, true);
     const TemporaryDirectory top;
     const auto root = top.path() / "data";

@@ -140,7 +140,7 @@ TEST_CASE("log and checkpoint in directories of their own are put aside where th
 }
 
 TEST_CASE("Z-15: killed at any call of the disk, a quarantine never leaves an empty server that claims a history",
-          "[storage][recovery]") {
+          "[storage][recovery][sweep]") {
     const auto damage = GENERATE(from_range(kDamages));
     CAPTURE(damage.name);
     const TemporaryDirectory top;

@@ -259,7 +259,7 @@ void run_history(std::uint64_t seed) {
     ensemble.check();
 }
 
-TEST_CASE("histories agree, whatever goes wrong", "[zab][ensemble][random]") {
+TEST_CASE("histories agree, whatever goes wrong", "[zab][ensemble][random][sweep]") {
     for (std::uint64_t seed = 1; seed <= 400; ++seed) run_history(seed);
 }
 

@@ -168,7 +168,7 @@ void run_history_of_handovers(std::uint64_t seed) {
     ensemble.check();
 }
 
-TEST_CASE("histories agree when leaders step down, whatever else goes wrong", "[zab][stepdown][random]") {
+TEST_CASE("histories agree when leaders step down, whatever else goes wrong", "[zab][stepdown][random][sweep]") {
     for (std::uint64_t seed = 1; seed <= 500; ++seed) run_history_of_handovers(seed);
 }
 
