@@ -102,11 +102,12 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
         fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
     report += notes_of(replay, *line, options.target) + notes_of(*history, *catalog);
     if (replay.header().members.empty()) return report;
-    return report + fmt::format(
-                        "further members get the same with --zxid {} --epoch {} --id {} --history {}. A second attempt "
-                        "must not use this id. The members were:\n{}",
-                        hex(zxid), options.epoch.value_or(history->epoch()), history_text(history->marks().lineage.id),
-                        history_text(parent.lineage.id), members_text(replay.header().members));
+    report += "a second attempt needs an id of its own: do not give it the following options\n";
+    return report +
+           fmt::format(
+               "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
+               hex(zxid), options.epoch.value_or(history->epoch()), history_text(history->marks().lineage.id),
+               history_text(parent.lineage.id), members_text(replay.header().members));
 }
 
 }  // namespace

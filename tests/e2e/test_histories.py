@@ -132,7 +132,7 @@ def test_a_second_attempt_with_the_first_ones_options_keeps_its_writes(tmp_path)
     with ensemble:
         create(ensemble[1], "/given-up", "/given-up/too")
         before = token_at(ensemble[1])
-        ensemble.await_converged()
+        ensemble.await_converged(node_by_node=False)
         ensemble.kill_all()
         ensemble.wipe(1)
         ensemble.wipe(2)
@@ -140,7 +140,7 @@ def test_a_second_attempt_with_the_first_ones_options_keeps_its_writes(tmp_path)
         ensemble.launch(1, 2)
         assert token_at(ensemble[ensemble.await_leader()]) > before
         ensemble.launch(3)
-        ensemble.await_converged()
+        ensemble.await_converged(node_by_node=False)
         assert "given-up" not in run(os.environ["ZABCTL_BINARY"], "--server", ensemble[3].address, "ls", "/").stdout
 
 
