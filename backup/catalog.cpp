@@ -88,13 +88,13 @@ private:
         }
     }
 
-    /// No log connects the backups from before and after an upgrade or a migration.
+    /// No log connects the backups from before and after an upgrade or a migration. An archive has such a log.
     void join_upgrades() {
         std::map<HistoryId, Name> last_names;
         for (const auto& [name, id] : ids_) last_names[joined(id)] = name;
         for (const auto& [id, last] : last_names) {
             const auto next = ids_.upper_bound(last);
-            if (!is_made_up(id) || next == ids_.end()) continue;
+            if (!is_made_up(id) || last.kind != Kind::kBase || next == ids_.end()) continue;
             const auto later = joined(next->second);
             const bool goes_on = next->first.time_ms > last.time_ms && id_or_made_up({}, next->first.zxid) == id;
             if (goes_on && !is_made_up(later) && !lineages_[later].restored()) joined_[id] = later;

@@ -132,8 +132,9 @@ struct ArchiveRun {
             if (random.per_mille(300)) disk.cut_after(random.below(20));
             disk.capacity = random.per_mille(200) ? disk.used_bytes() + random.below(2000) : UINT64_MAX;
             const auto before = server.zxid();
+            const bool logs = archiver->position().has_value();  // a first base has only the state at its beginning
             if (step(*archiver, random.below(20)) && archiver->position()) {
-                promised = before;
+                promised = logs ? before : archiver->position()->file.zxid;
                 if (!first) first = archiver->position()->file.zxid;
             }
             if (disk.cut()) archiver.reset(), cut_power();
