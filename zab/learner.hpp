@@ -67,8 +67,8 @@ public:
     /// See Participant::confirmed_at().
     [[nodiscard]] Instant confirmed_at(Instant now) const;
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
-    /// Everything that was committed when we got UPTODATE has been delivered.
     [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
+    /// Everything that was committed when we got UPTODATE has been delivered.
     [[nodiscard]] bool may_serve() const { return up_to_date() && replica_.delivered() >= serve_from_; }
 
 private:
@@ -100,7 +100,6 @@ private:
     void handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void commit(Outputs& out);
-    /// `counts`: this is our promise. Else we promised the epoch before, perhaps to another leader.
     void send_ack_epoch(Outputs& out);
     void send_acks(Outputs& out);
     void save_fuzzy_until(Zxid until, Outputs& out);
