@@ -1,38 +1,28 @@
 // To be preloaded into a server: as long as the file exists that ZABD_FULL_DISK_FILE names, the data directory's disk
 // is full, and what is overwritten takes new space there too, as on ZFS and btrfs.
-#include <dlfcn.h>
+#include "tests/e2e/shim.hpp"
+
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdlib>
-#include <string>
-#include <string_view>
 
 namespace {
+
+using zabd::shim::next_of;
+using zabd::shim::path_of;
 
 bool full() {
     const char* path = std::getenv("ZABD_FULL_DISK_FILE");
     return path != nullptr && ::access(path, F_OK) == 0;
 }
 
-bool in_data_directory(int descriptor) {
-    char path[4096];
-    const auto link = "/proc/self/fd/" + std::to_string(descriptor);
-    const auto size = ::readlink(link.c_str(), path, sizeof path);
-    return size > 0 && std::string_view(path, static_cast<std::size_t>(size)).find("/zabd/") != std::string_view::npos;
-}
-
 bool refuses(int descriptor) {
     const int errno_before = errno;
-    const bool refused = full() && in_data_directory(descriptor);
+    const bool refused = full() && path_of(descriptor).contains("/zabd/");
     errno = refused ? ENOSPC : errno_before;
     return refused;
-}
-
-template <class Function>
-Function* next_of(const char* name) {
-    return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
 // To be preloaded into a program. It counts the calls that change a disk below the path in ZABD_INTERRUPT_BELOW. Before
 // the one with the number in ZABD_INTERRUPT_AT it creates the file ZABD_INTERRUPT_MARK, and then does what
 // ZABD_INTERRUPT_BY says: "kill" ends the process, "space" makes the disk full for as long as that file exists.
-#include <dlfcn.h>
+#include "tests/e2e/shim.hpp"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/uio.h>
@@ -15,15 +16,12 @@
 
 namespace {
 
+using zabd::shim::next_of;
+using zabd::shim::path_of;
+
 std::string_view variable(const char* name) {
     const char* value = std::getenv(name);
     return value != nullptr ? value : "";
-}
-
-std::string path_of(int descriptor) {
-    char path[4096];
-    const auto size = ::readlink(("/proc/self/fd/" + std::to_string(descriptor)).c_str(), path, sizeof path);
-    return {path, size > 0 ? static_cast<std::size_t>(size) : 0};
 }
 
 /// Counts the call. True: the disk is full, and errno says so.
@@ -39,11 +37,6 @@ bool finds_no_space(std::string_view path) {
     const bool full = ::access(mark.data(), F_OK) == 0;
     errno = full ? ENOSPC : errno_before;
     return full;
-}
-
-template <class Function>
-Function* next_of(const char* name) {
-    return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
 }  // namespace
