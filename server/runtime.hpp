@@ -17,7 +17,7 @@
 #include "server/queries.hpp"
 #include "server/runtime_observer.hpp"
 #include "server/service_manager.hpp"
-#include "server/succession.hpp"
+#include "server/takeover/succession.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -9,7 +9,7 @@
 #include "server/runtime.hpp"
 #include "server/self_repair.hpp"
 #include "server/space_wait.hpp"
-#include "server/succession.hpp"
+#include "server/takeover/succession.hpp"
 #include "storage/data_dir_check.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/start_check.hpp"

@@ -1,4 +1,4 @@
-#include "server/handover.hpp"
+#include "server/takeover/handover.hpp"
 
 #include "tests/catch.hpp"
 

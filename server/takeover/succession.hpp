@@ -12,7 +12,7 @@
 
 #include "base/result.hpp"
 #include "net/descriptor.hpp"
-#include "server/handover.hpp"
+#include "server/takeover/handover.hpp"
 
 #include <sys/types.h>
 

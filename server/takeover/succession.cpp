@@ -1,4 +1,4 @@
-#include "server/succession.hpp"
+#include "server/takeover/succession.hpp"
 
 #include "base/big_endian.hpp"
 
