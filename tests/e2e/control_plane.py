@@ -6,8 +6,8 @@ processes (pods.py).
         pod = kubernetes.pods["default", "zabd-0"]
 
 The programs come from conda-forge; scripts/setup installs them where micromamba is there. The name server knows the
-pods that the real controller has put into a headless service. There is no kube-proxy, so the addresses of services do
-not work.
+headless services and the pods that the real controller has put into them. There is no kube-proxy, so the addresses
+of other services do not work.
 """
 
 import base64
@@ -16,9 +16,9 @@ import http.client
 import json
 import os
 import pathlib
-import shutil
 import ssl
 import subprocess
+import tempfile
 import threading
 import time
 from collections.abc import Iterator
@@ -36,9 +36,10 @@ START_SECONDS = 120
 TOKEN = "token-of-the-tests"
 API_PORT = 6443
 CONTROLLERS = ("statefulset-controller", "disruption-controller", "endpointslice-controller",
-               "persistentvolume-binder-controller", "node-lifecycle-controller")
+               "persistentvolume-binder-controller", "node-lifecycle-controller", "garbage-collector-controller",
+               "persistentvolumeclaim-protection-controller")
 NODES = 3
-VOLUMES = 8
+VOLUMES = 100
 KUBECONFIG = {
     "apiVersion": "v1", "kind": "Config", "current-context": "tests",
     "clusters": [{"name": "tests",
@@ -55,6 +56,14 @@ def need(*programs: str) -> None:
             pytest.skip(f"no {program}: install micromamba and run scripts/setup")
 
 
+def render(values: dict[str, Any], *arguments: str, release: str = "zabd") -> str:
+    """What the chart makes of these values, without a cluster."""
+    with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
+        json.dump(values, file)
+        file.flush()
+        return harness.run(str(PROGRAMS / "helm"), "template", release, str(CHART), "--values", file.name, *arguments)
+
+
 class Refused(Exception):
     """By the API server. Two of its clients may want to change the same object, or one that is just gone."""
 
@@ -68,9 +77,10 @@ class Kubernetes:
 
     def __init__(self, network: Network, directory: pathlib.Path) -> None:
         self.pods: dict[tuple[str, str], Pod] = {}
-        self._network = network
+        self.network = network
         self._directory = directory
         self._uids: dict[str, Pod] = {}
+        self._names: dict[str, str] = {}
         self._processes: list[subprocess.Popen[bytes]] = []
         self._stopping = threading.Event()
         self._nodes = threading.Thread(target=self._run_nodes, daemon=True)
@@ -181,14 +191,14 @@ class Kubernetes:
 
     def _add_volume(self, name: str) -> None:
         self._ask("POST", "/api/v1/persistentvolumes", {"metadata": {"name": name}, "spec": {
-            "capacity": {"storage": "10Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "local",
-            "hostPath": {"path": str(self._directory / name)}}})
+            "capacity": {"storage": "10Gi"}, "accessModes": ["ReadWriteOnce", "ReadWriteMany"],
+            "storageClassName": "local", "hostPath": {"path": str(self._directory / name)}}})
 
     def _run_nodes(self) -> None:
         while not self._stopping.wait(0.1):
             try:
                 self._run_pods()
-                self._network.names.update(self._published_names())
+                self._publish(self._published_names())
             except Refused as refused:
                 if not refused.passes:
                     raise
@@ -196,39 +206,38 @@ class Kubernetes:
     def _run_pods(self) -> None:
         """What the kubelets do."""
         for manifest in self.get("/api/v1/pods")["items"]:
-            uid = manifest["metadata"]["uid"]
-            if uid not in self._uids and "nodeName" in manifest["spec"]:
+            metadata = manifest["metadata"]
+            uid, deleted = metadata["uid"], "deletionTimestamp" in metadata
+            if uid not in self._uids and "nodeName" in manifest["spec"] and not deleted:
                 self._start_pod(uid, manifest)
             pod = self._uids.get(uid)
-            if pod and pod.gone:
+            if deleted and (not pod or pod.gone):
                 self._ask("DELETE", self._path(manifest), {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
-            elif pod and "deletionTimestamp" in manifest["metadata"] and not pod.deleted:
-                threading.Thread(target=pod.delete).start()
+            elif pod and deleted and not pod.deleted:
+                pod.deleted = True
+                threading.Thread(target=pod.delete, args=(metadata["deletionGracePeriodSeconds"],)).start()
             elif pod and not pod.deleted:
                 self._report(pod, manifest)
 
     def _start_pod(self, uid: str, manifest: dict[str, Any]) -> None:
-        metadata = manifest["metadata"]
-        group = manifest["spec"]["securityContext"]["fsGroup"]
-        volumes = {volume["name"]: self._volume(metadata["namespace"], group, volume)
-                   for volume in manifest["spec"]["volumes"]}
-        pod = Pod(self._network, manifest, volumes)
+        """Not while a secret is missing."""
+        namespace, spec = manifest["metadata"]["namespace"], manifest["spec"]
+        secrets = {secret["metadata"]["name"]: {key: base64.b64decode(value) for key, value in secret["data"].items()}
+                   for secret in self.get(f"/api/v1/namespaces/{namespace}/secrets?fieldSelector=type=Opaque")["items"]}
+        if any(volume["secret"]["secretName"] not in secrets for volume in spec["volumes"] if "secret" in volume):
+            return
+        volumes = {}
+        for volume in spec["volumes"]:
+            name = volume["name"]
+            if claim := volume.get("persistentVolumeClaim"):
+                found = self.get(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{claim['claimName']}")
+                volumes[name] = self._directory / found["spec"]["volumeName"]
+            elif secret := volume.get("secret"):
+                volumes[name] = pods.mount_secret(self._directory / uid / name, secrets[secret["secretName"]],
+                                                  secret["defaultMode"], spec["securityContext"]["fsGroup"])
+        pod = Pod(self.network, manifest, volumes, secrets)
         pod.start()
-        self._uids[uid] = self.pods[metadata["namespace"], metadata["name"]] = pod
-
-    def _volume(self, namespace: str, group: int, volume: dict[str, Any]) -> pathlib.Path:
-        if "persistentVolumeClaim" in volume:
-            claim = volume["persistentVolumeClaim"]["claimName"]
-            found = self.get(f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/{claim}")
-            return self._directory / found["spec"]["volumeName"]
-        name = volume["secret"]["secretName"]
-        folder = self._directory / f"secret-{name}"
-        folder.mkdir(exist_ok=True)
-        for file, content in self.get(f"/api/v1/namespaces/{namespace}/secrets/{name}")["data"].items():
-            (folder / file).write_bytes(base64.b64decode(content))
-            shutil.chown(folder / file, group=group)
-            (folder / file).chmod(volume["secret"]["defaultMode"])
-        return folder
+        self._uids[uid] = self.pods[namespace, manifest["metadata"]["name"]] = pod
 
     @staticmethod
     def _path(manifest: dict[str, Any]) -> str:
@@ -238,12 +247,13 @@ class Kubernetes:
         """Tells the API server what has changed."""
         known = manifest["status"].get("containerStatuses", [{}])[0]
         container = {"ready": pod.ready, "started": pod.started, "restartCount": pod.restarts}
-        if container.items() <= known.items():
+        phase = "Running" if pod.exit_code is None else "Failed" if pod.exit_code else "Succeeded"
+        if container.items() <= known.items() and phase == manifest["status"]["phase"]:
             return
         status, now = str(pod.ready), time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         spec = manifest["spec"]["containers"][0]
         self._set_status(self._path(manifest), {
-            "phase": "Running", "podIP": pod.address, "podIPs": [{"ip": pod.address}],
+            "phase": phase, "podIP": pod.address, "podIPs": [{"ip": pod.address}],
             "conditions": [{"type": kind, "status": status, "lastTransitionTime": now}
                            for kind in ("Ready", "ContainersReady")],
             "containerStatuses": [{"name": spec["name"], "image": spec["image"], "imageID": "",
@@ -252,12 +262,20 @@ class Kubernetes:
     def _published_names(self) -> dict[str, str]:
         names = {}
         for one in self.get("/apis/discovery.k8s.io/v1/endpointslices")["items"]:
-            service = one["metadata"]["labels"].get("kubernetes.io/service-name")
+            labels = one["metadata"]["labels"]
+            service = f"{labels['kubernetes.io/service-name']}.{one['metadata']['namespace']}.svc.cluster.local"
             for endpoint in one["endpoints"] or []:
-                if "hostname" in endpoint and endpoint["conditions"]["ready"]:
-                    name = f"{endpoint['hostname']}.{service}.{one['metadata']['namespace']}.svc.cluster.local"
-                    names[name] = endpoint["addresses"][0]
+                if "service.kubernetes.io/headless" in labels and endpoint["conditions"]["ready"]:
+                    names[service] = endpoint["addresses"][0]
+                    if "hostname" in endpoint:
+                        names[f"{endpoint['hostname']}.{service}"] = endpoint["addresses"][0]
         return names
+
+    def _publish(self, names: dict[str, str]) -> None:
+        self.network.names.update(names)
+        for name in self._names.keys() - names.keys():
+            del self.network.names[name]
+        self._names = names
 
 
 @contextlib.contextmanager

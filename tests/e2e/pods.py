@@ -1,5 +1,6 @@
 """Pods as a Kubernetes node runs them, with real processes: from a pod's manifest its network, files, variables, probes
 and restarts. There is no container image: the root is made of this machine's /usr and the image's scripts.
+Each container has a PID namespace, so its command is process 1 and nothing outlives it.
 
     with cluster(directory) as network:                 # in a network of this thread's own
         pod = Pod(network, manifest, volumes={"data": directory / "data-0"})
@@ -14,7 +15,9 @@ the name server's clients see a changed name only after some seconds, as in a cl
 
 import contextlib
 import http.client
+import ipaddress
 import itertools
+import math
 import os
 import pathlib
 import re
@@ -25,7 +28,7 @@ import struct
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
 import yaml  # type: ignore[import]
@@ -42,6 +45,7 @@ MANIFESTS = REPOSITORY / "deploy" / "kubernetes" / "zabd.yaml"
 GATEWAY = "169.254.1.1"
 NAME_SERVER = "10.96.0.10"
 UNUSED_ADDRESSES = "10.244.0.0/16"
+RESTART_SECONDS = 1         # between two starts of a container; a kubelet waits longer each time
 PAUSE_SECONDS = 8           # without an answer to any client: more than a restart of all, less than waiting for DNS
 RESOLV_CONF = """\
 search {namespace}.svc.cluster.local svc.cluster.local cluster.local
@@ -59,7 +63,8 @@ mount -t tmpfs container "$root"
 mkdir "$root"/usr "$root"/etc "$root"/proc "$root"/dev "$root"/conf "$root"/logs
 for name in bin sbin lib lib64; do ln -s "usr/$name" "$root/$name"; done
 cp "$programs/docker-entrypoint.sh" "$root"
-for name in usr etc dev proc; do mount --rbind "/$name" "$root/$name"; done
+for name in usr etc dev; do mount --rbind "/$name" "$root/$name"; done
+mount -t proc proc "$root/proc"
 mount --bind "$programs" "$root/usr/local/bin"
 for name in hosts resolv.conf; do mount --bind "$etc/$name" "$root/etc/$name"; done
 for name in usr etc; do mount -o remount,bind,ro "$root/$name"; done
@@ -75,10 +80,22 @@ exec chroot "$root" setpriv --reuid "$user" --regid "$group" --clear-groups --bo
 """
 
 
-def manifests(file: pathlib.Path = MANIFESTS) -> dict[tuple[str, str], dict[str, Any]]:
-    """By kind and name."""
-    documents = [document for document in yaml.safe_load_all(file.read_text()) if document]
+Manifests = dict[tuple[str, str], dict[str, Any]]
+
+
+def manifests(text: str | None = None) -> Manifests:
+    """By kind and name. Without a text, the plain manifests."""
+    documents = [document for document in yaml.safe_load_all(text or MANIFESTS.read_text()) if document]
     return {(document["kind"], document["metadata"]["name"]): document for document in documents}
+
+
+def mount_secret(folder: pathlib.Path, files: Mapping[str, bytes], mode: int, group: int) -> pathlib.Path:
+    folder.mkdir(parents=True)
+    for name, content in files.items():
+        (folder / name).write_bytes(content)
+        shutil.chown(folder / name, group=group)
+        (folder / name).chmod(mode)
+    return folder
 
 
 class Names:
@@ -101,7 +118,8 @@ class Names:
     def _serve(self) -> None:
         question, client = self._socket.recvfrom(512)
         while question:
-            self._socket.sendto(self._answer(question), client)
+            with contextlib.suppress(OSError):      # the pod that asked is gone
+                self._socket.sendto(self._answer(question), client)
             question, client = self._socket.recvfrom(512)
 
     def _answer(self, question: bytes) -> bytes:
@@ -137,14 +155,21 @@ class Network:
         self._names = Names(cache_seconds)
         self.names = self._names.records
         self.directory = directory
-        self.programs = directory / "programs"
+        self.names["kubernetes.default.svc.cluster.local"] = "10.96.0.1"
         self.pods: list["Pod"] = []
-        self.programs.mkdir(parents=True)
-        for file in (harness.zabd_binary(), os.environ["ZABCTL_BINARY"], *IMAGE.iterdir()):
-            shutil.copy(file, self.programs)
+        self.images: dict[str, pathlib.Path] = {}       # the programs of each image that can be pulled
+        image = manifests()["StatefulSet", "zabd"]["spec"]["template"]["spec"]["containers"][0]["image"]
+        self.add_image(image, harness.zabd_binary(), os.environ["ZABCTL_BINARY"], *IMAGE.iterdir())
+
+    def add_image(self, name: str, *programs: str | pathlib.Path) -> None:
+        folder = self.directory / f"image-{len(self.images)}"
+        folder.mkdir(parents=True)
+        for file in programs:
+            shutil.copy(file, folder)
+        self.images[name] = folder
 
     def new_address(self) -> str:
-        return f"10.244.0.{next(self._numbers)}"
+        return str(ipaddress.ip_network(UNUSED_ADDRESSES)[next(self._numbers)])
 
     def close(self) -> None:
         for pod in self.pods:
@@ -164,10 +189,11 @@ def cluster(directory: pathlib.Path, cache_seconds: float = 5) -> Iterator[Netwo
 
 
 class Pod:
-    """One pod with one container. Like a kubelet, it restarts the container when it ends, and tells `ready`."""
+    """One pod with one container, after its init containers. Like a kubelet, it restarts a container when it ends, and
+    tells `ready`. `secrets` are those that its variables may come from."""
 
     def __init__(self, network: Network, manifest: dict[str, Any], volumes: dict[str, pathlib.Path],
-                 on_change: Callable[[], None] = lambda: None) -> None:
+                 secrets: Mapping[str, Mapping[str, bytes]] | None = None) -> None:
         self.name: str = manifest["metadata"]["name"]
         self.address = ""
         self.ready = False
@@ -175,15 +201,20 @@ class Pod:
         self.gone = False           # with its processes and its address
         self.started = False        # the startup probe succeeded
         self.restarts = 0
+        self.exit_code: int | None = None       # of a container that is not restarted
         self.process: subprocess.Popen[bytes] | None = None
         self._network = network
         self._manifest = manifest
         self._spec = manifest["spec"]
-        self._container = self._spec["containers"][0]
-        self._volumes = volumes
-        self._on_change = on_change
+        self._later_containers = [*self._spec.get("initContainers", ()), self._spec["containers"][0]]
+        self._container = self._later_containers.pop(0)
+        self._secrets = secrets or {}
         self._directory = network.directory / f"{self.name}-{len(network.pods)}"
+        self._volumes = volumes | {volume["name"]: self._directory / "volumes" / volume["name"]
+                                   for volume in self._spec.get("volumes", ()) if "emptyDir" in volume}
+        self._start_time = 0.0      # before which no container starts
         self._stopping = threading.Event()
+        self._lock = threading.Lock()           # no container starts after `_stopping` is set
         self._watcher = threading.Thread(target=self._watch, daemon=True)
         network.pods.append(self)
 
@@ -201,60 +232,125 @@ class Pod:
         self._run()
         self._watcher.start()
 
-    def delete(self) -> None:
+    def delete(self, grace_seconds: float | None = None) -> None:
         """As when the pod is deleted: asks the container to end, waits, and takes the address away."""
-        self.deleted = True
-        self._stopping.set()
-        assert self.process
-        self.process.send_signal(signal.SIGTERM)
+        self._stop_restarts()
         try:
-            self.process.wait(self._spec["terminationGracePeriodSeconds"])
+            if self.process and (first := self._first_process(takes=signal.SIGTERM)):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(first, signal.SIGTERM)
+                self.process.wait(grace_seconds or self._spec.get("terminationGracePeriodSeconds", 30))
         finally:
             self.kill()
 
     def kill(self) -> None:
         """As when the node burns down: nobody says good-bye, and packets to the address are dropped."""
-        self.deleted = True
-        self._stopping.set()
-        if not self.address:
+        self._stop_restarts()
+        if not self.address or self.gone:
             return
         with contextlib.suppress(subprocess.CalledProcessError):
             namespaces.ip("link", "delete", self._interface)
-        for process in (self.process, self._sandbox):
-            if process:
-                process.kill()
-                process.wait()
+        self._kill_container()
+        self._sandbox.kill()
+        self._sandbox.wait()
         self.ready = False
         self.gone = True
+
+    def break_down(self) -> None:
+        """The container crashes, and does not start again before `mend`."""
+        with self._lock:
+            self._start_time = math.inf
+            self._kill_container()
+
+    def mend(self) -> None:
+        self._start_time = 0
+
+    def execute(self, *command: str, timeout: float = 30) -> subprocess.CompletedProcess[str]:
+        """As `kubectl exec`."""
+        first = self._first_process()
+        if not first:
+            return subprocess.CompletedProcess(command, 1, "", "the container does not run")
+        user, group = self._user()
+        return subprocess.run(["nsenter", f"--target={first}", "--net", "--mount", "--pid", "--root", "--wd",
+                               f"--setuid={user}", f"--setgid={group}", *command], env=self._environment(),
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout)
+
+    def runs(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def serves(self) -> bool:
+        """Now, whatever the last probe said."""
+        return self.runs() and answers(self.address, 8080, "/readyz", 2)
+
+    def await_log(self, text: str) -> None:
+        eventually(lambda: text in self.log_text(), self.log_text)
 
     def log_text(self) -> str:
         file = self._directory / "log"
         return file.read_text(errors="replace") if file.exists() else ""
 
+    def _stop_restarts(self) -> None:
+        with self._lock:
+            self.deleted = True
+            self._stopping.set()
+
+    def _first_process(self, takes: signal.Signals | None = None) -> int | None:
+        """Process 1 of the container, once it runs the manifest's command. It ignores a signal without a handler, so
+        `takes` gives it a moment to install one, as the calls between a kubelet and its runtime do."""
+        deadline = time.monotonic() + 2
+        while self.process and self.runs():
+            with contextlib.suppress(OSError, ValueError):
+                first = int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+                lines = pathlib.Path(f"/proc/{first}/status").read_text().splitlines()
+                status = dict(line.split(":", 1) for line in lines)
+                handles = not takes or int(status["SigCgt"], 16) >> (takes - 1) & 1 or time.monotonic() > deadline
+                if status["Uid"].split()[0] == self._user()[0] and handles:
+                    return first
+            time.sleep(0.01)
+        return None
+
+    def _kill_container(self) -> None:
+        if self.process:
+            if first := self._first_process():
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(first, signal.SIGKILL)
+            self.process.wait()
+
     # --- as the manifest says ---
 
     def _run(self) -> None:
-        security = {**self._spec["securityContext"], **self._container["securityContext"]}
+        """Starts the container, unless it is too early for that or its image cannot be pulled."""
+        programs = self._network.images.get(self._container["image"])
+        security = self._container["securityContext"]
         assert security["readOnlyRootFilesystem"] and security["capabilities"] == {"drop": ["ALL"]}
         mounts = [str(word) for mount in self._container["volumeMounts"]
                   for word in (self._volumes[mount["name"]], mount["mountPath"])]
-        command = [*self._container["command"], *self._container.get("args", [])]
-        with open(self._directory / "log", "ab") as log:
+        environment = self._environment()
+        command = [expand(word, environment) for word in self._container["command"]]
+        with self._lock, open(self._directory / "log", "ab") as log:
+            if not programs or self._stopping.is_set() or time.monotonic() < self._start_time:
+                return
+            self._start_time = time.monotonic() + RESTART_SECONDS
             self.process = subprocess.Popen(
-                ["nsenter", f"--net=/proc/{self._sandbox.pid}/ns/net", "unshare", "--mount",
-                 "sh", "-c", CONTAINER, "sh", str(self._directory / "root"), str(self._directory),
-                 str(self._network.programs), *mounts,
-                 "--", str(security["runAsUser"]), str(security["runAsGroup"]), *command],
-                env=self._environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+                ["nsenter", f"--net=/proc/{self._sandbox.pid}/ns/net", "unshare", "--mount", "--pid", "--fork",
+                 "sh", "-c", CONTAINER, "sh", str(self._directory / "root"), str(self._directory), str(programs),
+                 *mounts, "--", *self._user(), *command],
+                env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+
+    def _user(self) -> tuple[str, str]:
+        security = {**self._spec["securityContext"], **self._container["securityContext"]}
+        return str(security["runAsUser"]), str(security["runAsGroup"])
 
     def _environment(self) -> dict[str, str]:
         environment = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOSTNAME": self.name}
+        for source in self._container.get("envFrom", ()):
+            environment |= {name: value.decode() for name, value in self._secrets[source["secretRef"]["name"]].items()}
         for entry in self._container["env"]:
-            if "value" in entry:
-                value = expand(entry["value"], environment)
-            else:
+            if "valueFrom" in entry:
                 part, key = entry["valueFrom"]["fieldRef"]["fieldPath"].split(".")
                 value = self._manifest[part][key]
+            else:
+                value = expand(entry.get("value", ""), environment)
             environment[entry["name"]] = value
         return environment
 
@@ -271,7 +367,7 @@ class Pod:
                                          stdout=subprocess.PIPE)
         assert self._sandbox.stdout and self._sandbox.stdout.readline() == b"ready\n"
         self._sandbox.stdout.close()
-        self._interface = f"pod{self.address.rpartition('.')[2]}"
+        self._interface = f"pod{int(ipaddress.ip_address(self.address)):x}"
         namespaces.ip("link", "add", self._interface, "type", "veth",
                       "peer", "name", "eth0", "netns", self._sandbox.pid)
         namespaces.ip("address", "add", f"{GATEWAY}/32", "dev", self._interface)
@@ -286,45 +382,54 @@ class Pod:
     # --- probes ---
 
     def _watch(self) -> None:
-        """Runs the probes in their periods, and the container again when it has ended."""
-        probes = {kind: Probe(self, self._container[f"{kind}Probe"]) for kind in ("startup", "readiness", "liveness")}
-        while not self._stopping.wait(0.05):
-            assert self.process
-            if self.process.poll() is not None:
-                self._restart(probes)
-            elif not self.started:
-                self.started = probes["startup"].due() and probes["startup"].succeeds()
-                if probes["startup"].failed():
-                    self.process.kill()
-            else:
-                if probes["readiness"].due():
-                    ok = probes["readiness"].succeeds()
-                    self._set_ready(ok or (self.ready and not probes["readiness"].failed()))
-                if probes["liveness"].due() and not probes["liveness"].succeeds() and probes["liveness"].failed():
-                    self.process.kill()
+        """Runs the probes in their periods, and the next container, or the same again, when one has ended."""
+        main = self._spec["containers"][0]
+        probes = {kind: Probe(self, main, main[f"{kind}Probe"]) for kind in ("startup", "readiness", "liveness")
+                  if f"{kind}Probe" in main}
+        while not self._stopping.wait(0.05) and self.exit_code is None:
+            if not self.process:
+                self._run()
+            elif self.process.poll() is not None:
+                self._handle_end(self.process.returncode, probes)
+            elif self._container is main and probes:
+                self._probe(probes)
 
-    def _restart(self, probes: dict[str, "Probe"]) -> None:
-        self.restarts += 1
-        self.started = False
-        self._set_ready(False)
+    def _handle_end(self, exit_code: int, probes: dict[str, "Probe"]) -> None:
+        with self._lock:
+            if self._stopping.is_set():
+                return
+            self.process = None
+        if exit_code == 0 and self._later_containers:
+            self._container = self._later_containers.pop(0)
+            self._start_time = 0
+        elif self._spec.get("restartPolicy") == "Never":
+            self.exit_code = exit_code
+        else:
+            self.restarts += 1
+        self.started = self.ready = False
         for probe in probes.values():
             probe.reset()
-        self._run()
 
-    def _set_ready(self, ready: bool) -> None:
-        if not self._stopping.is_set() and ready != self.ready:
-            self.ready = ready
-            self._on_change()
+    def _probe(self, probes: dict[str, "Probe"]) -> None:
+        if not self.started:
+            self.started = probes["startup"].due() and probes["startup"].succeeds()
+            if probes["startup"].failed():
+                self._kill_container()
+            return
+        if probes["readiness"].due():
+            ready = probes["readiness"].succeeds() or (self.ready and not probes["readiness"].failed())
+            self.ready = ready and not self.gone
+        if probes["liveness"].due() and not probes["liveness"].succeeds() and probes["liveness"].failed():
+            self._kill_container()
 
 
 class Probe:
-    """An HTTP probe of a container, with the kubelet's defaults."""
+    """A probe of a container, by HTTP or by a command, with the kubelet's defaults."""
 
-    def __init__(self, pod: Pod, probe: dict[str, Any]) -> None:
+    def __init__(self, pod: Pod, container: dict[str, Any], probe: dict[str, Any]) -> None:
         self._pod = pod
-        self._get = probe["httpGet"]
-        ports = {port["name"]: port["containerPort"] for port in pod._container["ports"]}
-        self._port = ports.get(self._get["port"], self._get["port"])
+        self._probe = probe
+        self._ports = {port["name"]: port["containerPort"] for port in container["ports"]}
         self._period = probe.get("periodSeconds", 10)
         self._timeout = probe.get("timeoutSeconds", 1)
         self._threshold = probe.get("failureThreshold", 3)
@@ -342,16 +447,35 @@ class Probe:
 
     def succeeds(self) -> bool:
         self._next = time.monotonic() + self._period
-        connection = http.client.HTTPConnection(self._pod.address, self._port, timeout=self._timeout)
-        try:
-            connection.request("GET", self._get["path"], headers={"User-Agent": "kube-probe/1.34"})
-            ok = 200 <= connection.getresponse().status < 400
-        except (OSError, http.client.HTTPException):
-            ok = False
-        finally:
-            connection.close()
+        if get := self._probe.get("httpGet"):
+            ok = answers(self._pod.address, self._ports.get(get["port"], get["port"]), get["path"], self._timeout)
+        else:
+            ok = self._command_succeeds()
         self._failures = 0 if ok else self._failures + 1
         return ok
+
+    def _command_succeeds(self) -> bool:
+        try:
+            return self._pod.execute(*self._probe["exec"]["command"], timeout=self._timeout).returncode == 0
+        except subprocess.TimeoutExpired:
+            return False
+
+
+def answers(address: str, port: int, path: str, timeout: float) -> bool:
+    """Whether a kubelet's HTTP probe succeeds."""
+    with contextlib.closing(http.client.HTTPConnection(address, port, timeout=timeout)) as connection:
+        try:
+            connection.request("GET", path, headers={"User-Agent": "kube-probe/1.34"})
+            return 200 <= connection.getresponse().status < 400
+        except (OSError, http.client.HTTPException):
+            return False
+
+
+def eventually(holds: Callable[[], object], shown: Callable[[], object], seconds: float = 60) -> None:
+    deadline = time.monotonic() + seconds
+    while not holds():
+        assert time.monotonic() < deadline, shown()
+        time.sleep(0.05)
 
 
 def expand(value: str, variables: dict[str, str]) -> str:

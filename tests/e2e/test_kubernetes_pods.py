@@ -3,75 +3,19 @@
 import itertools
 import pathlib
 import shutil
-import threading
 import time
 from collections.abc import Iterator
 
 import pytest
 
-import harness
 import namespaces
 import pods
-from pods import Member, Network, Pod, clients_at_work
+from pods import Network, clients_at_work
+from stateful_sets import StatefulSet
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
-READY_SECONDS = 60
-NAME_SECONDS = 1            # from the start of a pod until the name server knows its name
-STALE_SECONDS = 10          # for which it tells an old address; in many clusters 30
-
-
-class StatefulSet:
-    """Makes the pods and their names as the controllers of a cluster do, in one Kubernetes namespace."""
-
-    def __init__(self, network: Network, directory: pathlib.Path, namespace: str = "default") -> None:
-        self._network = network
-        self._directory = directory
-        self._namespace = namespace
-        manifests = pods.manifests()
-        self._spec = manifests["StatefulSet", "zabd"]["spec"]
-        self._members_service = manifests["Service", self._spec["serviceName"]]["spec"]
-        self.numbers = range(self._spec["replicas"])
-        self.pods: dict[int, Pod] = {}
-        self.members = [self._member(number) for number in self.numbers]
-
-    def _member(self, number: int) -> Member:
-        return Member(lambda: self.pods[number])
-
-    def create(self, *numbers: int) -> None:
-        for number in numbers:
-            metadata = {"name": f"zabd-{number}", "namespace": self._namespace}
-            pod = Pod(self._network, {"metadata": metadata, "spec": self._spec["template"]["spec"]},
-                      {"data": self.volume(number)})
-            pod.start()
-            self.pods[number] = pod
-            threading.Timer(NAME_SECONDS, self._publish, (pod,)).start()
-
-    def _publish(self, pod: Pod) -> None:
-        """Before it is ready, as the service of the members says."""
-        assert self._members_service["publishNotReadyAddresses"] and self._members_service["clusterIP"] == "None"
-        name = f"{pod.name}.{self._spec['serviceName']}.{self._namespace}.svc.cluster.local"
-        self._network.names[name] = pod.address
-
-    def volume(self, number: int) -> pathlib.Path:
-        return self._directory / f"{self._namespace}-data-{number}"
-
-    def await_ready(self, *numbers: int) -> None:
-        deadline = time.monotonic() + READY_SECONDS
-        while not all(self.pods[number].ready for number in numbers):
-            assert time.monotonic() < deadline, self.logs()
-            time.sleep(0.02)
-
-    def leader(self) -> int:
-        def leads(number: int) -> bool:
-            return "Mode: leader" in harness.four_letter_word(2181, "srvr", self.pods[number].address)
-        return next(number for number in self.numbers if leads(number))
-
-    def logs(self) -> str:
-        return "\n".join(f"--- {number}:\n{pod.log_text()[-3000:]}" for number, pod in self.pods.items())
-
-    def check_no_container_ended(self) -> None:
-        assert not any(pod.restarts for pod in self.pods.values()), self.logs()
+STALE_SECONDS = 10          # for which the name server tells an old address; in many clusters 30
 
 
 @pytest.fixture
@@ -107,6 +51,8 @@ def test_clients_work_on_while_each_pod_gets_a_new_address(network: Network, tmp
     with clients_at_work(ensemble.members, [], seed):
         for number in reversed(ensemble.numbers):
             old = ensemble.pods[number]
+            # Or it would wait until the name of the pod before it has the new address.
+            assert old.execute("touch", "/data/stop-now").returncode == 0
             old.delete()
             ensemble.create(number)
             ensemble.await_ready(number)
