@@ -1,7 +1,5 @@
 """The Helm chart without a cluster: what it makes, and what it refuses."""
 
-import json
-import pathlib
 import re
 from typing import Any
 
@@ -10,7 +8,7 @@ import yaml  # type: ignore[import]
 
 import harness
 import pods
-from control_plane import CHART, PROGRAMS, need
+from control_plane import CHART, PROGRAMS, need, render
 
 pytestmark = pytest.mark.full
 
@@ -22,14 +20,8 @@ def programs() -> None:
     need("helm", "kustomize")
 
 
-def render(tmp_path: pathlib.Path, values: dict[str, Any]) -> str:
-    file = tmp_path / "values.json"
-    file.write_text(json.dumps(values))
-    return harness.run(str(PROGRAMS / "helm"), "template", "zabd", str(CHART), "--values", str(file))
-
-
-def test_the_plain_manifests_are_what_the_chart_makes(tmp_path: pathlib.Path) -> None:
-    assert pods.MANIFESTS.read_text() == render(tmp_path, {}), \
+def test_the_plain_manifests_are_what_the_chart_makes() -> None:
+    assert pods.MANIFESTS.read_text() == render({}), \
         "run: helm template zabd deploy/kubernetes/helm/zabd > deploy/kubernetes/zabd.yaml"
 
 
@@ -46,17 +38,17 @@ def test_the_chart_has_the_version_of_the_project() -> None:
     assert version and chart["version"] == chart["appVersion"] == version[1]
 
 
-def test_keys_of_zoo_cfg_are_passed_on_as_they_are_written(tmp_path: pathlib.Path) -> None:
+def test_keys_of_zoo_cfg_are_passed_on_as_they_are_written() -> None:
     values = {"maxClientCnxns": 10000000, "extendedTypesEnabled": True, "4lw.commands.whitelist": "*"}
-    made = {m["kind"]: m for m in yaml.safe_load_all(render(tmp_path, {"config": values})) if m}
+    made = {m["kind"]: m for m in yaml.safe_load_all(render({"config": values})) if m}
     variables = {one["name"]: one.get("value") for one in
                  made["StatefulSet"]["spec"]["template"]["spec"]["containers"][0]["env"]}
     lines = variables["ZOO_CFG_EXTRA"].split()
     assert {"maxClientCnxns=10000000", "extendedTypesEnabled=true", "4lw.commands.whitelist=*"} < set(lines)
 
 
-def test_the_service_monitor_finds_the_metrics(tmp_path: pathlib.Path) -> None:
-    text = render(tmp_path, {"metrics": {"serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}}}})
+def test_the_service_monitor_finds_the_metrics() -> None:
+    text = render({"metrics": {"serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}}}})
     made = {(m["kind"], m["metadata"]["name"]): m for m in yaml.safe_load_all(text) if m}
     monitor = made["ServiceMonitor", "zabd"]
     assert monitor["metadata"]["labels"]["release"] == "prometheus"
@@ -67,6 +59,22 @@ def test_the_service_monitor_finds_the_metrics(tmp_path: pathlib.Path) -> None:
     assert monitor["spec"]["endpoints"][0]["port"] in {port["name"] for port in services[0]["ports"]}
 
 
+def test_the_network_policy_lets_observers_reach_voters_and_nobody_else() -> None:
+    made = pods.manifests(render({"observers": 1}, "--is-upgrade"))
+    policy = made["NetworkPolicy", "zabd"]["spec"]
+    labels = {name: manifest["spec"].get("template", manifest)["metadata"]["labels"]
+              for (kind, name), manifest in made.items() if kind in ("StatefulSet", "Pod")}
+
+    def selected(selector: dict[str, Any]) -> set[str]:
+        return {name for name, own in labels.items() if selector["matchLabels"].items() <= own.items() and
+                all(own[one["key"]] in one["values"] for one in selector.get("matchExpressions", ()))}
+    assert set(labels) == {"zabd", "zabd-observer", "zabd-check"}
+    assert selected(policy["podSelector"]) == {"zabd", "zabd-observer"}
+    assert selected(policy["ingress"][0]["from"][0]["podSelector"]) == {"zabd", "zabd-observer"}
+    assert selected(made["PodDisruptionBudget", "zabd"]["spec"]["selector"]) == {"zabd"}
+    assert "from" not in policy["ingress"][-1] and {"port": "admin"} in policy["ingress"][-1]["ports"]  # for the check
+
+
 @pytest.mark.parametrize("values, complaint", [
     ({"replicas": 0}, "at '/replicas': minimum"),
     ({"replica": 3}, "additional properties 'replica' not allowed"),
@@ -75,7 +83,16 @@ def test_the_service_monitor_finds_the_metrics(tmp_path: pathlib.Path) -> None:
     ({"config": {"server.1": "a:2888:3888"}}, "invalid propertyName 'server.1'"),
     ({"config": {"audit.enable": "true false"}}, "'true false' does not match"),
     ({"storage": {"size": "10 GB"}}, "at '/storage/size'"),
+    ({"observers": -1}, "at '/observers': minimum"),
+    ({"logFormat": "xml"}, "at '/logFormat'"),
+    ({"sasl": {"required": True}}, "at '/sasl/secretName'"),
+    ({"sasl": {"members": "require"}}, "at '/sasl/secretName'"),
+    ({"archive": {"volume": {"claimName": "archive"}}}, "at '/archive/volume/claimName'"),
+    ({"restore": {"command": "true", "at": "10m"}}, "at '/restore/at'"),
+    ({"restore": {"command": "true", "at": "2026-11-23T14:55Z", "zxid": "0x1"}}, "at '/restore/zxid'"),
+    ({"restore": {"command": "true", "volume": {"nfs": {}}}}, "at '/restore/command'"),
+    ({"restore": {"zxid": "0x1"}}, "at '/restore/zxid'"),
 ])
-def test_wrong_values_are_refused_by_name(tmp_path: pathlib.Path, values: dict[str, Any], complaint: str) -> None:
+def test_wrong_values_are_refused_by_name(values: dict[str, Any], complaint: str) -> None:
     with pytest.raises(AssertionError, match=re.escape(complaint)):
-        render(tmp_path, values)
+        render(values)

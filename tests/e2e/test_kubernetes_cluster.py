@@ -23,6 +23,10 @@ EVERY_VALUE = {
     "replicas": 5, "image": {"repository": "registry.example:5000/zabd", "tag": "1", "pullPolicy": "Always"},
     "config": {"audit.enable": True}, "storage": {"size": "1Gi", "className": "fast", "logSize": "2Gi"},
     "tls": {"secretName": "certificates", "clientAuth": "none"},
+    "observers": 2, "logFormat": "json", "sasl": {"secretName": "logins", "required": True, "members": "require"},
+    "archive": {"volume": {"nfs": {"server": "files.example", "path": "/zabd"}}, "command": "cp %p /archive/copies",
+                "secretName": "store"},
+    "restore": {"command": "cp /backups/* .", "secretName": "store", "zxid": "0x10", "history": "0123456789abcdef"},
     "service": {"type": "LoadBalancer", "annotations": {"example/scheme": "internal"}},
     "networkPolicy": {"clientsFrom": [{"podSelector": {"matchLabels": {"app": "shop"}}}]},
     "pod": {"nodeSelector": {"disk": "fast"}, "tolerations": [{"key": "zabd", "operator": "Exists"}],
@@ -80,8 +84,10 @@ def node_of(cluster: Kubernetes, pod: str) -> str:
 def test_the_api_server_takes_every_value(cluster: Kubernetes, tmp_path: pathlib.Path) -> None:
     values = tmp_path / "values.json"
     values.write_text(json.dumps(EVERY_VALUE))
+    cluster.run("kubectl", "create", "priorityclass", "high")
     cluster.run("helm", "install", "other", CHART, "--values", values, "--dry-run=server")
-    cluster.run("helm", "template", "other", CHART, "--values", values, "--output-dir", tmp_path / "made")
+    cluster.run("helm", "template", "other", CHART, "--values", values, "--is-upgrade", "--output-dir",
+                tmp_path / "made")
     cluster.run("kubectl", "apply", "--dry-run=server", "--recursive", "--filename", tmp_path / "made")
 
 

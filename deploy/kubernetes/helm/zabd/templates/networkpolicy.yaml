@@ -8,15 +8,13 @@ metadata:
     {{- include "zabd.labels" . | nindent 4 }}
 spec:
   podSelector:
-    matchLabels:
-      {{- include "zabd.labels" . | nindent 6 }}
+    {{- include "zabd.allMembers" . | nindent 4 }}
   policyTypes:
     - Ingress
   ingress:
     - from:
         - podSelector:
-            matchLabels:
-              {{- include "zabd.labels" . | nindent 14 }}
+            {{- include "zabd.allMembers" . | nindent 12 }}
     - ports:
         - port: client
       {{- with .Values.networkPolicy.clientsFrom }}

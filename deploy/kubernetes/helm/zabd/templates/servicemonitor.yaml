@@ -16,4 +16,12 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ .Values.metrics.serviceMonitor.interval }}
+      # The labels that the alerts and the dashboard look for. The job would be the name of the service.
+      relabelings:
+        - action: replace
+          targetLabel: job
+          replacement: zabd
+        - action: replace
+          targetLabel: ensemble
+          replacement: {{ .Release.Name | quote }}
 {{- end }}

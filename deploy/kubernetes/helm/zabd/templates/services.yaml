@@ -1,4 +1,4 @@
-# For clients: any member that serves.
+# For clients: any voter that serves.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,12 +22,14 @@ spec:
       port: 2281
       targetPort: secure-client
     {{- end }}
+{{- range $kind := .Values.observers | empty | ternary (list "members") (list "members" "observers") }}
+{{- with $ }}
 ---
 # Gives each member a name. They need the names to form the ensemble, so before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-members
+  name: {{ .Release.Name }}-{{ $kind }}
   labels:
     {{- include "zabd.labels" . | nindent 4 }}
     app.kubernetes.io/component: members
@@ -35,7 +37,7 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector:
-    {{- include "zabd.labels" . | nindent 4 }}
+    {{- include (eq $kind "members" | ternary "zabd.labels" "zabd.observerLabels") . | nindent 4 }}
   ports:
     - name: client
       port: 2181
@@ -51,3 +53,18 @@ spec:
       port: 7000
     - name: admin
       port: 8080
+{{- end }}
+{{- end }}
+---
+# Its name tells a deleted member how many voters are wanted now, and so which ones it has to wait for.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}-voters-{{ .Values.replicas }}
+  labels:
+    {{- include "zabd.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "zabd.labels" . | nindent 4 }}
