@@ -1,9 +1,12 @@
-# Alert rules for zabd. The label `ensemble` tells ensembles apart (prometheus.yml); without it all are taken for one.
+# Alert rules for zabd. The label `ensemble` tells ensembles apart; without it all are taken for one. prometheus.yml and
+# the Helm chart set it. Other programs have metrics of the same names as those without zabd_, so their rules also ask
+# for zabd_info.
 groups:
   - name: zabd-quorum
     rules:
       - alert: ZabdDown
-        expr: up{job="zabd"} == 0
+        # The second part is for pods that Prometheus has found by their annotations.
+        expr: up{job="zabd"} == 0 or up{app_kubernetes_io_name=~"zabd|zabd-observer"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -17,21 +20,23 @@ groups:
           summary: "{{ $labels.instance }} does not answer clients"
           description: It is looking for a leader. See the roles of all members on the admin page.
       - alert: ZabdNoLeader
-        expr: sum by (ensemble) (zabd_server_state{state=~"leader|standalone"}) == 0
+        expr: sum by (ensemble, namespace, kubernetes_namespace) (zabd_server_state{state=~"leader|standalone"}) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: The ensemble has no leader
           description: There is no quorum, or the members cannot reach each other. Writes wait until there is a leader.
       - alert: ZabdFollowerMissing
-        expr: quorum_size - 1 - synced_followers > 0
+        expr: quorum_size - 1 - synced_followers > 0 and ignoring (version, zookeeper_version) zabd_info
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The leader {{ $labels.instance }} misses {{ $value }} followers"
           description: They are down, cut off, or still catching up.
       - alert: ZabdOneFailureFromStanding
-        expr: synced_followers + 1 <= floor(quorum_size / 2) + 1 and quorum_size > 2
+        expr: >-
+          synced_followers + 1 <= floor(quorum_size / 2) + 1 and quorum_size > 2
+          and ignoring (version, zookeeper_version) zabd_info
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -85,27 +90,27 @@ groups:
           summary: "Requests take {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: zabd_stage_seconds tells where the time goes.
       - alert: ZabdRequestsQueue
-        expr: outstanding_requests > 500
+        expr: outstanding_requests > 500 and ignoring (version, zookeeper_version) zabd_info
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} requests wait on {{ $labels.instance }}"
           description: At globalOutstandingLimit (1000) the server pauses reading from clients.
       - alert: ZabdConnectionsRejected
-        expr: increase(connection_rejected[5m]) > 0
+        expr: increase(connection_rejected[5m]) > 0 and ignoring (version, zookeeper_version) zabd_info
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refuses connections"
           description: maxClientCnxns (of one address) or maxCnxns is reached.
       - alert: ZabdSessionsExpire
-        expr: rate(stale_sessions_expired[5m]) > 1
+        expr: rate(stale_sessions_expired[5m]) > 1 and ignoring (version, zookeeper_version) zabd_info
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} sessions expire each second"
           description: Clients pause for longer than their session timeout, or cannot reach the servers.
       - alert: ZabdDescriptorsRunOut
-        expr: process_open_fds / process_max_fds > 0.8
+        expr: process_open_fds / process_max_fds > 0.8 and ignoring (version, zookeeper_version) zabd_info
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -114,7 +119,7 @@ groups:
   - name: zabd-integrity
     rules:
       - alert: ZabdDigestMismatch
-        expr: increase(digest_mismatches_count[10m]) > 0
+        expr: increase(digest_mismatches_count[10m]) > 0 and ignoring (version, zookeeper_version) zabd_info
         labels: {severity: critical}
         annotations:
           summary: "The tree of {{ $labels.instance }} differs from its leader's"
