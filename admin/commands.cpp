@@ -247,9 +247,15 @@ void add_command_routes(Router& router, Services& services) {
         auto names = command.aliases;
         names.insert(names.begin(), command.name);
         for (const auto* name : names) {
-            router.add(
-                {"GET", fmt::format("{}/{}", url, name), command.changes ? Role::kOperator : Role::kReader,
-                 [&services, cache, &command](Call call) { return run(services, *cache, command, std::move(call)); }});
+            const auto path = fmt::format("{}/{}", url, name);
+            const auto handler = [&services, cache, &command](Call call) {
+                return run(services, *cache, command, std::move(call));
+            };
+            if (std::string_view(name) == "ruok") {
+                router.add_probe(path, handler);
+            } else {
+                router.add({"GET", path, command.changes ? Role::kOperator : Role::kReader, handler});
+            }
         }
     }
 }

@@ -51,8 +51,9 @@ asio::awaitable<net::HttpResponse> refuse(Refused refused) {
 }
 
 asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, net::HttpRequest request) {
-    if (auto refused = access.check_site(request)) co_return std::move(refused->response);
     auto found = router.find(request.method, request.path);
+    const bool probe = found.route != nullptr && found.route->is_probe;
+    if (auto refused = access.check_site(request); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
     auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
                                      found.route->file_bytes_max != 0);

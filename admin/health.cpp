@@ -152,8 +152,8 @@ awaitable<HttpResponse> ready(std::shared_ptr<Probe> probe, const Config* config
 void add_health_routes(Router& router, Services& services) {
     auto probe = std::make_shared<Probe>(services);
     const auto* config = &services.config;
-    router.add({"GET", "/livez", Role::kNobody, [probe](const Call&) { return live(probe); }});
-    router.add({"GET", "/readyz", Role::kNobody, [probe, config](const Call&) { return ready(probe, config); }});
+    router.add_probe("/livez", [probe](const Call&) { return live(probe); });
+    router.add_probe("/readyz", [probe, config](const Call&) { return ready(probe, config); });
 }
 
 }  // namespace zabd::server::admin

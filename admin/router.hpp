@@ -41,11 +41,16 @@ struct Route {
     Role needs = Role::kReader;
     Handler handler;
     std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
+    bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
 };
 
 class Router {
 public:
     void add(Route route) { routes_.push_back(std::move(route)); }
+    /// For health checks, which know neither credentials nor which names the server accepts.
+    void add_probe(std::string path, Handler handler) {
+        add({"GET", std::move(path), Role::kNobody, std::move(handler), 0, true});
+    }
     [[nodiscard]] const std::vector<Route>& routes() const { return routes_; }
 
     struct Found {

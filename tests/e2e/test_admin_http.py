@@ -82,7 +82,7 @@ def raw_status(server, text):
     ("localhost", 200), ("127.0.0.1:1", 200), ("[::1]:8080", 200), ("zk1.example:8080", 200),
     ("evil.example", 421), ("localhost.evil.example", 421), ("10.0.0.1", 421)))
 def test_a_host_that_is_not_ours_is_refused(guarded, host, status):
-    for path in (WHO, "/livez", "/metrics"):
+    for path in (WHO, "/commands/srvr", "/metrics"):
         answer = guarded.http("GET", path, headers={"Host": host})
         assert (answer.status == 421) == (status == 421), (path, answer)
 

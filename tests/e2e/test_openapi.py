@@ -237,6 +237,9 @@ def test_refusals_are_described_and_have_one_form(server, document):
             if status == 401 and everybody or status == 403 and {} in operation["security"]:
                 continue
             answer = server.http(method.upper(), address(path), headers=headers, token=token)
+            if path in ("/livez", "/readyz"):       # probes may use any host name
+                assert answer.status == 200 and "421" not in operation["responses"]
+                continue
             assert answer.status == status, (method, path, answer)
             response = resolved(document, operation["responses"][str(status)])
             validate(document, response["content"]["application/json"]["schema"], answer.json())
