@@ -49,7 +49,7 @@ void Member::on(const ElectionFrame& frame, Outputs& out) {
 
 void Member::on(const Inherited& inherited, Outputs& out) {
     core_.pipeline.step_zab(inherited, out);
-    epoch_served_ = core_.zab().recorded().last;
+    epoch_served_ = inherited.recorded.last;  // even if a process that failed to take over has joined a later epoch
 }
 
 void Member::carry_out(zab::SendNotification& send, Outputs& out) {

@@ -173,11 +173,15 @@ void Connection::mark_dirty() {
 
 std::string_view Connection::plain_output() const {
     const bool plain = !shaking_hands_ && socket_.tls() == nullptr;
-    return plain && !socket_.watches(EPOLLOUT) ? outbox_.waiting() : std::string_view();
+    return plain && server_.writing && !socket_.watches(EPOLLOUT) ? outbox_.waiting() : std::string_view();
 }
 
 void Connection::write() {
     if (shaking_hands_) return close_now();  // nothing can be said to the client yet
+    if (!server_.writing) {
+        if (state_ == State::kClosing) (void)socket_.finish_sending(), close_now();
+        return;
+    }
     if (socket_.watches(EPOLLOUT)) return watch_progress();
     while (!outbox_.empty()) {
         error_code error;
@@ -217,6 +221,11 @@ void Connection::return_buffer() {
 
 void Connection::set_reading(bool reading) {
     paused_ = !reading;
+    wait_for_input();
+}
+
+void Connection::resume() {
+    if (!outbox_.empty() && state_ != State::kLingering) mark_dirty();
     wait_for_input();
 }
 
@@ -264,19 +273,24 @@ void Connection::abandon() {
     socket_.close();
 }
 
-std::optional<ConnectionImage> Connection::image() {
+std::optional<ConnectionImage> Connection::take_image() {
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
     if (shaking_hands_ || socket_.tls() != nullptr) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
-    image.socket = Descriptor::duplicate_of(socket_.descriptor());
-    if (!image.socket.valid()) return std::nullopt;
+    image.socket = socket_.release();
     image.ipv6 = ipv6_;
+    image.had_frame = had_frame_;
     image.received = input_ == Input::kStart ? std::string_view(start_) : splitter_.unfinished();
     image.unsent = outbox_.waiting();
     return image;
 }
 
 void Connection::go_on_with(const ConnectionImage& image) {
+    if (image.had_frame) {
+        had_frame_ = true;
+        input_ = Input::kFrames;
+        deadline_ = kNever;
+    }
     // Only an incomplete frame can be left, so nothing is delivered here.
     if (!image.received.empty()) handle_input(image.received);
     if (!image.unsent.empty()) append(image.unsent);

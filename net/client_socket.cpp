@@ -39,9 +39,9 @@ bool ClientSocket::finish_sending() {
     return ::shutdown(descriptor(), SHUT_WR) == 0;
 }
 
-void ClientSocket::close() {
+Descriptor ClientSocket::release() {
     (void)watch(events_, false);  // a handshake or a successor may keep the socket open, and so in the set
-    socket_ = {};
+    return std::move(socket_);
 }
 
 }  // namespace zabd::net

@@ -34,7 +34,8 @@ public:
     std::size_t write_some(std::string_view bytes, ErrorCode& error);
     /// The peer has read everything when it notices. False: the connection is broken.
     [[nodiscard]] bool finish_sending();
-    void close();
+    [[nodiscard]] Descriptor release();
+    void close() { (void)release(); }
 
     [[nodiscard]] int descriptor() const { return socket_.get(); }
 

@@ -290,6 +290,11 @@ std::uint16_t ClientServer::secure_port() const {
     return connections_->secure_listener->port();
 }
 
+bool ClientServer::listens() const {
+    const auto waits = [](const auto& listener) { return listener && !listener->listens(); };
+    return !waits(connections_->listener) && !waits(connections_->secure_listener);
+}
+
 std::string ClientServer::obstacle() const {
     for (const auto* listener : {connections_->listener.get(), connections_->secure_listener.get()})
         if (listener != nullptr && !listener->obstacle().empty()) return listener->obstacle();
@@ -318,14 +323,17 @@ void ClientServer::stop_accepting() {
 
 Descriptor ClientServer::pause() {
     auto listening = connections_->listener->duplicate();
-    stop_accepting();
+    if (listening.valid()) stop_accepting();
     return listening;
 }
 
+void ClientServer::hold() { connections_->accepting = connections_->writing = false; }
+
 void ClientServer::resume(Descriptor listening) {
-    connections_->accepting = true;
-    connections_->listener = Listener::go_on(connections_->io, std::move(listening), on_accept(false));
-    for (const auto& connection : connections_->all()) connection->wait_for_input();
+    connections_->accepting = connections_->writing = true;
+    connections_->listener =
+        Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
+    for (const auto& connection : connections_->all()) connection->resume();
 }
 
 std::vector<ConnectionId> ClientServer::connections() const {
@@ -335,9 +343,9 @@ std::vector<ConnectionId> ClientServer::connections() const {
     return ids;
 }
 
-std::optional<ConnectionImage> ClientServer::image_of(ConnectionId id) const {
+std::optional<ConnectionImage> ClientServer::take_image(ConnectionId id) {
     const auto connection = connections_->find(id);
-    return connection == nullptr ? std::nullopt : connection->image();
+    return connection == nullptr ? std::nullopt : connection->take_image();
 }
 
 ConnectionId ClientServer::adopt(ConnectionImage image, const std::string& address) {

@@ -99,6 +99,7 @@ protected:
 struct ConnectionImage {
     Descriptor socket;
     bool ipv6 = false;
+    bool had_frame = false;  // so first_frame_timeout does not apply
     std::string received;
     std::string unsent;
 };
@@ -135,6 +136,8 @@ public:
     /// name is resolved. ErrorKind::kIo names the address and the cause.
     Result<void> listen(const std::string& address, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const;
+    /// None of the ports waits for its name.
+    [[nodiscard]] bool listens() const;
     /// Why one of the ports is not open yet, although listen() has succeeded; empty: there is no such port.
     [[nodiscard]] std::string obstacle() const;
     /// The same for a port on which clients speak TLS.
@@ -157,13 +160,17 @@ public:
     /// Accepts no more connections, and reads no more input from the existing ones.
     void stop_accepting();
     /// The same, but new connections wait until resume(), here or in another process, with what this returns. The
-    /// secure port is closed: the keys of its connections stay in this process.
+    /// secure port is closed: the keys of its connections stay in this process. Not valid: no descriptor is left, and
+    /// nothing has changed.
     [[nodiscard]] Descriptor pause();
+    /// Until resume(), neither reads nor writes: another process may still go on with the same connections. A
+    /// connection that is closed meanwhile loses its queued bytes.
+    void hold();
     void resume(Descriptor listening);
     [[nodiscard]] std::vector<ConnectionId> connections() const;
-    /// While paused. nullopt: it is being closed, or is answered a four-letter word. After this, the connection must only
-    /// be destroyed, together with this object: the client does not notice.
-    [[nodiscard]] std::optional<ConnectionImage> image_of(ConnectionId connection) const;
+    /// While paused. nullopt: it speaks TLS, is being closed, or is answered a four-letter word. The image gets the
+    /// socket itself, so no further descriptor is needed. After this, the object must only be destroyed.
+    [[nodiscard]] std::optional<ConnectionImage> take_image(ConnectionId connection);
     /// Goes on with a connection. There is no on_open for it.
     ConnectionId adopt(ConnectionImage image, const std::string& address);
     /// Closes all connections as close_after_send does, but does not wait for the peers' FIN. `done` is called after

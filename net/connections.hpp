@@ -90,7 +90,8 @@ public:
     std::size_t open_count = 0;
     std::uint64_t rejected = 0;
     std::uint64_t expired = 0;  // closed because the first frame did not come in time
-    bool accepting = true;
+    bool accepting = true;      // connections and input
+    bool writing = true;
     bool turn_scheduled = false;
     bool abandoned = false;
     std::function<void()> done;  // set while shutting down
@@ -129,13 +130,15 @@ public:
     void mark_clean() { dirty_ = false; }
     void write();
     void set_reading(bool reading);
+    /// The server reads and writes again.
+    void resume();
     void begin_close();
     /// Closes after the queued bytes are sent, without waiting for the peer's FIN.
     void close_soon();
     void close_now();
     void close_if_overdue();
     void abandon();
-    [[nodiscard]] std::optional<ConnectionImage> image();
+    [[nodiscard]] std::optional<ConnectionImage> take_image();
     /// Right after the start: what an earlier owner of the socket left.
     void go_on_with(const ConnectionImage& image);
 

@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "net/listen_check.hpp"
+#include "wire/server_lines.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -42,7 +43,7 @@ std::string cannot_listen(const std::string& address, std::uint16_t port, const 
 
 std::vector<tcp::endpoint> endpoints_of(asio::io_context& io, const std::string& address, std::uint16_t port,
                                         error_code& error) {
-    if (address.empty()) return {{asio::ip::address_v6::any(), port}, {asio::ip::address_v4::any(), port}};
+    if (wire::is_wildcard(address)) return {{asio::ip::address_v6::any(), port}, {asio::ip::address_v4::any(), port}};
     std::vector<tcp::endpoint> endpoints;
     tcp::resolver resolver{io};
     for (const auto& entry : resolver.resolve(address, std::to_string(port), error)) {
@@ -53,7 +54,10 @@ std::vector<tcp::endpoint> endpoints_of(asio::io_context& io, const std::string&
 
 void bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, error_code& error) {
     if (acceptor.is_open()) acceptor.close(error);
-    acceptor.open(endpoint.protocol(), error);
+    // Not by Asio: every program that this process begins would inherit the socket, and keep the port.
+    const int descriptor = ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return error.assign(errno, boost::system::system_category());
+    acceptor.assign(endpoint.protocol(), descriptor, error);
     if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
     if (!error && endpoint.address().is_v6()) acceptor.set_option(asio::ip::v6_only(false), error);
     if (!error) acceptor.bind(endpoint, error);
@@ -82,6 +86,14 @@ Accepted describe(int descriptor, const tcp::endpoint& peer) {
 }
 
 }  // namespace
+
+LocalEnd local_end_of(const Descriptor& socket) {
+    tcp::endpoint own;
+    auto size = static_cast<socklen_t>(own.capacity());
+    ::getsockname(socket.get(), own.data(), &size);
+    auto described = describe(socket.get(), own);
+    return {std::move(described.address), described.port};
+}
 
 struct Listener::Impl : std::enable_shared_from_this<Impl> {
     Impl(asio::io_context& io, OnAccept handler)
@@ -214,8 +226,9 @@ Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io,
     return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
 
-std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, Descriptor listening, OnAccept on_accept) {
+std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, Descriptor listening, int backlog, OnAccept on_accept) {
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
+    ::listen(listening.get(), backlog < 0 ? int{tcp::acceptor::max_listen_connections} : backlog);
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     ::getsockname(listening.get(), reinterpret_cast<sockaddr*>(&address), &size);

@@ -36,20 +36,28 @@ struct Accepted {
     std::string unread{};                // bytes that were taken from the socket, but are for its next owner
 };
 
+struct LocalEnd {
+    std::string address;  // as in Accepted
+    std::uint16_t port = 0;
+};
+/// Where a TCP socket listens, or which address of this machine its peer has connected to.
+[[nodiscard]] LocalEnd local_end_of(const Descriptor& socket);
+
 class Listener {
 public:
     using OnAccept = std::function<void(Accepted)>;
 
-    /// Binds and listens. An empty `address` means all interfaces, IPv4 and IPv6; a host name is resolved. `port` 0
-    /// selects a free port. `backlog` below 0 means the system's maximum.
+    /// Binds and listens. An empty `address`, 0.0.0.0 and :: all mean every interface, IPv4 and IPv6, as in Java; a
+    /// host name is resolved. `port` 0 selects a free port. `backlog` below 0 means the system's maximum.
     static Result<std::unique_ptr<Listener>> open(boost::asio::io_context& io, const std::string& address,
                                                   std::uint16_t port, int backlog, OnAccept on_accept);
     /// The same, but a host name is looked up while the loop runs, again and again, until the listener listens on one of
     /// its addresses.
     static Result<std::unique_ptr<Listener>> open_patiently(boost::asio::io_context& io, const std::string& address,
                                                             std::uint16_t port, int backlog, OnAccept on_accept);
-    /// With a socket that listens already.
-    static std::unique_ptr<Listener> go_on(boost::asio::io_context& io, Descriptor listening, OnAccept on_accept);
+    /// With a socket that listens already, or did until somebody shut it down.
+    static std::unique_ptr<Listener> go_on(boost::asio::io_context& io, Descriptor listening, int backlog,
+                                           OnAccept on_accept);
     ~Listener();
 
     [[nodiscard]] bool listens() const;

@@ -19,16 +19,28 @@ ArchiveThread::ArchiveThread(const Config& config, DataAccess& access)
       access_(access),
       source_(access.source(config.backup.mebibytes_per_second)),
       complete_at_(archive_clock()),
-      thread_([this] { run(); }) {}
+      thread_(std::async(std::launch::async, [this] { run(); })) {}
 
 ArchiveThread::~ArchiveThread() {
+    tell_to_end();
+    thread_.wait();
+}
+
+bool ArchiveThread::stop() {
+    constexpr std::chrono::seconds kEndMax{1};
+    tell_to_end();
+    const bool ended = thread_.wait_for(kEndMax) == std::future_status::ready;
+    files_.revoke();
+    return ended;
+}
+
+void ArchiveThread::tell_to_end() {
     access_.stop();
     {
         const std::lock_guard lock(mutex_);
         ending_ = true;
     }
     wake_.notify_one();
-    thread_.join();
 }
 
 backup::ArchiverOptions ArchiveThread::options() {
@@ -52,9 +64,9 @@ backup::ArchiverOptions ArchiveThread::options() {
             .on_gap = on_gap};
 }
 
-void ArchiveThread::run() {
+void ArchiveThread::run() noexcept {
     const auto settings = options();
-    backup::Archiver archiver(storage::real_file_system(), *source_, settings, archive_clock());
+    backup::Archiver archiver(files_, *source_, settings, archive_clock());
     if (const auto& position = archiver.position()) {
         const std::lock_guard lock(mutex_);
         complete_at_ -= std::max(Millis(std::to_underlying(backup::wall_clock()) - position->file.time_ms), Millis(0));

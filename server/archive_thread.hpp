@@ -1,13 +1,15 @@
 // The thread that keeps the archive (backup/archiver.hpp) up to date.
 //
 // Errors    are logged and counted, and never stop the server. Logs and bases are tried again each by themselves.
-// End       The destructor stops `access`. What is not archived by then stays in the log for the next start.
+// End       stop() and the destructor stop `access`. What is not archived by then stays in the log for the next start.
+//           Only the destructor waits for a directory that hangs.
 #pragma once
 
 #include "backup/archiver.hpp"
 #include "server/data_access.hpp"
+#include "server/revocable_files.hpp"
 
-#include <thread>
+#include <future>
 
 namespace zabd::server {
 
@@ -20,6 +22,9 @@ public:
     ~ArchiveThread();
     ArchiveThread(const ArchiveThread&) = delete;
     ArchiveThread& operator=(const ArchiveThread&) = delete;
+
+    /// False: the thread hangs. It then changes no further file.
+    bool stop();
 
     // From any thread.
     /// Makes one attempt at once. `done` runs on the archive's thread, or is dropped if that ends first.
@@ -35,7 +40,8 @@ private:
         Millis retry{0};  // 0: the last attempt succeeded
     };
 
-    void run();
+    void run() noexcept;
+    void tell_to_end();
     [[nodiscard]] backup::ArchiverOptions options();
     void write_log(backup::Archiver& archiver);
     void write_base(backup::Archiver& archiver);
@@ -47,6 +53,7 @@ private:
     const Config& config_;
     DataAccess& access_;
     std::unique_ptr<backup::Source> source_;
+    RevocableFiles files_{storage::real_file_system()};
 
     Task log_;
     Task base_;
@@ -61,7 +68,7 @@ private:
     std::optional<Zxid> zxid_;
     ArchiveFigures figures_;
 
-    std::thread thread_;
+    std::future<void> thread_;
 };
 
 }  // namespace zabd::server

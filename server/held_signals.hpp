@@ -1,5 +1,5 @@
-// Catches the server's signals while no runtime waits for them: when it has closed its data to replace them, or waits
-// for disk space to open them.
+// Catches the server's signals while no runtime waits for them: when it has closed its data to replace them or to hand
+// over, or waits for disk space to open them.
 //
 // A request to stop would otherwise be lost, and SIGHUP would end the process.
 #pragma once

@@ -7,8 +7,9 @@ namespace zabd::server {
 
 using boost::system::error_code;
 
-void ReloadSignals::start(std::function<void()> on_hangup) {
+void ReloadSignals::start(std::function<void()> on_hangup, std::function<Result<pid_t>()> on_restart) {
     on_hangup_ = std::move(on_hangup);
+    on_restart_ = std::move(on_restart);
     wait_for_hangup();
     wait_for_restart();
     wait_for_child();
@@ -17,9 +18,9 @@ void ReloadSignals::start(std::function<void()> on_hangup) {
 void ReloadSignals::wait_for_hangup() {
     hangups_.async_wait([this](const error_code& error, int) {
         if (error) return;
-        service_manager_.reloading();
+        if (child_ == 0) service_manager_.reloading();  // else the service is reloading already, and stays so
         on_hangup_();
-        service_manager_.ready();
+        if (child_ == 0) service_manager_.ready();
         wait_for_hangup();
     });
 }
@@ -27,10 +28,28 @@ void ReloadSignals::wait_for_hangup() {
 void ReloadSignals::wait_for_restart() {
     restarts_.async_wait([this](const error_code& error, int) {
         if (error) return;
-        if (on_restart_ && child_ == 0) child_ = on_restart_();
-        if (child_ != 0) service_manager_.reloading();
+        if (child_ == 0) restart();
         wait_for_restart();
     });
+}
+
+void ReloadSignals::restart() {
+    service_manager_.reloading();
+    const auto child = on_restart_();
+    if (!child) {
+        spdlog::error("this process goes on: {}", child.error().where);
+        return service_manager_.ready();
+    }
+    child_ = *child;
+    spdlog::info("began process={} to take this server's place", child_);
+    deadline_.expires_after(timeout_);
+    deadline_.async_wait([this](const error_code& error) {
+        if (!error) kill_child();
+    });
+}
+
+void ReloadSignals::kill_child() const {
+    if (child_ != 0) ::kill(child_, SIGKILL);
 }
 
 void ReloadSignals::wait_for_child() {
@@ -49,6 +68,7 @@ void ReloadSignals::on_child_end() {
         spdlog::error("this process goes on: process={} ended before it took over, {}={}", ended,
                       exited ? "code" : "signal", exited ? WEXITSTATUS(status) : WTERMSIG(status));
         child_ = 0;
+        deadline_.cancel();
         service_manager_.ready();
     }
 }

@@ -1,13 +1,17 @@
 // The signals that do not stop the server: SIGHUP, SIGUSR2, and the end of the process that SIGUSR2 has begun.
 //
+// Deadline  that process is killed if this server still runs after `timeout`.
 // Threads   the io thread only. Signals that come before start() wait for it.
 #pragma once
 
+#include "base/result.hpp"
 #include "server/service_manager.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 
+#include <chrono>
 #include <csignal>
 #include <functional>
 
@@ -16,25 +20,34 @@ namespace zabd::server {
 class ReloadSignals {
 public:
     /// The references must outlive the object.
-    ReloadSignals(boost::asio::io_context& io, const ServiceManager& service_manager)
-        : service_manager_(service_manager), hangups_(io, SIGHUP), restarts_(io, SIGUSR2), children_(io, SIGCHLD) {}
+    ReloadSignals(boost::asio::io_context& io, const ServiceManager& service_manager, std::chrono::milliseconds timeout)
+        : service_manager_(service_manager),
+          timeout_(timeout),
+          hangups_(io, SIGHUP),
+          restarts_(io, SIGUSR2),
+          children_(io, SIGCHLD),
+          deadline_(io) {}
 
-    /// See Runtime::set_on_restart().
-    void set_on_restart(std::function<pid_t()> on_restart) { on_restart_ = std::move(on_restart); }
-    void start(std::function<void()> on_hangup);
+    /// `on_restart` begins the process that shall take over, and returns its id.
+    void start(std::function<void()> on_hangup, std::function<Result<pid_t>()> on_restart);
+    /// For a server that stops: that process would start when this one has ended.
+    void kill_child() const;
 
 private:
     void wait_for_hangup();
     void wait_for_restart();
+    void restart();
     void wait_for_child();
     void on_child_end();
 
     const ServiceManager& service_manager_;
+    std::chrono::milliseconds timeout_;
     boost::asio::signal_set hangups_;
     boost::asio::signal_set restarts_;
     boost::asio::signal_set children_;
+    boost::asio::steady_timer deadline_;
     std::function<void()> on_hangup_;
-    std::function<pid_t()> on_restart_;
+    std::function<Result<pid_t>()> on_restart_;
     pid_t child_ = 0;  // which shall take this process's place
 };
 

@@ -9,17 +9,22 @@
 #include "server/data_access.hpp"
 #include "server/event_log.hpp"
 #include "server/members_shell.hpp"
+#include "server/monitor.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
 #include "server/query_queue.hpp"
 #include "server/recurring_log.hpp"
 #include "server/refused_clients.hpp"
 #include "server/reload_signals.hpp"
+#include "server/role_query.hpp"
 #include "server/security_shell.hpp"
 #include "server/server_log.hpp"
 #include "server/set_back.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
+#include "server/takeover/arrival.hpp"
+#include "server/takeover/processes.hpp"
+#include "server/takeover/protocol.hpp"
 #include "server/upkeep_shell.hpp"
 #include "server/word_answers.hpp"
 #include "wire/frame.hpp"
@@ -65,20 +70,19 @@ public:
     explicit Impl(const Config& config) : config_(config) {}
 
     Result<void> recover(std::shared_ptr<LastRepair> last_repair);
-    Result<void> listen(Handover taken);
-    void run();
-    [[nodiscard]] std::optional<Succession> succession();
-    void set_on_restart(std::function<pid_t()> on_restart) { reloads_.set_on_restart(std::move(on_restart)); }
-    void set_service_manager(const ServiceManager& manager) { service_manager_ = manager; }
+    Result<void> listen(takeover::Inheritance taken);
+    Result<void> run();
+    [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
+    void set_surroundings(Surroundings surroundings) { surroundings_ = std::move(surroundings); }
     void stop() {
         asio::post(io_, [this] { drain(); });
     }
-    [[nodiscard]] std::uint16_t port() const { return server_->port(); }
+    [[nodiscard]] std::uint16_t port() const { return arrival_ ? arrival_->port() : server_->port(); }
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
     [[nodiscard]] DataAccess& data() { return data_; }
-    [[nodiscard]] bool reopens() const { return reopens_; }
+    [[nodiscard]] bool is_stopped() const { return !reopens_ && !succession_; }
     Result<void> save_only_copy() { return ends_with_only_copy_ ? save_from_memory(config_, *core_) : Result<void>(); }
 
 private:
@@ -146,11 +150,14 @@ private:
     }
 
     void run_query(Queries::Query& query);
-    Result<void> listen_for_tls();
-    void go_on_with(Handover taken);
-    void on_successor(Successor successor);
-    void end_once_quiet();
-    void collect_clients();
+    void adopt_clients(takeover::Handover& taken);
+    void begin_ready();
+    void advance_arrival();
+    [[nodiscard]] std::string why_irreplaceable() const;
+    [[nodiscard]] std::string why_not_now() const;
+    void on_successor(takeover::Successor successor);
+    void advance_departure();
+    void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
     void reset_statistics(bool connections_only);
@@ -187,11 +194,15 @@ private:
     bool reopens_ = false;
     bool ends_with_only_copy_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
-    ServiceManager service_manager_;
-    ReloadSignals reloads_{io_, service_manager_};
-    std::optional<SuccessorDoor> successor_door_;
-    std::optional<Successor> successor_;  // takes this process's place as soon as no request is in flight
-    Handover handover_;                   // for it
+    Surroundings surroundings_;
+    ServiceManager& service_manager_ = surroundings_.service_manager;
+    ReloadSignals reloads_{io_, service_manager_, config_.take_over_timeout};
+    std::unique_ptr<LocalDoor> role_door_;
+    std::unique_ptr<LocalDoor> successor_door_;
+    std::optional<takeover::Arrival> arrival_;      // until this process has taken over
+    std::optional<takeover::Departure> departure_;  // while another one takes over
+    std::optional<takeover::Succession> succession_;
+    Result<void> outcome_;
     asio::steady_timer tick_timer_{io_};
     steady_clock::time_point drain_deadline_;
     bool draining_ = false;
@@ -206,36 +217,57 @@ private:
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
-Result<void> Runtime::Impl::listen(Handover taken) {
-    raise_descriptor_limit();
+Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     auto options = net_options(config_);
     options.tls = security_.client_tls();
     server_.emplace(io_, options, *this);
-    const bool listens = taken.listening.valid();
-    if (listens) go_on_with(std::move(taken));
-    if (!listens || (config_.client_port != 0 && config_.client_port != server_->port()))
-        if (auto opened = server_->listen(config_.client_address, config_.client_port); !opened) return opened;
-    if (auto opened = listen_for_tls(); !opened) return opened;
-    successor_door_.emplace(io_, config_.data_dir, [this](Successor successor) { on_successor(std::move(successor)); });
+    auto& [handover, predecessor] = taken;
+    if (predecessor) {
+        auto arrival = takeover::Arrival::begin(std::move(*predecessor), handover, config_, *server_);
+        if (!arrival) return std::unexpected(arrival.error());
+        arrival_ = std::move(*arrival);
+        adopt_clients(handover);
+    } else if (handover.listening.valid()) {
+        adopt_clients(handover);
+        server_->resume(std::move(handover.listening));
+    } else if (auto opened = server_->listen(config_.client_address, config_.client_port); !opened) {
+        return opened;
+    }
+    if (config_.secure_port)
+        if (auto opened = server_->listen_secure(config_.secure_address, *config_.secure_port); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
-Result<void> Runtime::Impl::listen_for_tls() {
-    return config_.secure_port ? server_->listen_secure(config_.secure_address, *config_.secure_port) : Result<void>();
-}
-
-void Runtime::Impl::go_on_with(Handover taken) {
+void Runtime::Impl::adopt_clients(takeover::Handover& taken) {
     const auto handed = taken.clients.size();
     // Else watches would miss events, or get them twice.
     if (taken.zxid != core_->zxid_applied())
-        std::erase_if(taken.clients, [](const HandedClient& one) { return !one.client.watches.empty(); });
+        std::erase_if(taken.clients, [](const auto& one) { return !one.client.watches.empty(); });
     if (taken.zxid == core_->zxid_applied()) core_->step(core::Inherited{taken.recorded}, outputs_);
     for (auto& [connection, client] : taken.clients) {
         const auto id = server_->adopt(std::move(connection), client.address);
         core_->step(core::ClientTakenOver{id, std::move(client)}, outputs_);
     }
-    server_->resume(std::move(taken.listening));
     spdlog::info("took over clients={} of {}", taken.clients.size(), handed);
+}
+
+void Runtime::Impl::begin_ready() {
+    role_door_ = answer_role_queries(io_, config_.data_dir, [this] {
+        const auto status = core_->status();
+        return status.serving ? std::string(state_name(status.state)) : std::string();
+    });
+    auto door = LocalDoor::open(io_, takeover::kSocket, config_.data_dir,
+                                [this](LocalLink link) { on_successor(takeover::Successor(std::move(link))); });
+    if (door) successor_door_ = std::move(*door);
+    if (!door) spdlog::warn("no other process can take this server's place while it runs: {}", door.error().where);
+    const auto on_hangup = [this] {
+        if (observer_) observer_->on_hangup();
+    };
+    reloads_.start(on_hangup, [this] {
+        const auto why = why_irreplaceable();
+        return why.empty() ? surroundings_.on_restart() : failure(ErrorKind::kUnsupported, why);
+    });
+    surroundings_.on_ready();
 }
 
 Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
@@ -349,7 +381,8 @@ void Runtime::Impl::carry_out_batch() {
     if (outputs_.bytes.capacity() > kBytesReservedMax) outputs_.bytes.shrink_to_fit();
     batch_open_ = false;
     if (draining_) asio::post(io_, [this] { close_once_drained(); });
-    if (successor_) asio::post(io_, [this] { end_once_quiet(); });
+    if (arrival_) asio::post(io_, [this] { advance_arrival(); });
+    if (departure_) asio::post(io_, [this] { advance_departure(); });
 }
 
 /// For times with at most one request in flight: waiting for more output to send together would gain nothing. Clients
@@ -390,7 +423,7 @@ void Runtime::Impl::carry_out(core::MembersChanged&) {
 }
 
 void Runtime::Impl::move_client_port() {
-    if (members_.client_port_moves() && !draining_ && !successor_) members_.move_client_port(*server_);
+    if (members_.client_port_moves() && !draining_ && !arrival_ && !departure_) members_.move_client_port(*server_);
 }
 
 /// Outputs for the storage and for the peers.
@@ -480,24 +513,26 @@ ServerFigures Runtime::Impl::figures() const {
 
 // --- end -------------------------------------------------------------------------------------------------------------
 
-void Runtime::Impl::run() {
-    service_manager_.status(config_.ensemble ? "looking for a leader" : "standalone");
+Result<void> Runtime::Impl::run() {
+    if (!arrival_) begin_ready();
+    service_manager_.status(!config_.ensemble      ? "standalone"
+                            : votes_alone(config_) ? "leading"
+                                                   : "looking for a leader");
     signals_.async_wait([this](const error_code& error, int signal) {
         if (error) return;
         spdlog::info("stopping signal={}", signal);
         reopens_ = false;
         drain();
     });
-    reloads_.start([this] {
-        if (observer_) observer_->on_hangup();
-    });
+    update_time();  // starts the core
     start_ticking();
     io_.run();
     finish();
+    return outcome_;
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
-    if (draining_ || closing_) return false;
+    if (draining_ || closing_ || arrival_) return false;
     closed_work_ = std::move(work);
     reopens_ = true;
     drain();
@@ -506,8 +541,10 @@ bool Runtime::Impl::reopen(DataAccess::Work work) {
 
 void Runtime::Impl::drain() {
     if (closing_ || std::exchange(draining_, true)) return;
+    if (arrival_) return end_without_closing_clients();  // the clients and the service are the predecessor's
     if (!reopens_) service_manager_.stopping();
-    if (successor_) successor_->refuse("it was told to stop"), successor_.reset();
+    reloads_.kill_child();
+    if (departure_) departure_->cancel(), departure_.reset();
     drain_deadline_ = steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax);
     server_->stop_accepting();
     close_once_drained();
@@ -525,65 +562,75 @@ void Runtime::Impl::close_once_drained() {
 
 void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
+    successor_door_.reset();
+    role_door_.reset();
     data_.stop();
     storage_.stop_log();
     give(core::FlushImages{});
     settle();
-    if (successor_) collect_clients();
+    if (departure_) succession_ = std::move(*departure_).collect();
+    server_.reset();
     storage_.stop_checkpoint();
     queries_.close();
     ends_with_only_copy_ = !closed_work_ && has_only_copy();
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
-    if (closed_work_ || ends_with_only_copy_) storage_.close();
+    storage_.close();
     if (closed_work_) closed_work_();
 }
 
-// --- another process takes over --------------------------------------------------------------------------------------
+// --- take-over -------------------------------------------------------------------------------------------------------
 
-void Runtime::Impl::on_successor(Successor successor) {
-    if (draining_ || successor_) return successor.refuse("it is stopping already");
-    if (!core_->status().serving || !server_->obstacle().empty() || members_.client_port_moves())
-        return successor.refuse("it does not serve clients now");
-    if (has_only_copy()) return successor.refuse("its files are damaged. Stop it, so that it writes them anew");
-    if (!service_manager_.would_follow(successor.process()))
-        return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
-    spdlog::info("another process takes this server's place");
-    successor_ = std::move(successor);
-    handover_.listening = server_->pause();
-    drain_deadline_ = steady_clock::now() + kDrainMax;
-    end_once_quiet();
+void Runtime::Impl::advance_arrival() {
+    if (!arrival_ || closing_) return;
+    const auto status = core_->status();
+    const bool serves = status.serving && status.state != core::ServerState::kReadOnly && server_->listens();
+    const auto arrived = arrival_->advance(serves, [this] { begin_ready(); });
+    if (arrived && *arrived) arrival_.reset();
+    if (arrived) return;
+    outcome_ = failure(arrived.error().code, arrived.error().where + (peers_ ? peers_->obstacles() : ""));
+    end_without_closing_clients();
 }
 
-void Runtime::Impl::end_once_quiet() {
-    if (!successor_ || closing_) return;
-    if (core_->outstanding() != 0) {
-        if (steady_clock::now() < drain_deadline_) return;
-        spdlog::warn("this process goes on: requests stay in flight");
-        successor_->refuse("requests stay in flight");
-        successor_.reset();
-        server_->resume(std::move(handover_.listening));
-        if (auto opened = listen_for_tls(); !opened) spdlog::error("{}", opened.error().where);
-        return;
-    }
+std::string Runtime::Impl::why_irreplaceable() const {
+    if (service_manager_.is_deaf()) return "its service ends with it. Restart that, or give it Type=notify";
+    return takeover::why_irreplaceable(::getpid());
+}
+
+std::string Runtime::Impl::why_not_now() const {
+    const auto status = core_->status();
+    if (!status.serving || status.state == core::ServerState::kReadOnly || !server_->listens() ||
+        members_.client_port_moves())
+        return "it does not serve clients now";
+    if (has_only_copy()) return "its files are damaged. Stop it, so that it writes them anew";
+    return storage_.disk_is_full() ? "its disk is full, so that neither process might open the data again" : "";
+}
+
+void Runtime::Impl::on_successor(takeover::Successor successor) {
+    for (const auto& why : {successor.objection(), why_irreplaceable()})
+        if (!why.empty()) return successor.refuse(why);
+    if (draining_ || departure_) return successor.refuse("it is stopping already");
+    if (!service_manager_.would_follow(successor.process()))
+        return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
+    spdlog::info("process={} asks to take this server's place", successor.process());
+    departure_.emplace(std::move(successor), config_, *core_, *server_);
+    give(core::FlushImages{});
+    settle();
+    storage_.hurry_checkpoint();
+}
+
+void Runtime::Impl::advance_departure() {
+    if (!departure_ || closing_) return;
+    const auto checkpointed = storage_.checkpoint_damage().empty() ? storage_.zxid_checkpointed() : kZxidUnknown;
+    const auto state = departure_->advance(checkpointed, why_not_now());
+    if (state == takeover::Departure::State::kRefused) departure_.reset();
+    if (state == takeover::Departure::State::kQuiet) end_without_closing_clients();
+}
+
+void Runtime::Impl::end_without_closing_clients() {
     closing_ = true;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader if this was it
     io_.stop();
-}
-
-void Runtime::Impl::collect_clients() {
-    handover_.zxid = core_->zxid_applied();
-    handover_.recorded = core_->bequest().recorded;
-    for (const auto id : server_->connections()) {
-        auto connection = server_->image_of(id);
-        auto client = core_->inspect().image_of(id);
-        if (connection && client) handover_.clients.push_back({std::move(*connection), std::move(*client)});
-    }
-}
-
-std::optional<Runtime::Succession> Runtime::Impl::succession() {
-    if (!successor_) return std::nullopt;
-    return Succession{std::move(*successor_), std::move(handover_)};
 }
 
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -596,18 +643,17 @@ Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared
     return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
 }
 
-Result<void> Runtime::listen(Handover taken) { return impl_->listen(std::move(taken)); }
-std::optional<Runtime::Succession> Runtime::succession() { return impl_->succession(); }
-void Runtime::set_on_restart(std::function<pid_t()> on_restart) { impl_->set_on_restart(std::move(on_restart)); }
-void Runtime::set_service_manager(const ServiceManager& manager) { impl_->set_service_manager(manager); }
+Result<void> Runtime::listen(takeover::Inheritance taken) { return impl_->listen(std::move(taken)); }
+std::optional<takeover::Succession> Runtime::succession() { return impl_->succession(); }
+void Runtime::set_surroundings(Surroundings surroundings) { impl_->set_surroundings(std::move(surroundings)); }
 
 Queries& Runtime::queries() { return impl_->queries(); }
 DataAccess& Runtime::data() { return impl_->data(); }
-bool Runtime::reopens() const { return impl_->reopens(); }
+bool Runtime::is_stopped() const { return impl_->is_stopped(); }
 void Runtime::set_observer(RuntimeObserver& observer) { impl_->set_observer(observer); }
 std::uint16_t Runtime::port() const { return impl_->port(); }
 Result<void> Runtime::save_only_copy() { return impl_->save_only_copy(); }
-void Runtime::run() { impl_->run(); }
+Result<void> Runtime::run() { return impl_->run(); }
 void Runtime::stop() { impl_->stop(); }
 
 }  // namespace zabd::server

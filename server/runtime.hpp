@@ -7,7 +7,7 @@
 // Signals   SIGHUP opens log files anew (RuntimeObserver::on_hangup). SIGUSR2 begins a process that takes over.
 // End       SIGTERM, SIGINT or stop(). The server reads no more requests, makes those in flight durable and answers
 //           them, and closes the connections. Then it writes the rest of the log and a last checkpoint.
-// Restart   another process may take over the clients (succession.hpp): the same, but the connections stay.
+// Restart   another process may take over the clients (takeover/protocol.hpp): the same, but the connections stay.
 // Errors    open() and listen() return them. Later errors stop the process if they endanger durability; any other
 //           error closes one connection.
 #pragma once
@@ -17,7 +17,8 @@
 #include "server/queries.hpp"
 #include "server/runtime_observer.hpp"
 #include "server/service_manager.hpp"
-#include "server/takeover/succession.hpp"
+#include "server/takeover/departure.hpp"
+#include "server/takeover/predecessor.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -36,8 +37,8 @@ public:
     static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
     ~Runtime();
 
-    /// Call it once, before run(). `taken`: from the process whose place this one takes.
-    Result<void> listen(Handover taken = {});
+    /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.
+    Result<void> listen(takeover::Inheritance taken = {});
     [[nodiscard]] std::uint16_t port() const;
 
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
@@ -46,22 +47,27 @@ public:
     /// Call it before run(). `observer` must outlive the runtime.
     void set_observer(RuntimeObserver& observer);
 
-    /// Serves clients until the server is stopped, or another process takes its place. Call it once.
-    void run();
+    /// What the runtime needs of the process around it. The functions are called on the io thread.
+    struct Surroundings {
+        ServiceManager service_manager{};
+        /// The ports are this runtime's. After a take-over, it also serves.
+        std::function<void()> on_ready = [] {};
+        /// SIGUSR2: begins a process that takes over, and returns its id.
+        std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
+    };
+    /// Before run().
+    void set_surroundings(Surroundings surroundings);
+
+    /// Serves clients until the server is stopped, or another process takes its place. Call it once. Afterwards the
+    /// ports are closed and the data directory is free; only the destructor waits for threads that hang. An error: this
+    /// process has failed to take over.
+    Result<void> run();
     /// After run(): if the files are damaged and no other server has the state, writes it anew. May be repeated.
     Result<void> save_only_copy();
-    /// After run(): it ended for DataAccess::reopen(), so the server shall start again.
-    [[nodiscard]] bool reopens() const;
-    struct Succession {
-        Successor successor;
-        Handover handover;
-    };
-    /// After run(), once: the process that asked, and what it gets when this object is destroyed. nullopt: nobody did.
-    [[nodiscard]] std::optional<Succession> succession();
-    /// Before run(): what SIGUSR2 does, which shall begin such a process and return its id, or 0 if that fails.
-    void set_on_restart(std::function<pid_t()> on_restart);
-    /// Before run(): who is told of this server's role, reloads and end.
-    void set_service_manager(const ServiceManager& manager);
+    /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
+    [[nodiscard]] bool is_stopped() const;
+    /// After run(), once: the process that asked, and what it shall get. nullopt: nobody did.
+    [[nodiscard]] std::optional<takeover::Succession> succession();
     /// Call it from any thread, or from a signal handler of Asio.
     void stop();
 

@@ -38,13 +38,15 @@ std::string control_groups_of(const std::string& process) {
 ServiceManager::ServiceManager(const GetEnvironment& environment) : socket_(text_of(environment("NOTIFY_SOCKET"))) {
     if (socket_.size() >= sizeof(sockaddr_un::sun_path)) socket_.clear();
     if (socket_.starts_with('@')) socket_.front() = '\0';  // an abstract socket: no file
+    deaf_ = socket_.empty() && text_of(environment("SYSTEMD_EXEC_PID")) == std::to_string(::getpid());
     const auto process = text_of(environment("WATCHDOG_PID"));
     if (!process.empty() && process != std::to_string(::getpid())) return;  // meant for a parent of this one
     const auto* limit = environment("WATCHDOG_USEC");
     if (limit != nullptr) alive_every_ = microseconds(std::strtoll(limit, nullptr, 10) / 2);  // as it recommends
 }
 
-void ServiceManager::ready() const { send(fmt::format("READY=1\nMAINPID={}", ::getpid())); }
+void ServiceManager::ready() const { pass_to(::getpid()); }
+void ServiceManager::pass_to(pid_t process) const { send(fmt::format("READY=1\nMAINPID={}", process)); }
 void ServiceManager::status(std::string_view text) const { send("STATUS=" + printable(text)); }
 void ServiceManager::stopping() const { send("STOPPING=1"); }
 

@@ -35,6 +35,10 @@ public:
     /// The io thread does its work. Call it as often as you like; few calls send something.
     void alive();
 
+    /// True: the manager has begun this process, but does not hear it, so the service ends with it.
+    [[nodiscard]] bool is_deaf() const { return deaf_; }
+    /// Another process is the main one from now on. A manager may hear only the one that is so far.
+    void pass_to(pid_t process) const;
     /// False: the process is not one of the service's, so the manager would lose sight of a server that it runs.
     [[nodiscard]] bool would_follow(pid_t process) const;
 
@@ -53,6 +57,7 @@ private:
     void send(std::string_view message) const;
 
     std::string socket_;  // as in sockaddr_un; empty: there is no manager
+    bool deaf_ = false;
     std::chrono::microseconds alive_every_{0};
     std::chrono::steady_clock::time_point alive_due_;
 };

@@ -74,6 +74,8 @@ public:
     /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
     void hurry_checkpoint() { storage_.checkpoint->hurry(); }
+    [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
+    [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
     /// It may not be durable yet.
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
 

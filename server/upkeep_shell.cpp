@@ -45,7 +45,7 @@ void UpkeepShell::add_figures(ServerFigures& figures) const {
 }
 
 void UpkeepShell::stop() {
-    archive_.reset();
+    if (archive_ && !archive_->stop()) spdlog::warn("the archive does not answer: going on without waiting for it");
     scrubber_.reset();
 }
 

@@ -30,7 +30,7 @@ public:
     /// For a server that has closed its clients: archives all up to `applied`, or logs what is missing. Then calls
     /// `done`, after kArchiveAtStopMax at the latest.
     void finish_archive(Zxid applied, std::function<void()> done);
-    /// Ends the threads.
+    /// Ends the threads. One that hangs in the archive is left to the destructor.
     void stop();
 
 private:

@@ -132,14 +132,21 @@ Result<void> check_access(const fs::path& root) {
     return {};
 }
 
+/// The process id in the file DIR/zabd/lock. 0: there is none.
+pid_t noted_process(int descriptor) {
+    char text[24] = "";
+    (void)!::pread(descriptor, text, sizeof text, 0);
+    pid_t process = 0;
+    (void)std::from_chars(std::begin(text), std::end(text), process);
+    return std::max(process, 0);
+}
+
 /// Locks the file DIR/zabd/lock.
 Result<void> try_lock(int descriptor, const fs::path& path) {
     if (::flock(descriptor, LOCK_EX | LOCK_NB) == 0) return {};
     if (errno != EWOULDBLOCK) return std::unexpected(system_error(errno, path, "lock"));
-    char pid[24] = "";
-    (void)!::pread(descriptor, pid, sizeof pid - 1, 0);
-    pid[std::strcspn(pid, "\n")] = '\0';
-    return failure(ErrorKind::kInUse, path.parent_path().string() + ": in use by process " + pid);
+    return failure(ErrorKind::kInUse,
+                   path.parent_path().string() + ": in use by process " + std::to_string(noted_process(descriptor)));
 }
 
 Result<std::optional<Format>> read_format(const fs::path& root) {
@@ -244,7 +251,7 @@ private:
         data_->lock_descriptors_.push_back(descriptor);
         if (auto locked = try_lock(descriptor, path); !locked) return locked;
         const auto pid = std::to_string(::getpid()) + "\n";
-        (void)!::ftruncate(descriptor, 0);  // only used in the message of try_lock(), so errors are ignored
+        (void)!::ftruncate(descriptor, 0);  // nothing depends on the note, so errors are ignored
         (void)!::pwrite(descriptor, pid.data(), pid.size(), 0);
         return {};
     }
@@ -292,6 +299,16 @@ Result<void> check_unlocked(const fs::path& root) {
     auto locked = try_lock(descriptor, path);
     ::close(descriptor);
     return locked;
+}
+
+std::optional<pid_t> lock_holder(const fs::path& root) {
+    const auto path = root / "zabd" / "lock";
+    const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0) return std::nullopt;
+    const auto locked = try_lock(descriptor, path);
+    const auto process = noted_process(descriptor);
+    ::close(descriptor);
+    return !locked && locked.error().code == ErrorKind::kInUse ? std::optional(process) : std::nullopt;
 }
 
 Result<std::optional<std::uint64_t>> identity_in_format(const fs::path& root) {

@@ -21,7 +21,7 @@ constexpr auto kAbout =
 
 constexpr auto kExitCodes =
     "Exit codes:\n"
-    "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check or a subcommand succeeded\n"
+    "  0  stopped by SIGTERM or SIGINT; or --help, --version, --check, --status or a subcommand succeeded\n"
     "  1  unexpected error, such as a port that is in use\n"
     "  2  invalid arguments or configuration\n"
     "  3  the data directory cannot be used: no access, damaged, or in use by another process";
@@ -32,6 +32,7 @@ struct Arguments {
     Overrides overrides;
     std::string log_level = "info";
     bool check = false;
+    bool status = false;
     bool take_over = false;
     ImportOptions import;
     ExportOptions export_;
@@ -41,15 +42,18 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.add_option("zoo.cfg", arguments.file, "Configuration file in ZooKeeper's format");
     app.add_option("-p,--port", arguments.overrides.client_port, "Port for clients (0: choose a free port)");
     app.add_option("-a,--address", arguments.overrides.client_address,
-                   "Address for clients (0.0.0.0: all IPv4 addresses; '': all IPv4 and IPv6 addresses)");
+                   "Address for clients (0.0.0.0, :: or '': all IPv4 and IPv6 addresses)");
     app.add_option("-d,--data-dir", arguments.overrides.data_dir, "Directory for zabd's data: checkpoint and log");
     app.add_option("-l,--log-level", arguments.log_level, "Lowest level of messages to log to standard error")
         ->check(CLI::IsMember({"debug", "info", "warn", "error", "off"}))
         ->capture_default_str();
     app.add_flag("--check", arguments.check,
                  "Check the configuration, print all warnings and errors of a start, and exit");
+    app.add_flag(
+        "--status", arguments.status,
+        "Print the role of the server that runs with this data directory, and exit. Fails if it does not serve");
     app.add_flag("--take-over", arguments.take_over,
-                 "Take the place of the server that runs with this data directory. Its clients stay connected");
+                 "Take the place of the server that runs with this data directory. Clients without TLS stay connected");
     app.set_version_flag("-v,--version", "zabd " + zabd_version_text());
     app.footer(kExitCodes);
 }
@@ -129,8 +133,11 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     if (app.got_subcommand("export")) return Command{.config = {}, .answer = {}, .conversion = parsed.export_};
     auto [config, warnings] = config_of(parsed, environment);
     if (config)
-        return Command{
-            .config = std::move(*config), .answer = {}, .check = parsed.check, .take_over = parsed.take_over};
+        return Command{.config = std::move(*config),
+                       .answer = {},
+                       .check = parsed.check,
+                       .status = parsed.status,
+                       .take_over = parsed.take_over};
     if (warnings_before_error != nullptr) *warnings_before_error = std::move(warnings);
     return std::unexpected(std::move(config.error()));
 }

@@ -25,6 +25,7 @@ struct Command {
     Config config;
     std::string answer;      // --help, --version: print this text and exit
     bool check = false;      // --check: report whether a start would succeed, and exit
+    bool status = false;     // --status: print the running server's role, and exit
     bool take_over = false;  // --take-over: take the place of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, ImportOptions, ExportOptions> conversion{};

@@ -1,26 +1,24 @@
 #include "server/config/config.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
+#include "server/role_query.hpp"
 #include "server/server_log.hpp"
 #include "server/stored_state.hpp"
+#include "server/takeover/processes.hpp"
 #include "server/version.hpp"
 #include "zabd/command_line.hpp"
+#include "zabd/json_log.hpp"
 #include "zabd/serving.hpp"
 #include "zabd/start_check.hpp"
 
-#include <spawn.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <exception>
 #include <string>
-#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -31,6 +29,8 @@ using namespace zabd::server;
 
 /// How long the end of the process waits until somebody reads the last lines of the log.
 constexpr std::chrono::seconds kLogEndMax{3};
+/// The same for threads that hang.
+constexpr std::chrono::seconds kLeftoversEndMax{2};
 
 int print_report(const auto& report) {
     if (report) return std::fputs(text_of(*report).c_str(), stdout), kExitNormal;
@@ -65,32 +65,14 @@ int print_check(const Config& config) {
     return kExitNormal;
 }
 
-/// This process's environment, but for what the service manager meant for this process alone.
-std::vector<char*> environment_of_successor() {
-    std::vector<char*> variables;
-    for (auto* variable = environ; *variable != nullptr; ++variable)
-        if (!std::string_view(*variable).starts_with("WATCHDOG_PID=")) variables.push_back(*variable);
-    variables.push_back(nullptr);
-    return variables;
+int print_status(const Config& config) {
+    const auto role = ask_role(config.data_dir);
+    if (!role) return fail(role.error(), kExitUnexpected);
+    std::printf("Mode: %s\n", role->c_str());
+    return kExitNormal;
 }
 
-/// Begins this program anew, which may be another version by now, with the same arguments. Returns 0 if that fails.
-pid_t begin_successor(int argument_count, const char* const* arguments) {
-    std::vector<std::string> copies(arguments, arguments + argument_count);
-    if (!(std::ranges::find(copies, "--take-over") != copies.end())) copies.emplace_back("--take-over");
-    std::vector<char*> pointers;
-    pointers.reserve(copies.size() + 1);
-    for (auto& copy : copies) pointers.push_back(copy.data());
-    pointers.push_back(nullptr);
-    pid_t process = 0;
-    const int error = ::posix_spawnp(&process, pointers.front(), nullptr, nullptr, pointers.data(),
-                                     environment_of_successor().data());
-    if (error != 0) return spdlog::error("cannot run {}: {}", copies.front(), std::strerror(error)), 0;
-    spdlog::info("began process={} to take this server's place", process);
-    return process;
-}
-
-int run(int argument_count, const char* const* arguments) {
+int run(int argument_count, const char* const* arguments, Leftovers& leftovers) {
     std::vector<std::string> warnings;
     const auto command = parse_command_line(argument_count, arguments, std::getenv, &warnings);
     if (!command) return warn(warnings), fail(command.error(), kExitBadConfig);
@@ -104,15 +86,19 @@ int run(int argument_count, const char* const* arguments) {
     if (const auto& file = command->config.sasl.kerberos_file; !file.empty())
         ::setenv("KRB5_CONFIG", file.c_str(), 1);  // before there are threads
     if (command->check) return print_check(command->config);
+    if (command->status) return print_status(command->config);
+    const auto prepared = command->take_over ? takeover::prepare_successor(command->config.data_dir) : Result<void>();
     log_in_background();
-    return serve(command->config, {.take_over = command->take_over,
-                                   .on_restart = [=] { return begin_successor(argument_count, arguments); },
-                                   .service_manager = ServiceManager(std::getenv)});
+    if (command->config.log_as_json) log_as_json();
+    if (!prepared) return fail(prepared.error(), kExitUnexpected);
+    const ServingOptions options{
+        command->take_over, {arguments, arguments + argument_count}, ServiceManager(std::getenv)};
+    return serve(command->config, options, leftovers);
 }
 
-int serve_or_fail(int argument_count, const char* const* arguments) {
+int serve_or_fail(int argument_count, const char* const* arguments, Leftovers& leftovers) {
     try {
-        return run(argument_count, arguments);
+        return run(argument_count, arguments, leftovers);
     } catch (const std::exception& exception) {
         return fail({ErrorKind::kIo, exception.what()}, kExitUnexpected);
     }
@@ -123,7 +109,9 @@ int serve_or_fail(int argument_count, const char* const* arguments) {
 int main(int argument_count, char** arguments) {
     std::signal(SIGPIPE, SIG_IGN);  // the server goes on if the reader of its output exits
     set_up_log();
-    const int code = serve_or_fail(argument_count, arguments);
-    if (!end_log(kLogEndMax)) std::_Exit(code);
+    Leftovers leftovers;
+    const int code = serve_or_fail(argument_count, arguments, leftovers);
+    const bool tidy = leftovers.await(kLeftoversEndMax);
+    if (!end_log(kLogEndMax) || !tidy) std::_Exit(code);
     return code;
 }

@@ -6,11 +6,11 @@
 #include "server/convert/adoption.hpp"
 #include "server/damage.hpp"
 #include "server/held_signals.hpp"
+#include "server/process.hpp"
 #include "server/runtime.hpp"
 #include "server/self_repair.hpp"
 #include "server/space_wait.hpp"
-#include "server/takeover/succession.hpp"
-#include "storage/data_dir_check.hpp"
+#include "server/takeover/processes.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/start_check.hpp"
 
@@ -18,28 +18,13 @@
 
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <optional>
-#include <thread>
+#include <sstream>
+#include <string>
 #include <utility>
 
 namespace zabd::server {
 namespace {
-
-struct Outcome {
-    int code = kExitNormal;
-    std::optional<Runtime::Succession> succession{};  // another process wants to go on
-    bool reopens = false;
-};
-
-/// Ends the process although a name server does not answer: the runtime's end waits for each look-up that has begun. To be
-/// called when everything else is closed.
-void end_soon() {
-    std::thread([] {
-        std::this_thread::sleep_for(std::chrono::seconds{1});
-        std::_Exit(kExitNormal);
-    }).detach();
-}
 
 Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& service_manager) {
     const ServiceManager::Patience patience(service_manager);
@@ -72,79 +57,138 @@ Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& se
     return {};
 }
 
-/// `predecessor` is told as soon as nothing can fail any more.
-Outcome serve_once(const Config& config, const ServingOptions& options, Handover taken,
-                   std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
-    const auto& service_manager = options.service_manager;
-    std::optional<ServiceManager::Patience> patience(std::in_place, service_manager);
-    if (!last_repair->refusal.empty()) return {fail({ErrorKind::kDamaged, last_repair->refusal}, kExitNoData)};
-    for (const auto& warning : config.warnings) spdlog::warn("{}", warning);
-    Result<std::unique_ptr<Runtime>> runtime;
-    const auto open = [&]() -> Result<void> {
-        if (auto repaired = finish_repair(config, *last_repair); !repaired) return repaired;
-        runtime = Runtime::open(config, last_repair);
-        if (!runtime && runtime.error().code == ErrorKind::kDamaged) {
-            if (auto mended = mend_or_advise(config, runtime.error()); !mended) return mended;
-            runtime = Runtime::open(config, last_repair);
-        }
-        if (!runtime) return std::unexpected(runtime.error());
-        return {};
-    };
-    SpaceWait wait(config, service_manager);
-    // A predecessor goes on with its clients if this process ends, so they must not wait here.
-    const auto opened = predecessor ? open() : wait.repeat("open its data", open);
-    if (wait.stopped()) return {};
-    if (!opened) return {fail(opened.error(), kExitNoData)};
-    auto admin = admin::Admin::open(config, (*runtime)->queries(), (*runtime)->data());
-    if (!admin) return {fail(admin.error(), kExitUnexpected)};
-    if (const auto listening = (*runtime)->listen(std::move(taken)); !listening)
-        return {fail(listening.error(), kExitUnexpected)};
-    (*runtime)->set_observer((*admin)->observer());
-    (*runtime)->set_on_restart(options.on_restart);
-    (*runtime)->set_service_manager(service_manager);
-    (*admin)->start((*runtime)->port());
-    for (const auto& note : loopback_notes(config, (*admin)->port(), (*admin)->metrics_port()))
-        spdlog::info("{}", note);
-    std::fputs(greeting(config, (*runtime)->port(), (*admin)->url()).c_str(), stdout);
-    std::fflush(stdout);
-    service_manager.ready();  // first, so that the service goes on when the predecessor ends
-    if (predecessor) predecessor->confirm();
-    patience.reset();
-    (*runtime)->run();
-    auto succession = (*runtime)->succession();
-    admin->reset();
-    patience.emplace(service_manager);
-    if (const auto saved =
-            wait.repeat("write the only whole copy of its data", [&] { return (*runtime)->save_only_copy(); });
-        !saved)
-        return {fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData)};
-    if ((*runtime)->reopens()) return {.reopens = true};
-    if (!succession) end_soon();
-    return {kExitNormal, std::move(succession)};
+void greet(const Config& config, std::uint16_t port, const admin::Admin& admin) {
+    for (const auto& note : loopback_notes(config, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
+    const auto text = greeting(config, port, admin.url());
+    if (!config.log_as_json) return std::fputs(text.c_str(), stdout), void(std::fflush(stdout));
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
 }
 
-/// Starts again whenever the runtime has replaced its data.
-Outcome serve_to_end(const Config& config, const ServingOptions& options, Handover taken,
-                     std::optional<Predecessor> predecessor, const std::shared_ptr<LastRepair>& last_repair) {
-    SpaceWait wait(config, options.service_manager);
+/// The runtimes that follow each other in this process.
+class Life {
+public:
+    Life(const Config& config, const ServingOptions& options, Leftovers& leftovers)
+        : config_(config), options_(options), leftovers_(leftovers) {}
+
+    /// Returns the exit code.
+    int live();
+
+private:
+    /// What follows a step. An exit code: the process ends. nullopt: a runtime serves with `inheritance_`.
+    using End = std::optional<int>;
+
+    End take_over();
+    End serve_once();
+    Result<std::unique_ptr<Runtime>> open_runtime();
+    End run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait);
+    End hand_over(takeover::Succession succession);
+
+    const Config& config_;
+    const ServingOptions& options_;
+    Leftovers& leftovers_;
+    HeldSignals signals_;
+    const std::function<bool()> stops_ = [this] { return signals_.stop_requested(); };
+    const std::shared_ptr<LastRepair> last_repair_ = std::make_shared<LastRepair>();
+    takeover::Inheritance inheritance_;
+};
+
+int Life::live() {
+    if (const auto end = options_.take_over ? take_over() : End()) return *end;
+    SpaceWait wait(config_, options_.service_manager);
     const auto adopted = wait.repeat("take over the data of ZooKeeper",
-                                     [&] { return adopt_zookeeper_data(config, options.service_manager); });
-    if (wait.stopped()) return {};
-    if (!adopted) return {fail(adopted.error(), kExitNoData)};
-    HeldSignals signals;
-    auto outcome = serve_once(config, options, std::move(taken), std::move(predecessor), last_repair);
-    while (outcome.reopens && !signals.stop_requested()) outcome = serve_once(config, options, {}, {}, last_repair);
-    return outcome;
+                                     [&] { return adopt_zookeeper_data(config_, options_.service_manager); });
+    if (wait.stopped()) return kExitNormal;
+    if (!adopted) return fail(adopted.error(), kExitNoData);
+    while (!stops_())
+        if (const auto end = serve_once()) return *end;
+    return kExitNormal;
 }
 
-/// A process that has just ended may still hold the lock.
-void await_free_data(const Config& config) {
-    constexpr int kTries = 200;
-    for (int tries = 0; tries < kTries; ++tries) {
-        const auto free = storage::check_data_dir(config.data_dir, config.log_dir);
-        if (free || free.error().code != ErrorKind::kInUse) return;
-        std::this_thread::sleep_for(std::chrono::milliseconds{25});
+Life::End Life::take_over() {
+    // Before the running server closes anything: if a certificate is broken by now, it could not go on either.
+    const auto check = check_start(config_);
+    if (!check.data) return fail(check.data.error(), kExitNoData);
+    if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
+    const ServiceManager::Patience patience(options_.service_manager);
+    auto inheritance = takeover::Predecessor::ask(config_, stops_);
+    if (!inheritance) return fail(inheritance.error(), kExitUnexpected);
+    if (*inheritance) inheritance_ = std::move(**inheritance);
+    takeover::await_free_data(config_, stops_);
+    return stops_() ? End(kExitNormal) : std::nullopt;
+}
+
+Result<std::unique_ptr<Runtime>> Life::open_runtime() {
+    if (auto repaired = finish_repair(config_, *last_repair_); !repaired) return std::unexpected(repaired.error());
+    auto runtime = Runtime::open(config_, last_repair_);
+    if (runtime || runtime.error().code != ErrorKind::kDamaged) return runtime;
+    if (auto mended = mend_or_advise(config_, runtime.error()); !mended) return std::unexpected(mended.error());
+    return Runtime::open(config_, last_repair_);
+}
+
+Life::End Life::serve_once() {
+    constexpr milliseconds kLeftoversMax{1000};
+    std::optional<ServiceManager::Patience> patience(std::in_place, options_.service_manager);
+    if (!last_repair_->refusal.empty()) return fail({ErrorKind::kDamaged, last_repair_->refusal}, kExitNoData);
+    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
+    Result<std::unique_ptr<Runtime>> runtime;
+    const auto open = [&] { return (runtime = open_runtime()) ? Result<void>() : std::unexpected(runtime.error()); };
+    SpaceWait wait(config_, options_.service_manager);
+    // A predecessor goes on with its clients if this process ends, so they must not wait here.
+    const auto opened = inheritance_.predecessor ? open() : wait.repeat("open its data", open);
+    if (wait.stopped()) return kExitNormal;
+    if (!opened) return fail(opened.error(), kExitNoData);
+    if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
+    auto admin = admin::Admin::open(config_, (*runtime)->queries(), (*runtime)->data());
+    if (!admin) return fail(admin.error(), kExitUnexpected);
+    if (const auto listening = (*runtime)->listen(std::exchange(inheritance_, {})); !listening)
+        return fail(listening.error(), kExitUnexpected);
+    patience.reset();
+
+    const auto end = run(**runtime, **admin, wait);
+    auto succession = (*runtime)->succession();
+    leftovers_.add([admin = std::move(*admin), runtime = std::move(*runtime)]() mutable {
+        admin.reset();
+        runtime.reset();
+    });
+    if (end) return end;
+    if (leftovers_.await(kLeftoversMax)) release_free_memory();  // the tree is about to be loaded again
+    return succession ? hand_over(std::move(*succession)) : std::nullopt;
+}
+
+Life::End Life::run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait) {
+    const auto& service_manager = options_.service_manager;
+    runtime.set_observer(admin.observer());
+    runtime.set_surroundings({.service_manager = service_manager,
+                              .on_ready = [&] { greet(config_, runtime.port(), admin), service_manager.ready(); },
+                              .on_restart = [this] { return takeover::begin_successor(options_.arguments); }});
+    admin.start(runtime.port());
+    const auto ran = runtime.run();
+    admin.stop();
+    if (!ran) return fail(ran.error(), kExitUnexpected);
+    const ServiceManager::Patience patience(service_manager);
+    const auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
+    if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
+    return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
+}
+
+Life::End Life::hand_over(takeover::Succession succession) {
+    auto& [successor, handover] = succession;
+    if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
+    const ServiceManager::Patience patience(options_.service_manager);
+    options_.service_manager.status("another process takes over");
+    if (const auto replaced = successor.hand_over(handover, config_.take_over_timeout, stops_); !replaced) {
+        if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
+        spdlog::error("this process goes on: {}", replaced.error().where);
+        takeover::await_free_data(config_, stops_);
+        inheritance_ = {std::move(handover)};
+        return std::nullopt;
     }
+    handover = {};  // else a client that the successor disconnects would not notice
+    options_.service_manager.pass_to(successor.process());
+    spdlog::info("another process has taken this server's place");
+    if (stops_()) successor.stop();
+    return kExitNormal;
 }
 
 }  // namespace
@@ -154,28 +198,9 @@ int fail(const Error& error, int code) {
     return error.code == ErrorKind::kBadConfig ? kExitBadConfig : code;
 }
 
-int serve(const Config& config, const ServingOptions& options) {
-    auto predecessor = options.take_over ? Predecessor::find(config.data_dir) : std::nullopt;
-    Handover taken;
-    if (predecessor) {
-        auto handover = predecessor->take();
-        if (!handover) return fail(handover.error(), kExitUnexpected);
-        taken = std::move(*handover);
-    } else if (options.take_over) {
-        spdlog::info("no server runs with this data directory: starting one");
-    }
-    const auto last_repair = std::make_shared<LastRepair>();
-    for (;;) {
-        auto [code, succession, reopens] =
-            serve_to_end(config, options, std::exchange(taken, {}), std::exchange(predecessor, {}), last_repair);
-        if (!succession) return code;
-        const ServiceManager::Patience patience(options.service_manager);
-        const auto replaced = succession->successor.hand_over(succession->handover);
-        if (replaced) return spdlog::info("another process has taken this server's place"), kExitNormal;
-        spdlog::error("this process goes on: {}", replaced.error().where);
-        await_free_data(config);
-        taken = std::move(succession->handover);
-    }
+int serve(const Config& config, const ServingOptions& options, Leftovers& leftovers) {
+    raise_descriptor_limit();
+    return Life(config, options, leftovers).live();
 }
 
 }  // namespace zabd::server

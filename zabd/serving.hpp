@@ -4,14 +4,16 @@
 #include "base/result.hpp"
 #include "server/config/config.hpp"
 #include "server/service_manager.hpp"
+#include "zabd/leftovers.hpp"
 
-#include <functional>
+#include <string>
+#include <vector>
 
 namespace zabd::server {
 
 struct ServingOptions {
-    bool take_over = false;             // from the process that serves this data directory, if there is one
-    std::function<pid_t()> on_restart;  // SIGUSR2: begins a process that takes over. Returns its id, or 0
+    bool take_over = false;              // from the process that serves this data directory, if there is one
+    std::vector<std::string> arguments;  // of this process, with which SIGUSR2 begins another one
     ServiceManager service_manager{};
 };
 
@@ -19,6 +21,6 @@ struct ServingOptions {
 int fail(const Error& error, int code);
 
 /// Returns the exit code.
-int serve(const Config& config, const ServingOptions& options);
+int serve(const Config& config, const ServingOptions& options, Leftovers& leftovers);
 
 }  // namespace zabd::server

@@ -188,11 +188,16 @@ struct Config {
     AuditConfig audit;
     milliseconds slow_request{1000};  // a slower request is logged with the time of each stage; 0: none
 
+    milliseconds take_over_timeout{60'000};  // in which a process that takes over must come to serve
+
     std::string log_level = "info";
+    bool log_as_json = false;
     std::vector<Setting> settings;      // all keys that have an effect
     std::vector<std::string> warnings;  // to log after the log is set up
 
     [[nodiscard]] bool serves_tls() const { return secure_port || client_port_unified; }
+    /// The client port is then a free one on loopback, for the admin endpoint.
+    [[nodiscard]] bool serves_only_tls() const { return secure_port && client_port == 0; }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
     /// The ensemble has other members now. The client port follows if our line has another one than before.
     void set_members(const zab::Configuration& members);

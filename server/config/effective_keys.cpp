@@ -153,6 +153,8 @@ constexpr Row kRows[] = {
     {"zabd.scrub.MiBPerSecond", show_part<&Config::backup, &BackupConfig::scrub_mebibytes_per_second>},
     {"zabd.scrub.repair", show_part<&Config::backup, &BackupConfig::repairs>},
     {"zabd.slowRequestMs", show<&Config::slow_request>},
+    {"zabd.logFormat", [](const Config& config) { return std::string(config.log_as_json ? "json" : "text"); }},
+    {"zabd.takeOverTimeoutMs", show<&Config::take_over_timeout>},
 };
 
 // Keys without a single value in Config. They are shown only if they are set, with their text.

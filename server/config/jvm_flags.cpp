@@ -127,7 +127,9 @@ std::vector<JvmFlag> read_jvm_flags(const std::filesystem::path& directory, cons
         const auto* value = std::string_view(name) == "JAVA_OPTS" ? nullptr : environment(name);
         variables[name] = value == nullptr ? Flags() : flags_in(value, name, {});
     }
-    for (const auto* file : kFiles) read_script(directory / file, variables);
+    const bool sourced = environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr;
+    for (const std::string_view file : kFiles)
+        if (!sourced || file == "environment") read_script(directory / file, variables);
     Flags all;
     for (const auto* name : kVariables) all.insert(all.end(), variables[name].begin(), variables[name].end());
     return all;

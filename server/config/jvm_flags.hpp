@@ -3,7 +3,8 @@
 //
 // Sources   SERVER_JVMFLAGS and JVMFLAGS in the environment, and the shell scripts beside zoo.cfg: zookeeper-env.sh,
 //           java.env and environment (Debian's, with JAVA_OPTS). The scripts are parsed, not run: every assignment to
-//           one of these variables has an effect, even in a branch, and other variables are not expanded.
+//           one of these variables has an effect, even in a branch, and other variables are not expanded. With
+//           ZABD_SCRIPTS_ARE_SOURCED in the environment, a shell has run the first two, and they are not read.
 #pragma once
 
 #include <filesystem>

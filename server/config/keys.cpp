@@ -69,6 +69,11 @@ KeyOutcome set_reload(ConfigDraft& draft, std::string_view value) {
     return with_flag(value, [&](bool yes) { (draft.config.*member).reloads = yes; });
 }
 
+KeyOutcome set_log_format(ConfigDraft& draft, std::string_view value) {
+    draft.config.log_as_json = value == "json";
+    return value == "json" || value == "text" ? accepted() : error("is neither text nor json");
+}
+
 // Values that are used after the last line, by ConfigDraft::value().
 KeyOutcome keep_text(ConfigDraft&, std::string_view) { return accepted(); }
 KeyOutcome keep_flag(ConfigDraft&, std::string_view value) { return flag_of(value).outcome; }
@@ -219,6 +224,8 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.scrub.MiBPerSecond", set_backup_number<&BackupConfig::scrub_mebibytes_per_second, 1>},
     {"zabd.scrub.repair", set_repairs},
     {"zabd.slowRequestMs", set_milliseconds<&Config::slow_request, 0, From::kParser>},
+    {"zabd.logFormat", set_log_format},
+    {"zabd.takeOverTimeoutMs", set_milliseconds<&Config::take_over_timeout, 100, From::kParser>},
 
     // Checked only: zabd works in one way.
     {"security.auth_to_local", keep_text},

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::server::takeover {
 namespace {
 
 constexpr std::int32_t kFormat = 1;
@@ -61,6 +61,7 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descri
         wire::decode(in, record);
         handover.clients.push_back({{.socket = std::move(descriptors[i]),
                                      .ipv6 = record.ipv6,
+                                     .had_frame = record.client.session != SessionId::kNone,
                                      .received = std::move(record.received),
                                      .unsent = std::move(record.unsent)},
                                     std::move(record.client)});
@@ -76,4 +77,4 @@ std::vector<int> descriptors_of(const Handover& handover) {
     return descriptors;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::server::takeover

@@ -1,10 +1,10 @@
-// What a server gives to the process that takes its place: the listening socket and its clients, each with its connection,
-// session and watches. The clients notice nothing.
+// What a server gives to the process that takes its place: the listening socket and its clients, each with its
+// connection, session and watches. The clients notice nothing.
 //
 // Format    the descriptors go beside the bytes, in this order: the listening socket, then each client's. The bytes are
 //           records in ZooKeeper's encoding behind a version. Every later version of zabd must read format 1
-//           (tests/unit/server/handover_test.cpp). In later formats a text with the first release that reads it follows the
-//           version, for the messages of earlier ones.
+//           (tests/unit/server/handover_test.cpp). In later formats a text with the first release that reads it follows
+//           the version, for the messages of earlier ones.
 #pragma once
 
 #include "base/ids.hpp"
@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::server::takeover {
 
 struct HandedClient {
     net::ConnectionImage connection;
@@ -38,4 +38,4 @@ struct Handover {
 Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descriptor> descriptors);
 [[nodiscard]] std::vector<int> descriptors_of(const Handover& handover);
 
-}  // namespace zabd::server
+}  // namespace zabd::server::takeover

@@ -21,7 +21,7 @@ if(ZABD_SANITIZE)       # the client, the recipes and zabctl, which show little 
     return()
 endif()
 
-foreach(shim slow_disk_shim full_disk_shim interrupting_shim)
+foreach(shim slow_disk_shim full_disk_shim interrupting_shim stalling_shim)
     add_library(zabd_${shim} MODULE ${shim}.cpp)
     target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
     string(TOUPPER zabd_${shim} variable)

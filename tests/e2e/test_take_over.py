@@ -4,12 +4,9 @@ watches stay, and what they ask is answered once."""
 import functools
 import os
 import pathlib
-import re
-import signal
 import socket
 import time
 from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
@@ -18,23 +15,11 @@ import wire
 from ensemble import Ensemble
 from histories import finish, playing
 from split import SplitEnsemble
+from successions import PATIENT, Steady
 from wire import Op, WatchMode
-from writers import Writer, lost
+from writers import lost
 
-PATIENT = {"zabd.holdMs": 30000}    # this machine may be slow
 WATCHERS = 300
-
-
-class Steady(Writer):
-    """A Writer that counts its connections."""
-
-    def __init__(self, *arguments: Any, **settings: Any) -> None:
-        self.connections = 0
-        super().__init__(*arguments, **settings)
-
-    def _connect(self, server: harness.Server) -> wire.RawConnection:
-        self.connections += 1
-        return super()._connect(server)
 
 
 @pytest.fixture
@@ -79,6 +64,14 @@ def test_a_request_that_is_half_sent_is_answered_by_the_new_process(alone: harne
         assert stranger.recv(9) == b"Zookeeper"
 
 
+def test_a_client_may_be_silent_for_longer_than_a_new_connection(only_zabd: None, tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path, {"nio.sessionlessCnxnTimeout": 300}) as server, wire.open_session(server) as link:
+        server.replace()
+        with socket.create_connection((server.host, server.port), timeout=20) as stranger:
+            assert stranger.recv(1) == b""
+        link.result(Op.CREATE, wire.create("/after"))
+
+
 def test_identities_stay(alone: harness.Server) -> None:
     with wire.open_session(alone) as link:
         assert link.call(Op.AUTH, wire.auth("digest", b"ann:secret"), wire.XID_AUTH).err == wire.Err.OK
@@ -99,16 +92,6 @@ def test_the_old_process_goes_on_if_the_new_one_does_not_serve(alone: harness.Se
     writer.stop()
     assert writer.connections == 1
     alone.replace()
-
-
-def test_a_signal_begins_the_new_process(alone: harness.Server) -> None:
-    with wire.open_session(alone) as link:
-        alone.process.send_signal(signal.SIGUSR2)
-        assert alone.process.wait(60) == 0
-        link.result(Op.CREATE, wire.create("/after"))
-    began = re.search(r"began process=(\d+)", alone.log_text())
-    assert began
-    os.kill(int(began[1]), signal.SIGTERM)
 
 
 def test_without_a_running_server_it_just_starts(only_zabd: None, tmp_path: pathlib.Path) -> None:

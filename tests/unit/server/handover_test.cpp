@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::server::takeover {
 namespace {
 
 net::Descriptor any_file() { return net::Descriptor(::open("/dev/null", O_RDONLY | O_CLOEXEC)); }
@@ -84,4 +84,4 @@ TEST_CASE("a handover that is cut off, or of a later format, is an error", "[ser
 }
 
 }  // namespace
-}  // namespace zabd::server
+}  // namespace zabd::server::takeover

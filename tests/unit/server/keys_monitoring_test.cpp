@@ -160,6 +160,7 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
          "zabd.admin.operatorToken, zabd.admin.readerToken, zabd.admin.operators or zabd.admin.readers, or listen only "
          "on 127.0.0.1"},
         {"zabd.audit.fileMaxMiB=0", "zoo.cfg:3: zabd.audit.fileMaxMiB=0 is out of range (1 to 1048576)"},
+        {"zabd.logFormat=JSON", "zoo.cfg:3: zabd.logFormat=JSON is neither text nor json"},
         {"zabd.slowRequestMs=-1", "zoo.cfg:3: zabd.slowRequestMs=-1 is out of range (0 to 2147483647)"},
     }));
     CAPTURE(c.lines);

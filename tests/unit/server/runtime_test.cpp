@@ -33,7 +33,7 @@ public:
         runtime_ = std::move(*opened);
         REQUIRE(runtime_->listen());
         port_ = runtime_->port();
-        thread_ = std::thread([this] { runtime_->run(); });
+        thread_ = std::thread([this] { (void)runtime_->run(); });
     }
     ~Running() { stop(); }
     Running(const Running&) = delete;

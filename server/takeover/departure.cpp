@@ -1,0 +1,57 @@
+#include "server/takeover/departure.hpp"
+
+#include "base/assert.hpp"
+#include "server/takeover/protocol.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace zabd::server::takeover {
+
+using std::chrono::steady_clock;
+
+Departure::Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server)
+    : successor_(std::move(successor)),
+      config_(config),
+      core_(core),
+      server_(server),
+      zxid_asked_(core.zxid_applied()),
+      deadline_(steady_clock::now() + step_timeout(config)) {}
+
+Departure::State Departure::advance(Zxid checkpointed, const std::string& objection) {
+    if (successor_.has_ended()) return refuse("the new process has ended");
+    if (!objection.empty()) return refuse(objection);
+    if (!listening_.valid()) {
+        if (checkpointed < zxid_asked_)
+            return steady_clock::now() < deadline_ ? State::kWaiting : refuse("its checkpoint is not written in time");
+        if (listening_ = server_.pause(); !listening_.valid()) return refuse("it has no descriptor left");
+        deadline_ = steady_clock::now() + step_timeout(config_);
+    }
+    if (core_.outstanding() == 0) return State::kQuiet;
+    return steady_clock::now() < deadline_ ? State::kWaiting : refuse("requests stay in flight");
+}
+
+Departure::State Departure::refuse(const std::string& why) {
+    spdlog::warn("this process goes on: {}", why);
+    successor_.refuse(why);
+    if (!listening_.valid()) return State::kRefused;
+    server_.resume(std::move(listening_));
+    if (config_.secure_port)
+        if (auto opened = server_.listen_secure(config_.secure_address, *config_.secure_port); !opened)
+            spdlog::error("{}", opened.error().where);
+    return State::kRefused;
+}
+
+Succession Departure::collect() && {
+    ZABD_ASSERT(listening_.valid());
+    Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
+    for (const auto id : server_.connections()) {
+        auto client = core_.inspect().image_of(id);
+        if (auto connection = client ? server_.take_image(id) : std::nullopt)
+            handover.clients.push_back({std::move(*connection), std::move(*client)});
+    }
+    return {std::move(successor_), std::move(handover)};
+}
+
+}  // namespace zabd::server::takeover

@@ -1,0 +1,52 @@
+// The running server's steps in a take-over (protocol.hpp), up to the moment at which it closes its data.
+//
+// Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
+//           2. It reads no more requests, and answers those in flight.
+//           After either step it can still refuse, and then serves as before.
+// Threads   the io thread only.
+#pragma once
+
+#include "core/core.hpp"
+#include "net/connection.hpp"
+#include "server/config/config.hpp"
+#include "server/takeover/successor.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+namespace zabd::server::takeover {
+
+struct Succession {
+    Successor successor;
+    Handover handover;
+};
+
+class Departure {
+public:
+    enum class State : std::uint8_t { kWaiting, kRefused, kQuiet };
+
+    /// The references must outlive the object. The caller has asked for a checkpoint of all that is applied.
+    Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server);
+
+    /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
+    /// has come. `objection`: why the server cannot be replaced now; empty: it can.
+    State advance(Zxid checkpointed, const std::string& objection);
+    /// In place of all further calls: the server stops.
+    void cancel() { successor_.refuse("it was told to stop"); }
+    /// After kQuiet, when the log is closed. The ClientServer must then only be destroyed.
+    [[nodiscard]] Succession collect() &&;
+
+private:
+    State refuse(const std::string& why);
+
+    Successor successor_;
+    const Config& config_;
+    const core::Core& core_;
+    net::ClientServer& server_;
+    Zxid zxid_asked_;                                 // applied when the successor asked
+    net::Descriptor listening_;                       // valid in the second step
+    std::chrono::steady_clock::time_point deadline_;  // of the step
+};
+
+}  // namespace zabd::server::takeover

@@ -1,0 +1,95 @@
+#include "server/takeover/predecessor.hpp"
+
+#include "base/text.hpp"
+#include "server/takeover/processes.hpp"
+#include "server/takeover/protocol.hpp"
+#include "storage/data_dir_check.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <thread>
+#include <utility>
+
+namespace zabd::server::takeover {
+namespace {
+
+std::unexpected<Error> goes_on(std::string_view why) {
+    return failure(ErrorKind::kIo, fmt::format("the running server goes on: {}", why));
+}
+
+/// `holder`: see storage::lock_holder().
+Result<void> check_peer(LocalLink::Peer peer, pid_t holder) {
+    if (peer.process == 0 || (holder != 0 && peer.process != holder))
+        return goes_on("it is in another PID namespace, or another process has taken the name of its socket");
+    if (peer.user == ::geteuid()) return {};
+    return goes_on(fmt::format("its socket belongs to uid={}, and this process has uid={}", peer.user, ::geteuid()));
+}
+
+struct Message {
+    char kind = 0;
+    std::string text;
+    std::vector<net::Descriptor> descriptors;
+};
+
+std::expected<Message, LocalLink::Failure> receive_message(LocalLink& link) {
+    Message message;
+    if (const auto begun = link.receive({&message.kind, 1}); !begun) return std::unexpected(begun.error());
+    auto text = link.receive_text();
+    if (!text) return std::unexpected(text.error());
+    message.text = std::move(*text);
+    auto descriptors = link.receive_descriptors(message.kind == kHandover ? handed_descriptors(message.text) : 0);
+    if (!descriptors) return std::unexpected(descriptors.error());
+    message.descriptors = std::move(*descriptors);
+    return message;
+}
+
+}  // namespace
+
+Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const std::function<bool()>& stops) {
+    const auto holder = storage::lock_holder(config.data_dir);
+    if (!holder) return spdlog::info("no server runs with this data directory: starting one"), std::nullopt;
+    if (const auto why = why_irreplaceable(*holder); !why.empty()) return goes_on(why);  // 0.2.0 would agree
+    auto link = LocalLink::connect(kSocket, config.data_dir);
+    if (!link) return spdlog::info("process={} does not answer: starting if it ends", *holder), std::nullopt;
+    const auto peer = link->peer();
+    if (auto trusted = check_peer(peer, *holder); !trusted) return std::unexpected(trusted.error());
+
+    const auto timeout = kSteps * step_timeout(config);
+    link->limit_waiting(timeout, stops);
+    auto message = receive_message(*link);
+    if (message && message->kind != kHandover) return goes_on(printable(message->text));
+    if (message) {
+        auto handover = decode_handover(message->text, std::move(message->descriptors));
+        if (!handover) return std::unexpected(handover.error());
+        return Inheritance{std::move(*handover), Predecessor(std::move(*link))};
+    }
+    switch (message.error()) {
+        case LocalLink::Failure::kOutOfDescriptors:
+            return goes_on("this process's limit of open files is too low for its clients");
+        case LocalLink::Failure::kTimedOut:
+            spdlog::error(
+                "process={} has neither handed over nor refused in {} ms: killing it. Its clients connect again",
+                peer.process, timeout.count());
+            ::kill(peer.process, SIGKILL);
+            break;
+        case LocalLink::Failure::kClosed:
+            spdlog::warn("process={} has ended before it handed over. Its clients connect again", peer.process);
+            break;
+        case LocalLink::Failure::kStopped: break;
+    }
+    return std::nullopt;
+}
+
+void Predecessor::confirm() { (void)link_.send({&kConfirmed, 1}); }
+
+void await_free_data(const Config& config, const std::function<bool()>& stops) {
+    const auto deadline = std::chrono::steady_clock::now() + step_timeout(config);
+    const auto held = [&] { return storage::lock_holder(config.data_dir) || storage::lock_holder(config.log_dir); };
+    while (held() && !stops() && std::chrono::steady_clock::now() < deadline)
+        std::this_thread::sleep_for(milliseconds{10});
+}
+
+}  // namespace zabd::server::takeover

@@ -1,0 +1,43 @@
+// The running server of a take-over (protocol.hpp), as the new process sees it.
+//
+// Trust     The clients' identities come from it. So it must run as this process's user, and hold the data directory.
+#pragma once
+
+#include "base/result.hpp"
+#include "server/config/config.hpp"
+#include "server/local_socket.hpp"
+#include "server/takeover/handover.hpp"
+
+#include <functional>
+#include <optional>
+
+namespace zabd::server::takeover {
+
+struct Inheritance;
+
+class Predecessor {
+public:
+    /// Blocks until the running server has closed its data and sent its clients. nullopt: there is nothing to take
+    /// over, so this process starts as any other, unless `stops` has returned true. After an error the running server
+    /// goes on.
+    static Result<std::optional<Inheritance>> ask(const Config& config, const std::function<bool()>& stops);
+
+    [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
+    /// This process serves the clients from now on.
+    void confirm();
+
+private:
+    explicit Predecessor(LocalLink link) : link_(std::move(link)) {}
+
+    LocalLink link_;
+};
+
+struct Inheritance {
+    Handover handover;
+    std::optional<Predecessor> predecessor{};  // nullopt: the handover is this process's own, or empty
+};
+
+/// A process that has just ended, or one that looks at the lock, may hold it for a moment.
+void await_free_data(const Config& config, const std::function<bool()>& stops);
+
+}  // namespace zabd::server::takeover

@@ -1,0 +1,80 @@
+// To be preloaded into a server: one kind of call hangs. The file that ZABD_STALL_FILE names says which, as long as it
+// exists: the call, and a part of the path of its file, as in "fsync /archive". A call that begins to hang creates a
+// file with ".reached" after that name. Of the calls on sockets, only those on Unix stream sockets count.
+#include "tests/e2e/shim.hpp"
+
+#include <sys/file.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <fstream>
+#include <string>
+#include <string_view>
+
+namespace {
+
+using zabd::shim::next_of;
+
+bool is_ordered(const char* file, std::string_view call, int descriptor) {
+    std::string ordered, part;
+    std::ifstream(file) >> ordered >> part;
+    return ordered == call && zabd::shim::path_of(descriptor).contains(part);
+}
+
+void stall(std::string_view call, int descriptor) {
+    const char* file = std::getenv("ZABD_STALL_FILE");
+    const int errno_before = errno;
+    if (file != nullptr && is_ordered(file, call, descriptor)) {
+        std::ofstream(std::string(file) + ".reached").close();
+        while (is_ordered(file, call, descriptor)) ::usleep(10'000);
+    }
+    errno = errno_before;
+}
+
+int option_of(int socket, int name) {
+    int value = 0;
+    socklen_t size = sizeof value;
+    ::getsockopt(socket, SOL_SOCKET, name, &value, &size);
+    return value;
+}
+
+void stall_if_local(std::string_view call, int socket) {
+    if (option_of(socket, SO_DOMAIN) == AF_UNIX && option_of(socket, SO_TYPE) == SOCK_STREAM) stall(call, socket);
+}
+
+}  // namespace
+
+extern "C" {
+
+int fsync(int descriptor) {
+    static auto* const next = next_of<int(int)>("fsync");
+    return stall("fsync", descriptor), next(descriptor);
+}
+
+int fdatasync(int descriptor) {
+    static auto* const next = next_of<int(int)>("fdatasync");
+    return stall("fdatasync", descriptor), next(descriptor);
+}
+
+int flock(int descriptor, int how) noexcept {
+    static auto* const next = next_of<int(int, int)>("flock");
+    return stall("flock", descriptor), next(descriptor, how);
+}
+
+ssize_t send(int socket, const void* bytes, size_t size, int flags) {
+    static auto* const next = next_of<ssize_t(int, const void*, size_t, int)>("send");
+    return stall_if_local("send", socket), next(socket, bytes, size, flags);
+}
+
+ssize_t sendmsg(int socket, const msghdr* message, int flags) {
+    static auto* const next = next_of<ssize_t(int, const msghdr*, int)>("sendmsg");
+    return stall_if_local("sendmsg", socket), next(socket, message, flags);
+}
+
+ssize_t recvmsg(int socket, msghdr* message, int flags) {
+    static auto* const next = next_of<ssize_t(int, msghdr*, int)>("recvmsg");
+    return stall_if_local("recvmsg", socket), next(socket, message, flags);
+}
+
+}  // extern "C"

@@ -1,0 +1,20 @@
+#include "zabd/leftovers.hpp"
+
+#include <thread>
+#include <utility>
+
+namespace zabd::server {
+
+void Leftovers::add(std::move_only_function<void()> destroy) {
+    std::packaged_task<void()> task(std::move(destroy));
+    pending_.push_back(task.get_future());
+    std::thread(std::move(task)).detach();
+}
+
+bool Leftovers::await(std::chrono::milliseconds max) {
+    const auto deadline = std::chrono::steady_clock::now() + max;
+    std::erase_if(pending_, [&](const auto& one) { return one.wait_until(deadline) == std::future_status::ready; });
+    return pending_.empty();
+}
+
+}  // namespace zabd::server
