@@ -40,6 +40,16 @@ def network() -> Iterator[None]:
         yield
 
 
+def connect(process: int, number: int) -> None:
+    """Gives the network of that process a link to the bridge, and the address that ends with `number`."""
+    ours = f"port{number}"
+    namespaces.ip("link", "add", ours, "type", "veth", "peer", "name", "eth0", "netns", process)
+    namespaces.ip("link", "set", ours, "master", "bridge", "up")
+    inside = ["nsenter", f"--target={process}", "--net", "ip"]
+    subprocess.run([*inside, "address", "add", f"{SUBNET}.{number}/24", "dev", "eth0"], check=True)
+    subprocess.run([*inside, "link", "set", "eth0", "up"], check=True)
+
+
 class Container:
     """To be made inside network(); `with` starts it and removes it.
 
@@ -146,16 +156,8 @@ class Container:
         os.close(may_begin)
         with open(created) as information, open(let_begin, "w") as begin:
             self.pid = json.load(information)["child-pid"]
-            self._connect()
+            connect(self.pid, self._number)
             begin.write("go")
-
-    def _connect(self) -> None:
-        ours = f"port{self._number}"
-        namespaces.ip("link", "add", ours, "type", "veth", "peer", "name", "eth0", "netns", self.pid)
-        namespaces.ip("link", "set", ours, "master", "bridge", "up")
-        inside = ["nsenter", f"--target={self.pid}", "--net", "ip"]
-        subprocess.run([*inside, "address", "add", f"{self.address}/24", "dev", "eth0"], check=True)
-        subprocess.run([*inside, "link", "set", "eth0", "up"], check=True)
 
     def _variables(self) -> list[str]:
         return pathlib.Path(f"/proc/{self.pid}/environ").read_text().strip("\0").split("\0")
