@@ -17,8 +17,15 @@ if [[ ${1:-} == zkServer.sh && $EUID == 0 ]]; then
     exec setpriv --reuid=zookeeper --regid=zookeeper --init-groups "$0" "$@"
 fi
 
-# Whether the user sets a key of zoo.cfg that this script would set otherwise.
-given() { [[ " ${ZOO_CFG_EXTRA:-} ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}" =~ [[:space:]](-Dzookeeper\.)?$1= ]]; }
+# Whether the user sets a key of zoo.cfg: in ZOO_CFG_EXTRA, or by one of the flags in `server_command`.
+given() { [[ " ${ZOO_CFG_EXTRA:-}" =~ [[:space:]]$1= || $server_command =~ -Dzookeeper\.$1= ]]; }
+
+# Members that have a secure port get a plain one only by their lines, or by clientPort.
+needs_client_port() {
+    if [[ ${ZOO_SERVERS:-} == *\;* ]] || given clientPort; then return 1; fi
+    given secureClientPort || return 0
+    [[ ${ZOO_SERVERS:-} != *=* ]] && ! given '(dynamicConfigFile|server\.[0-9]+)'
+}
 
 # Prints the words of $1, each in a line.
 lines() {
@@ -50,14 +57,15 @@ admin.enableServer=${ZOO_ADMINSERVER_ENABLED:-true}
 zabd.audit.file=$logs/audit.log
 END
     admin_lines
-    if [[ ${ZOO_SERVERS:-} != *\;* ]] && ! given clientPort; then echo "clientPort=2181"; fi
+    if needs_client_port; then echo "clientPort=2181"; fi
     lines "${ZOO_SERVERS:-}"
     if [[ -n ${ZOO_4LW_COMMANDS_WHITELIST:-} ]]; then echo "4lw.commands.whitelist=$ZOO_4LW_COMMANDS_WHITELIST"; fi
     lines "${ZOO_CFG_EXTRA:-}"
 }
 
 if [[ ! -f $conf/zoo.cfg ]]; then
-    # With a read-only root the file goes to the data, anew for each start. zkServer.sh looks there too.
+    server_command=$(zkServer.sh print-cmd)
+    # If /conf cannot be written the file goes to the data, anew for each start. zkServer.sh looks there too.
     [[ -w $conf ]] && directory=$conf || directory=$data
     (umask 077 && configuration >"$directory/zoo.cfg.new")
     mv -f "$directory/zoo.cfg.new" "$directory/zoo.cfg"

@@ -13,13 +13,37 @@ if [[ ${1:-} == --config ]]; then
     directory=${2:?--config needs a directory}
     shift 2
 fi
-file=${2:-${ZOOCFG:-zoo.cfg}}
+action=${1:-} given_file=${2:-}
+
+# The scripts that ZooKeeper's own sources, in its order. They count wherever zoo.cfg is.
+export ZOOCFGDIR=$directory
+unset JAVA_OPTS
+for script in "$directory"/{zookeeper-env.sh,java.env}; do
+    [[ -e $script ]] || continue
+    [[ -r $script ]] || { echo "$0: $script cannot be read by uid $EUID" >&2 && exit 2; }
+    "$BASH" -n "$script" || exit 2
+    set +euo pipefail
+    # shellcheck disable=SC1090  # the user's
+    . "$script" >&2
+    set -euo pipefail
+done
+flags=("SERVER_JVMFLAGS=${SERVER_JVMFLAGS:-}" "JVMFLAGS=${JVMFLAGS:-} ${JAVA_OPTS:-}" ZABD_SCRIPTS_ARE_SOURCED=true)
+
+file=${given_file:-${ZOOCFG:-zoo.cfg}}
 [[ $file == */* ]] || file=$directory/$file
-# The entrypoint writes it there if the root is read-only.
-[[ -f $file || -n ${2:-} ]] || file=${ZOO_DATA_DIR:-/data}/zoo.cfg
+# The entrypoint writes it there if it cannot write to the configuration directory.
+[[ -f $file || -n $given_file ]] || file=${ZOO_DATA_DIR:-/data}/zoo.cfg
+
+# Prints the level of the root logger in ZooKeeper's files for its log, or nothing.
+configured_level() {
+    { sed -nE 's/.*<root[[:space:]]+level="([A-Za-z]+)".*/\1/p' "$directory/logback.xml" ||
+        sed -nE 's/^(zookeeper\.root\.logger|log4j\.rootLogger)[[:space:]]*=[[:space:]]*([A-Za-z]+).*/\2/p' \
+            "$directory/log4j.properties"; } 2>/dev/null | tail -n 1 || true
+}
 
 # ZooKeeper's names of the log's levels: ZOO_LOG_LEVEL=WARN or ZOO_LOG4J_PROP=WARN,CONSOLE.
-level=${ZOO_LOG_LEVEL:-${ZOO_LOG4J_PROP:-INFO}}
+level=${ZOO_LOG_LEVEL:-${ZOO_LOG4J_PROP:-$(configured_level)}}
+level=${level^^}
 case ${level%%,*} in
 TRACE | DEBUG) level=debug ;;
 WARN) level=warn ;;
@@ -27,40 +51,15 @@ ERROR | FATAL) level=error ;;
 OFF) level=off ;;
 *) level=info ;;
 esac
-command=(zabd --log-level "$level" "$file")
+command=(env "${flags[@]}" zabd --log-level "$level" "$file")
 
-# Prints the last value of a key of the file, which may be a regular expression.
-value() { sed -nE "s/^[[:space:]]*($1)[[:space:]]*[=:][[:space:]]*(.*[^[:space:]])[[:space:]]*$/\2/p" "$file" | tail -n 1; }
-
-# Asks the server for its role. Prints nothing if it does not serve.
-mode() {
-    local address port own
-    port=$(value clientPort)
-    address=$(value clientPortAddress)
-    if [[ -z $port ]]; then
-        own=$(value "server\.$(<"$(value dataDir)/myid")")
-        own=${own#*;}
-        port=${own##*:}
-        if [[ $own == *:* ]]; then address=${own%:*}; fi
-    fi
-    address=${address#[}
-    address=${address%]}
-    if [[ -z $address || $address == 0.0.0.0 || $address == :: ]]; then address=127.0.0.1; fi
-    echo "Client port found: $port. Client address: $address." >&2
-    exec 3<>"/dev/tcp/$address/$port"
-    printf srvr >&3
-    timeout 5 sed -n 's/^Mode: //p' <&3
-}
-
-case ${1:-} in
+case $action in
 start-foreground) exec "${command[@]}" ;;
 status)
-    mode=$(mode) || true
-    if [[ -z $mode ]]; then
+    if ! "${command[@]}" --status; then
         echo "Error contacting service. It is probably not running." >&2
         exit 1
     fi
-    echo "Mode: $mode"
     ;;
 print-cmd) echo "${command[*]@Q}" ;;
 version) exec zabd --version ;;

@@ -14,9 +14,11 @@ import pytest
 import yaml  # type: ignore[import]
 from kazoo.client import KazooClient
 
+from backups import eventually
 from containers import BRIDGE, Container, network
 from debian_tree import package
 from harness import four_letter_word
+from secured import Certificates
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 ZOOKEEPER_DATA = REPOSITORY / "tests/vectors/zookeeper-3.8-data/standalone"
@@ -174,6 +176,54 @@ def test_a_read_only_root_and_no_privileges_are_enough(bundle: pathlib.Path, tmp
                 assert f"tickTime={tick}\n" in four_letter_word(2181, "conf", container.address)
                 assert container.run("zkServer.sh status") == "Mode: standalone\n"
                 assert container.stop() == 0
+
+
+@pytest.mark.parametrize("user, read_only", ((0, False), (0, True), (54321, False)))
+def test_the_files_in_conf_act_for_every_user(bundle: pathlib.Path, tmp_path: pathlib.Path, user: int,
+                                              read_only: bool) -> None:
+    volumes = {f"/{name}": tmp_path / name for name in ("conf", "data", "datalog", "logs")}
+    for folder in volumes.values():
+        folder.mkdir()
+        folder.chmod(0o777)
+    (tmp_path / "conf").chmod(0o755 if read_only or user else 0o777)
+    (tmp_path / "conf/zookeeper-env.sh").write_text('ONLY_HERE="-Dzookeeper.admin.serverAddress=127.0.0.1"\n')
+    (tmp_path / "conf/java.env").write_text(
+        'SERVER_JVMFLAGS="$SERVER_JVMFLAGS $ONLY_HERE -Dzookeeper.4lw.commands.whitelist=ruok"\n'
+        'if [ -n "$NOT_SET" ]; then SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes; fi\n')
+    (tmp_path / "conf/logback.xml").write_text('<configuration>\n  <root level="warn">\n  </root>\n</configuration>\n')
+    with Container(bundle, user=user, read_only=read_only, files=volumes) as container:
+        container.await_in_log("The admin page is at")
+        assert four_letter_word(2181, "ruok", container.address) == "imok"
+        with pytest.raises(urllib.error.URLError, match="refused"):
+            get(f"http://{container.address}:8080/livez")
+        assert container.run("zkServer.sh status") == "Mode: standalone\n"
+        assert " info " not in container.log() and "skipACL" not in container.log()
+
+
+def test_a_broken_script_in_conf_stops_the_start(bundle: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "java.env").write_text('SERVER_JVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=true\n')
+    with Container(bundle, files={"/conf/java.env": tmp_path / "java.env"}) as container:
+        assert container.wait() == 2 and "java.env" in container.log()
+
+
+def test_health_checks_with_only_tls_and_a_dynamic_file(bundle: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    certificates = Certificates(tmp_path)
+    files = {"/own.pem": certificates.server.pem, "/authority.pem": certificates.authority.certificate}
+    for file in files.values():
+        file.chmod(0o644)
+    settings = {"ZOO_SERVERS": "server.1=container1:2888:3888", "ZOO_STANDALONE_ENABLED": "false",
+                "ZOO_CFG_EXTRA": "reconfigEnabled=true secureClientPort=2281 ssl.keyStore.location=/own.pem "
+                                 "ssl.trustStore.location=/authority.pem"}
+    with Container(bundle, environment=settings, files=files) as container:
+        container.await_in_log("members server.1=")
+        eventually(lambda: "dynamicConfigFile" in configuration_of(container))
+        assert container.run("zkServer.sh status") == "Mode: leader\n"
+        with pytest.raises(ConnectionRefusedError):
+            four_letter_word(2181, "srvr", container.address)
+        assert json.loads(get(f"http://{container.address}:8080/commands/ruok")) == {"command": "ruok", "error": None}
+        container.run("kill -USR2 1")
+        container.await_in_log("this process goes on: its container ends with it")
+        assert container.run("zkServer.sh status") == "Mode: leader\n"
 
 
 def member(bundle: pathlib.Path, number: int, names: Mapping[str, str], address: int = 0,
