@@ -30,6 +30,9 @@ function(zabd_catch_program target)
     endif()
 endfunction()
 
+# The thread sanitizer does not see the jump out of the handler that guards LMDB, and takes all later calls for the handler's.
+set(zabd_sanitizer_environment "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.suppressions:report_signal_unsafe=0")
+
 # --- pytest -------------------------------------------------------------------------------------------------------------
 
 set(zabd_pytest /usr/bin/python3 -m pytest -q)      # Debian's Python, which has kazoo

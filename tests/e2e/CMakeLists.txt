@@ -8,11 +8,11 @@ function(zabd_e2e_test name file label timeout)
         ENVIRONMENT "${zabd_pytest_environment}")
 endfunction()
 
-if(ZABD_SANITIZE)       # the client, the recipes and zabctl, which show little without a server
-    list(APPEND zabd_pytest_environment TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.suppressions)
+if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, which show little without processes
+    list(APPEND zabd_pytest_environment ${zabd_sanitizer_environment})
     set(names client recipes)
     if(NOT zabd_sanitizes_briefly)
-        list(APPEND names zabctl zabctl_top)
+        list(APPEND names zabctl zabctl_top take_over)
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")

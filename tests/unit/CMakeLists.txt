@@ -12,7 +12,7 @@ endif()
 function(zabd_unit_test name program)
     add_dependencies(unit-tests ${program})
     add_test(NAME unit/${name} COMMAND ${program} ${ARGN})
-    set_tests_properties(unit/${name} PROPERTIES LABELS unit TIMEOUT 900)
+    set_tests_properties(unit/${name} PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT "${zabd_sanitizer_environment}")
 endfunction()
 
 foreach(folder storage znode core server admin net zab client wire recipes session base backup sasl program)
