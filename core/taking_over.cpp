@@ -2,10 +2,26 @@
 #include "base/assert.hpp"
 #include "core/client_sessions.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 namespace zabd::core {
+namespace {
+
+/// This process's configuration decides who is super, so that a take-over revokes it as a restart does.
+std::vector<wire::Id> identities_kept(std::vector<wire::Id> identities, const Options& options) {
+    std::erase_if(identities,
+                  [&](const wire::Id& one) { return one.scheme == "digest" && !options.digest_auth_enabled; });
+    const bool super = std::ranges::any_of(identities, [&](const wire::Id& one) {
+        if (one.scheme == "digest") return one.id == options.super_digest;
+        return one.scheme == "sasl" && std::ranges::find(options.super_users, one.id) != options.super_users.end();
+    });
+    if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
+    return identities;
+}
+
+}  // namespace
 
 std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) const {
     using enum Client::Phase;
@@ -37,7 +53,7 @@ void ClientSessions::on(const ClientTakenOver& taken, Outputs& out) {
     const auto& image = taken.image;
     on(ClientOpened{taken.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
     auto& client = *find(taken.connection);
-    client.identities = image.identities;
+    client.identities = identities_kept(image.identities, core_.options);
     client.status.established = WallTime{image.established_ms};
     if (image.session == SessionId::kNone) return;
     client.phase = Client::Phase::kOpen;

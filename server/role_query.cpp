@@ -27,7 +27,9 @@ std::unique_ptr<LocalDoor> answer_role_queries(boost::asio::io_context& io, cons
 Result<std::string> ask_role(const std::filesystem::path& data_dir) {
     const auto none = [&](const char* why) { return failure(ErrorKind::kIo, data_dir.string() + ": " + why); };
     auto link = LocalLink::connect(kRoleSocket, data_dir);
-    if (!link) return none("no server answers for this data directory");
+    if (!link)
+        return none(
+            "no server answers: none runs, or it opens its data, is of 0.2.0, or is in another network namespace");
     link->limit_waiting(kRoleWaitMax);
     const auto role = link->receive_text();
     if (!role) return none("its server does not answer");

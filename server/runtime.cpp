@@ -22,9 +22,7 @@
 #include "server/set_back.hpp"
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
-#include "server/takeover/arrival.hpp"
-#include "server/takeover/processes.hpp"
-#include "server/takeover/protocol.hpp"
+#include "server/takeover/shell.hpp"
 #include "server/upkeep_shell.hpp"
 #include "server/word_answers.hpp"
 #include "wire/frame.hpp"
@@ -77,7 +75,7 @@ public:
     void stop() {
         asio::post(io_, [this] { drain(); });
     }
-    [[nodiscard]] std::uint16_t port() const { return arrival_ ? arrival_->port() : server_->port(); }
+    [[nodiscard]] std::uint16_t port() const { return take_over_->client_port(); }
     void set_observer(RuntimeObserver& observer) { observer_ = &observer; }
 
     [[nodiscard]] Queries& queries() { return queries_; }
@@ -150,13 +148,8 @@ private:
     }
 
     void run_query(Queries::Query& query);
-    void adopt_clients(takeover::Handover& taken);
-    void begin_ready();
-    void advance_arrival();
-    [[nodiscard]] std::string why_irreplaceable() const;
-    [[nodiscard]] std::string why_not_now() const;
-    void on_successor(takeover::Successor successor);
-    void advance_departure();
+    [[nodiscard]] takeover::Shell::Parts take_over_parts();
+    void on_ready();
     void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
@@ -198,9 +191,7 @@ private:
     ServiceManager& service_manager_ = surroundings_.service_manager;
     ReloadSignals reloads_{io_, service_manager_, config_.take_over_timeout};
     std::unique_ptr<LocalDoor> role_door_;
-    std::unique_ptr<LocalDoor> successor_door_;
-    std::optional<takeover::Arrival> arrival_;      // until this process has taken over
-    std::optional<takeover::Departure> departure_;  // while another one takes over
+    std::optional<takeover::Shell> take_over_;
     std::optional<takeover::Succession> succession_;
     Result<void> outcome_;
     asio::steady_timer tick_timer_{io_};
@@ -221,50 +212,46 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     auto options = net_options(config_);
     options.tls = security_.client_tls();
     server_.emplace(io_, options, *this);
-    auto& [handover, predecessor] = taken;
-    if (predecessor) {
-        auto arrival = takeover::Arrival::begin(std::move(*predecessor), handover, config_, *server_);
-        if (!arrival) return std::unexpected(arrival.error());
-        arrival_ = std::move(*arrival);
-        adopt_clients(handover);
-    } else if (handover.listening.valid()) {
-        adopt_clients(handover);
-        server_->resume(std::move(handover.listening));
-    } else if (auto opened = server_->listen(config_.client_address, config_.client_port); !opened) {
+    take_over_.emplace(take_over_parts());
+    const auto step = [this](const core::Input& input) { core_->step(input, outputs_); };
+    if (auto opened = taken.handover.listening.valid() ? take_over_->inherit(std::move(taken), step)
+                                                       : server_->listen(config_.client_address, config_.client_port);
+        !opened)
         return opened;
-    }
     if (config_.secure_port)
         if (auto opened = server_->listen_secure(config_.secure_address, *config_.secure_port); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
-void Runtime::Impl::adopt_clients(takeover::Handover& taken) {
-    const auto handed = taken.clients.size();
-    // Else watches would miss events, or get them twice.
-    if (taken.zxid != core_->zxid_applied())
-        std::erase_if(taken.clients, [](const auto& one) { return !one.client.watches.empty(); });
-    if (taken.zxid == core_->zxid_applied()) core_->step(core::Inherited{taken.recorded}, outputs_);
-    for (auto& [connection, client] : taken.clients) {
-        const auto id = server_->adopt(std::move(connection), client.address);
-        core_->step(core::ClientTakenOver{id, std::move(client)}, outputs_);
-    }
-    spdlog::info("took over clients={} of {}", taken.clients.size(), handed);
+takeover::Shell::Parts Runtime::Impl::take_over_parts() {
+    const auto objection = [this]() -> std::string {
+        if (has_only_copy()) return "its files are damaged. Stop it, so that it writes them anew";
+        return members_.client_port_moves() ? "it does not listen where its line says" : "";
+    };
+    const auto on_end = [this](Result<void> outcome) {
+        if (!outcome && peers_) outcome.error().where += peers_->obstacles();
+        outcome_ = std::move(outcome);
+        end_without_closing_clients();
+    };
+    return {io_,
+            config_,
+            *core_,
+            *this,
+            *server_,
+            storage_,
+            service_manager_,
+            objection,
+            [this] { return surroundings_.check_reopening(); },
+            [this] { on_ready(); },
+            on_end};
 }
 
-void Runtime::Impl::begin_ready() {
-    role_door_ = answer_role_queries(io_, config_.data_dir, [this] {
-        const auto status = core_->status();
-        return status.serving ? std::string(state_name(status.state)) : std::string();
-    });
-    auto door = LocalDoor::open(io_, takeover::kSocket, config_.data_dir,
-                                [this](LocalLink link) { on_successor(takeover::Successor(std::move(link))); });
-    if (door) successor_door_ = std::move(*door);
-    if (!door) spdlog::warn("no other process can take this server's place while it runs: {}", door.error().where);
+void Runtime::Impl::on_ready() {
     const auto on_hangup = [this] {
         if (observer_) observer_->on_hangup();
     };
     reloads_.start(on_hangup, [this] {
-        const auto why = why_irreplaceable();
+        const auto why = take_over_->why_irreplaceable();
         return why.empty() ? surroundings_.on_restart() : failure(ErrorKind::kUnsupported, why);
     });
     surroundings_.on_ready();
@@ -381,8 +368,7 @@ void Runtime::Impl::carry_out_batch() {
     if (outputs_.bytes.capacity() > kBytesReservedMax) outputs_.bytes.shrink_to_fit();
     batch_open_ = false;
     if (draining_) asio::post(io_, [this] { close_once_drained(); });
-    if (arrival_) asio::post(io_, [this] { advance_arrival(); });
-    if (departure_) asio::post(io_, [this] { advance_departure(); });
+    take_over_->on_batch_end();
 }
 
 /// For times with at most one request in flight: waiting for more output to send together would gain nothing. Clients
@@ -423,7 +409,8 @@ void Runtime::Impl::carry_out(core::MembersChanged&) {
 }
 
 void Runtime::Impl::move_client_port() {
-    if (members_.client_port_moves() && !draining_ && !arrival_ && !departure_) members_.move_client_port(*server_);
+    if (members_.client_port_moves() && !draining_ && !take_over_->arrives() && !take_over_->departs())
+        members_.move_client_port(*server_);
 }
 
 /// Outputs for the storage and for the peers.
@@ -514,7 +501,11 @@ ServerFigures Runtime::Impl::figures() const {
 // --- end -------------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::run() {
-    if (!arrival_) begin_ready();
+    role_door_ = answer_role_queries(io_, config_.data_dir, [this] {
+        const auto status = core_->status();
+        return status.serving && !take_over_->arrives() ? std::string(state_name(status.state)) : std::string();
+    });
+    take_over_->start();
     service_manager_.status(!config_.ensemble      ? "standalone"
                             : votes_alone(config_) ? "leading"
                                                    : "looking for a leader");
@@ -532,7 +523,7 @@ Result<void> Runtime::Impl::run() {
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
-    if (draining_ || closing_ || arrival_) return false;
+    if (draining_ || closing_ || take_over_->arrives()) return false;
     closed_work_ = std::move(work);
     reopens_ = true;
     drain();
@@ -541,10 +532,10 @@ bool Runtime::Impl::reopen(DataAccess::Work work) {
 
 void Runtime::Impl::drain() {
     if (closing_ || std::exchange(draining_, true)) return;
-    if (arrival_) return end_without_closing_clients();  // the clients and the service are the predecessor's
+    take_over_->cancel();
+    if (take_over_->arrives()) return end_without_closing_clients();
     if (!reopens_) service_manager_.stopping();
     reloads_.kill_child();
-    if (departure_) departure_->cancel(), departure_.reset();
     drain_deadline_ = steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax);
     server_->stop_accepting();
     close_once_drained();
@@ -562,13 +553,13 @@ void Runtime::Impl::close_once_drained() {
 
 void Runtime::Impl::finish() {
     const ServiceManager::Patience patience(service_manager_);
-    successor_door_.reset();
+    take_over_->close_door();
     role_door_.reset();
     data_.stop();
     storage_.stop_log();
     give(core::FlushImages{});
     settle();
-    if (departure_) succession_ = std::move(*departure_).collect();
+    succession_ = take_over_->finish();
     server_.reset();
     storage_.stop_checkpoint();
     queries_.close();
@@ -577,54 +568,6 @@ void Runtime::Impl::finish() {
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
     if (closed_work_) closed_work_();
-}
-
-// --- take-over -------------------------------------------------------------------------------------------------------
-
-void Runtime::Impl::advance_arrival() {
-    if (!arrival_ || closing_) return;
-    const auto status = core_->status();
-    const bool serves = status.serving && status.state != core::ServerState::kReadOnly && server_->listens();
-    const auto arrived = arrival_->advance(serves, [this] { begin_ready(); });
-    if (arrived && *arrived) arrival_.reset();
-    if (arrived) return;
-    outcome_ = failure(arrived.error().code, arrived.error().where + (peers_ ? peers_->obstacles() : ""));
-    end_without_closing_clients();
-}
-
-std::string Runtime::Impl::why_irreplaceable() const {
-    if (service_manager_.is_deaf()) return "its service ends with it. Restart that, or give it Type=notify";
-    return takeover::why_irreplaceable(::getpid());
-}
-
-std::string Runtime::Impl::why_not_now() const {
-    const auto status = core_->status();
-    if (!status.serving || status.state == core::ServerState::kReadOnly || !server_->listens() ||
-        members_.client_port_moves())
-        return "it does not serve clients now";
-    if (has_only_copy()) return "its files are damaged. Stop it, so that it writes them anew";
-    return storage_.disk_is_full() ? "its disk is full, so that neither process might open the data again" : "";
-}
-
-void Runtime::Impl::on_successor(takeover::Successor successor) {
-    for (const auto& why : {successor.objection(), why_irreplaceable()})
-        if (!why.empty()) return successor.refuse(why);
-    if (draining_ || departure_) return successor.refuse("it is stopping already");
-    if (!service_manager_.would_follow(successor.process()))
-        return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
-    spdlog::info("process={} asks to take this server's place", successor.process());
-    departure_.emplace(std::move(successor), config_, *core_, *server_);
-    give(core::FlushImages{});
-    settle();
-    storage_.hurry_checkpoint();
-}
-
-void Runtime::Impl::advance_departure() {
-    if (!departure_ || closing_) return;
-    const auto checkpointed = storage_.checkpoint_damage().empty() ? storage_.zxid_checkpointed() : kZxidUnknown;
-    const auto state = departure_->advance(checkpointed, why_not_now());
-    if (state == takeover::Departure::State::kRefused) departure_.reset();
-    if (state == takeover::Departure::State::kQuiet) end_without_closing_clients();
 }
 
 void Runtime::Impl::end_without_closing_clients() {

@@ -52,6 +52,8 @@ public:
         ServiceManager service_manager{};
         /// The ports are this runtime's. After a take-over, it also serves.
         std::function<void()> on_ready = [] {};
+        /// Whether another runtime could be opened with the same configuration, as far as its files show.
+        std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
         /// SIGUSR2: begins a process that takes over, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
     };

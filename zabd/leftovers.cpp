@@ -5,8 +5,8 @@
 
 namespace zabd::server {
 
-void Leftovers::add(std::move_only_function<void()> destroy) {
-    std::packaged_task<void()> task(std::move(destroy));
+void Leftovers::add(std::move_only_function<void()> work) {
+    std::packaged_task<void()> task(std::move(work));
     pending_.push_back(task.get_future());
     std::thread(std::move(task)).detach();
 }

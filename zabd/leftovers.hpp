@@ -1,4 +1,4 @@
-// Destroys what a server leaves when it has closed its ports and data, without waiting for ever.
+// Work that may hang, and that can be left undone: above all, destroying a server that has closed its ports and data.
 //
 // Destructors join threads, and a thread may hang: in the directory of the archive or the audit log, in a name server,
 // in a KDC. Neither the next runtime, nor another process, nor the end of this one must wait for that.
@@ -13,8 +13,8 @@ namespace zabd::server {
 
 class Leftovers {
 public:
-    /// Calls `destroy` on a thread of its own.
-    void add(std::move_only_function<void()> destroy);
+    /// Calls `work` on a thread of its own.
+    void add(std::move_only_function<void()> work);
     /// False: something is still there after `max`. The process can then only end by std::_Exit.
     bool await(std::chrono::milliseconds max);
 

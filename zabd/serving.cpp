@@ -15,9 +15,9 @@
 #include "zabd/start_check.hpp"
 
 #include <spdlog/spdlog.h>
+#include <unistd.h>
 
 #include <chrono>
-#include <cstdio>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -57,14 +57,6 @@ Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& se
     return {};
 }
 
-void greet(const Config& config, std::uint16_t port, const admin::Admin& admin) {
-    for (const auto& note : loopback_notes(config, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
-    const auto text = greeting(config, port, admin.url());
-    if (!config.log_as_json) return std::fputs(text.c_str(), stdout), void(std::fflush(stdout));
-    std::istringstream lines(text);
-    for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
-}
-
 /// The runtimes that follow each other in this process.
 class Life {
 public:
@@ -82,6 +74,7 @@ private:
     End serve_once();
     Result<std::unique_ptr<Runtime>> open_runtime();
     End run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait);
+    void greet(std::uint16_t port, const admin::Admin& admin);
     End hand_over(takeover::Succession succession);
 
     const Config& config_;
@@ -160,7 +153,8 @@ Life::End Life::run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait) {
     const auto& service_manager = options_.service_manager;
     runtime.set_observer(admin.observer());
     runtime.set_surroundings({.service_manager = service_manager,
-                              .on_ready = [&] { greet(config_, runtime.port(), admin), service_manager.ready(); },
+                              .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
+                              .check_reopening = [this] { return check_key_files(config_); },
                               .on_restart = [this] { return takeover::begin_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
@@ -170,6 +164,15 @@ Life::End Life::run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait) {
     const auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
     if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
+}
+
+void Life::greet(std::uint16_t port, const admin::Admin& admin) {
+    for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
+    const auto text = greeting(config_, port, admin.url());
+    if (!config_.log_as_json)  // nobody may be reading
+        return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
 }
 
 Life::End Life::hand_over(takeover::Succession succession) {

@@ -57,13 +57,7 @@ Result<void> check_listening(const Config& config, std::vector<std::string>& obs
         if (listener.required && !starts) return failure(ErrorKind::kIo, text);
         obstacles.push_back(text);
     }
-    if (config.admin.tls)
-        if (auto usable = tls::check(*config.admin.tls); !usable)
-            return failure(usable.error().code, "admin: " + usable.error().where);
-    if (config.metrics.enabled && config.metrics.https_port)
-        if (auto usable = tls::check(config.metrics.tls); !usable)
-            return failure(usable.error().code, "metricsProvider: " + usable.error().where);
-    return check_credentials(config);
+    return check_key_files(config);
 }
 
 Result<void> check_data(const Config& config, std::vector<std::string>& obstacles) {
@@ -82,6 +76,16 @@ Result<void> check_data(const Config& config, std::vector<std::string>& obstacle
 }
 
 }  // namespace
+
+Result<void> check_key_files(const Config& config) {
+    if (config.admin.tls)
+        if (auto usable = tls::check(*config.admin.tls); !usable)
+            return failure(usable.error().code, "admin: " + usable.error().where);
+    if (config.metrics.enabled && config.metrics.https_port)
+        if (auto usable = tls::check(config.metrics.tls); !usable)
+            return failure(usable.error().code, "metricsProvider: " + usable.error().where);
+    return check_credentials(config);
+}
 
 bool client_port_is_used(const Config& config) {
     boost::asio::io_context io;

@@ -16,6 +16,8 @@ struct StartCheck {
     Result<void> listening;              // addresses and certificates. An error means exit code 1, or 2 for kBadConfig
 };
 [[nodiscard]] StartCheck check_start(const Config& config);
+/// Part of that: the certificates of all ports, and what logins need.
+Result<void> check_key_files(const Config& config);
 [[nodiscard]] bool client_port_is_used(const Config& config);
 
 }  // namespace zabd::server

@@ -8,25 +8,30 @@
 # FILE is a path, or a name in the configuration directory. `--config DIRECTORY` may stand first.
 set -euo pipefail
 
-directory=${ZOOCFGDIR:-${ZOO_CONF_DIR:-/conf}}
+export ZOOCFGDIR=${ZOOCFGDIR:-${ZOO_CONF_DIR:-/conf}}
 if [[ ${1:-} == --config ]]; then
-    directory=${2:?--config needs a directory}
+    ZOOCFGDIR=${2:?--config needs a directory}
     shift 2
 fi
-action=${1:-} given_file=${2:-}
 
-# The scripts that ZooKeeper's own sources, in its order. They count wherever zoo.cfg is.
-export ZOOCFGDIR=$directory
-unset JAVA_OPTS
-for script in "$directory"/{zookeeper-env.sh,java.env}; do
-    [[ -e $script ]] || continue
-    [[ -r $script ]] || { echo "$0: $script cannot be read by uid $EUID" >&2 && exit 2; }
-    "$BASH" -n "$script" || exit 2
+# Runs one of the user's scripts in this shell, if it exists.
+source_script() {
+    local -
+    [[ -e $1 ]] || return 0
+    "$BASH" -n "$1" || exit 2
+    # shellcheck disable=SC2064  # the script may change the arguments
+    trap "echo ${1@Q}': has ended the shell, so the server does not start' >&2; exit 2" EXIT
     set +euo pipefail
     # shellcheck disable=SC1090  # the user's
-    . "$script" >&2
-    set -euo pipefail
-done
+    . "$1" >&2
+    trap - EXIT
+}
+
+# As ZooKeeper's script does. They count wherever zoo.cfg is.
+unset JAVA_OPTS
+source_script "$ZOOCFGDIR/zookeeper-env.sh"
+source_script "$ZOOCFGDIR/java.env"
+directory=$ZOOCFGDIR action=${1:-} given_file=${2:-}
 flags=("SERVER_JVMFLAGS=${SERVER_JVMFLAGS:-}" "JVMFLAGS=${JVMFLAGS:-} ${JAVA_OPTS:-}" ZABD_SCRIPTS_ARE_SOURCED=true)
 
 file=${given_file:-${ZOOCFG:-zoo.cfg}}
@@ -36,7 +41,7 @@ file=${given_file:-${ZOOCFG:-zoo.cfg}}
 
 # Prints the level of the root logger in ZooKeeper's files for its log, or nothing.
 configured_level() {
-    { sed -nE 's/.*<root[[:space:]]+level="([A-Za-z]+)".*/\1/p' "$directory/logback.xml" ||
+    { sed -znE 's/<!--([^-]|-[^-])*-->//g; s/.*<root[[:space:]]+level="([A-Za-z]+)".*/\1/p' "$directory/logback.xml" ||
         sed -nE 's/^(zookeeper\.root\.logger|log4j\.rootLogger)[[:space:]]*=[[:space:]]*([A-Za-z]+).*/\2/p' \
             "$directory/log4j.properties"; } 2>/dev/null | tail -n 1 || true
 }

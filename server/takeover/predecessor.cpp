@@ -53,14 +53,17 @@ Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const 
     if (!holder) return spdlog::info("no server runs with this data directory: starting one"), std::nullopt;
     if (const auto why = why_irreplaceable(*holder); !why.empty()) return goes_on(why);  // 0.2.0 would agree
     auto link = LocalLink::connect(kSocket, config.data_dir);
-    if (!link) return spdlog::info("process={} does not answer: starting if it ends", *holder), std::nullopt;
+    if (!link)
+        return spdlog::info("process={} does not answer in this network namespace: starting if it ends", *holder),
+               std::nullopt;
     const auto peer = link->peer();
     if (auto trusted = check_peer(peer, *holder); !trusted) return std::unexpected(trusted.error());
 
     const auto timeout = kSteps * step_timeout(config);
     link->limit_waiting(timeout, stops);
     auto message = receive_message(*link);
-    if (message && message->kind != kHandover) return goes_on(printable(message->text));
+    if (message && message->kind != kHandover)
+        return failure(ErrorKind::kIo, "the running server refuses: " + printable(message->text));
     if (message) {
         auto handover = decode_handover(message->text, std::move(message->descriptors));
         if (!handover) return std::unexpected(handover.error());

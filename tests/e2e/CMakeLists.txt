@@ -44,6 +44,7 @@ foreach(file ${files})
     endif()
 endforeach()
 set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures PROPERTIES LABELS e2e-long)
+set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
 zabd_e2e_test(damage-long test_damage.py e2e-long 7200 --stride 1)

@@ -163,7 +163,10 @@ class Server:
         """Another process of zabd takes this one's place, and its clients."""
         old = self.process
         self.launch("--take-over")
-        assert old.wait(timeout) == 0, self.log_text()
+        try:
+            assert old.wait(timeout) == 0, self.log_text()
+        finally:
+            old.kill()
         self.await_in_log("took over clients=")
 
     def running(self):

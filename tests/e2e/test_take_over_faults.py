@@ -11,7 +11,7 @@ import harness
 import wire
 from backups import archiving, await_archived, create, eventually, restored_tree
 from ensemble import Ensemble
-from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal
+from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal, listening
 from wire import Op
 from writers import lost
 
@@ -62,7 +62,7 @@ class Halted:
     def assert_served_by(self, process):
         self.writer.wait_for_progress()
         self.writer.stop()
-        assert harness.listens(process.pid, self.server.port)
+        assert self.server.address in listening(process.pid)
         assert len(self.writer.sessions) == 1
         assert lost([self.writer], self.server) == []
 

@@ -2,6 +2,7 @@
 port and feature that zabd has, with a configuration that changes, at the limit of open files, and as other users."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import resource
@@ -19,7 +20,7 @@ import releases
 import wire
 from backups import archiving, await_archived, eventually, zabd
 from ensemble import Ensemble
-from secured import JAAS, context, digest_section, secure_session, secure_settings, written
+from secured import JAAS, context, digest_section, secure_session, secure_settings, written, zabctl
 from successions import PATIENT, WAYS, Steady, begin_by_command, listening, replace_by_signal
 from wire import Op, WatchMode
 from writers import lost
@@ -141,7 +142,7 @@ def test_the_old_member_goes_on_if_the_new_one_cannot_join(only_zabd, release, w
                 other.result(Op.CREATE, wire.create("/meanwhile"))
             server.await_in_log("the running server goes on: this process has not come to serve in 1000 ms")
             ensemble.await_all_in()
-            assert harness.listens(old.pid, server.port)
+            assert server.address in listening(old.pid)
             if release == "this":
                 assert link.receive().path == "/meanwhile"
                 link.result(Op.CREATE, wire.create("/after"))
@@ -154,6 +155,37 @@ def test_a_broken_certificate_is_noticed_while_the_old_process_has_the_good_one(
             own.write_text("half")
             assert begin_by_command(server).wait(60) == 2
             link.result(Op.CREATE, wire.create("/still-over-tls"))
+
+
+def test_a_server_refuses_if_its_own_certificate_is_gone(only_zabd, certificates, tmp_path):
+    own = shutil.copy(certificates.server.pem, tmp_path / "own.pem")
+    with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": own})) as server:
+        server.write_config(**{"ssl.keyStore.location": own.rename(tmp_path / "moved.pem")})
+        assert begin_by_command(server).wait(60) == 1
+        assert f"it could not go on if this process failed: {own}" in server.log_text()
+        shutil.copy(certificates.server.pem, own)
+        server.replace()
+
+
+def test_a_removed_member_refuses(only_zabd, tmp_path):
+    with Ensemble(tmp_path, reconfigEnabled="true", skipACL="yes") as ensemble:
+        number = ensemble.followers()[0]
+        assert zabctl(ensemble[ensemble.leader()].address, "reconfig", "-remove", str(number))[0] == 0
+        ensemble[number].await_in_log("This server is not one of them")
+        ensemble.await_all_in()
+        assert "it has been removed" in zabd("--take-over", ensemble[number].config_file, code=1).stderr
+
+
+def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_path):
+    server = harness.zabd(tmp_path)
+    reading, writing = os.pipe()
+    os.write(writing, bytes(fcntl.fcntl(writing, fcntl.F_GETPIPE_SZ)))
+    with server, wire.open_session(server) as link, open(reading), open(writing, "w") as full:
+        old = server.process
+        server.process = subprocess.Popen([harness.zabd_binary(), "--take-over", server.config_file], stdout=full,
+                                          stderr=full)
+        assert old.wait(20) == 0
+        link.result(Op.CREATE, wire.create("/after"))
 
 
 # --- what listens ----------------------------------------------------------------------------------------------------

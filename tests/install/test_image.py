@@ -190,7 +190,7 @@ def test_the_files_in_conf_act_for_every_user(bundle: pathlib.Path, tmp_path: pa
     (tmp_path / "conf/java.env").write_text(
         'SERVER_JVMFLAGS="$SERVER_JVMFLAGS $ONLY_HERE -Dzookeeper.4lw.commands.whitelist=ruok"\n'
         'if [ -n "$NOT_SET" ]; then SERVER_JVMFLAGS=-Dzookeeper.skipACL=yes; fi\n')
-    (tmp_path / "conf/logback.xml").write_text('<configuration>\n  <root level="warn">\n  </root>\n</configuration>\n')
+    (tmp_path / "conf/logback.xml").write_text('<root level="warn">\n</root>\n<!-- <root level="INFO"/>\n-->\n')
     with Container(bundle, user=user, read_only=read_only, files=volumes) as container:
         container.await_in_log("The admin page is at")
         assert four_letter_word(2181, "ruok", container.address) == "imok"
@@ -200,8 +200,9 @@ def test_the_files_in_conf_act_for_every_user(bundle: pathlib.Path, tmp_path: pa
         assert " info " not in container.log() and "skipACL" not in container.log()
 
 
-def test_a_broken_script_in_conf_stops_the_start(bundle: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    (tmp_path / "java.env").write_text('SERVER_JVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=true\n')
+@pytest.mark.parametrize("script", ('SERVER_JVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=true\n', "exit 0\n"))
+def test_a_broken_script_in_conf_stops_the_start(bundle: pathlib.Path, tmp_path: pathlib.Path, script: str) -> None:
+    (tmp_path / "java.env").write_text(script)
     with Container(bundle, files={"/conf/java.env": tmp_path / "java.env"}) as container:
         assert container.wait() == 2 and "java.env" in container.log()
 

@@ -4,7 +4,7 @@ add_custom_target(unit-tests)       # scripts/test builds and runs these before 
 
 # [.] are the measurements. [sweep] repeats with many cases what other tests do with a few.
 set(left_out "~[.]")
-if(zabd_sanitizes_briefly)
+if(zabd_sanitizes_briefly OR ZABD_SANITIZE STREQUAL thread)
     string(APPEND left_out "~[sweep]")
 endif()
 

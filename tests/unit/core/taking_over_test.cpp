@@ -1,6 +1,7 @@
 // A core goes on with the clients of another one that had the same state.
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
+#include "znode/acl_rules.hpp"
 
 namespace zabd::core::test {
 namespace {
@@ -34,6 +35,28 @@ TEST_CASE("clients go on at another process with their sessions, identities and 
     CHECK(next.data_of(ann, "/mine"));
     next.ask(ben, 6, OpCode::kCloseSession);
     CHECK_FALSE(next.data_of(ann, "/mine"));
+}
+
+TEST_CASE("a client stays super only if the new process's configuration says so", "[core][takeover]") {
+    auto options = default_options();
+    options.super_digest = znode::digest_identity("super:new");
+    options.super_users = {"ann"};
+    struct Case {
+        wire::Id identity;
+        bool stays_super;
+    };
+    const auto c = GENERATE(Case{{"digest", znode::digest_identity("super:new")}, true},
+                            Case{{"digest", znode::digest_identity("super:leaked")}, false},
+                            Case{{"sasl", "ann"}, true}, Case{{"sasl", "ben"}, false});
+    CAPTURE(c.identity.id);
+    Server old(options);
+    const auto session = old.connect();
+    auto client = taken(old, session);
+    client.image.identities = {{"super", ""}, c.identity};
+
+    Server next(old, old.now(), {}, {client});
+    const auto identities = next.core().inspect().image_of(session.connection)->identities;
+    CHECK(identities == (c.stays_super ? client.image.identities : std::vector{c.identity}));
 }
 
 TEST_CASE("a client with a request in flight is not handed over", "[core][takeover]") {

@@ -1,0 +1,129 @@
+#include "server/takeover/shell.hpp"
+
+#include "base/assert.hpp"
+#include "server/takeover/processes.hpp"
+#include "server/takeover/protocol.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <utility>
+#include <vector>
+
+namespace zabd::server::takeover {
+
+Result<void> Shell::inherit(Inheritance taken, const std::function<void(const core::Input&)>& step) {
+    auto& [handover, predecessor] = taken;
+    ZABD_ASSERT(handover.listening.valid());
+    const auto handed = handover.clients.size();
+    if (predecessor) {
+        auto arrival = Arrival::begin(std::move(*predecessor), handover, parts_.config, parts_.server);
+        if (!arrival) return std::unexpected(arrival.error());
+        arrival_ = std::move(*arrival);
+    }
+    if (handover.zxid == parts_.core.zxid_applied()) {
+        step(core::Inherited{handover.recorded});
+    } else {  // watches would miss events, or get them twice
+        std::erase_if(handover.clients, [](const HandedClient& one) { return !one.client.watches.empty(); });
+    }
+    for (auto& [connection, client] : handover.clients) {
+        const auto id = parts_.server.adopt(std::move(connection), client.address);
+        step(core::ClientTakenOver{id, std::move(client)});
+    }
+    spdlog::info("took over clients={} of {}", handover.clients.size(), handed);
+    if (!arrival_) parts_.server.resume(std::move(handover.listening));
+    return {};
+}
+
+void Shell::start() {
+    if (!arrival_) become_ready();
+}
+
+void Shell::on_batch_end() {
+    if (arrival_) boost::asio::post(parts_.io, [this] { advance_arrival(); });
+    if (departure_) boost::asio::post(parts_.io, [this] { advance_departure(); });
+}
+
+bool Shell::serves() const {
+    const auto status = parts_.core.status();
+    return status.serving && status.state != core::ServerState::kReadOnly && parts_.server.listens();
+}
+
+void Shell::end(Result<void> outcome) {
+    ended_ = true;
+    parts_.on_end(std::move(outcome));
+}
+
+void Shell::cancel() {
+    ended_ = true;
+    if (departure_) departure_->cancel();
+    departure_.reset();
+}
+
+// --- the new process -------------------------------------------------------------------------------------------------
+
+void Shell::advance_arrival() {
+    if (!arrival_ || ended_) return;
+    const auto arrived = arrival_->advance(serves(), [this] { become_ready(); });
+    if (!arrived) return end(std::unexpected(arrived.error()));
+    if (*arrived) arrival_.reset();
+}
+
+void Shell::become_ready() {
+    auto door = LocalDoor::open(parts_.io, kSocket, parts_.config.data_dir,
+                                [this](LocalLink link) { on_successor(Successor(std::move(link))); });
+    if (door) door_ = std::move(*door);
+    if (!door) spdlog::warn("no other process can take this server's place while it runs: {}", door.error().where);
+    parts_.on_ready();
+}
+
+// --- the running server ----------------------------------------------------------------------------------------------
+
+std::string Shell::why_irreplaceable() const {
+    if (parts_.service_manager.is_deaf()) return "its service ends with it. Restart that, or give it Type=notify";
+    return takeover::why_irreplaceable(::getpid());
+}
+
+std::string Shell::why_not_now() const {
+    if (!serves()) return "it does not serve clients now";
+    if (parts_.storage.disk_is_full()) return "its disk is full, so that neither process might open the data again";
+    const auto& ensemble = parts_.config.ensemble;
+    const auto& members = parts_.core.members().committed().lines.servers;  // none unless they can change
+    if (ensemble && !members.empty() && !members.contains(ensemble->self))
+        return "it has been removed from its ensemble, which neither process might join again";
+    return parts_.objection();
+}
+
+void Shell::on_successor(Successor successor) {
+    ZABD_ASSERT(!arrival_);
+    for (const auto& why : {successor.objection(), why_irreplaceable()})
+        if (!why.empty()) return successor.refuse(why);
+    if (ended_) return successor.refuse("it is stopping");
+    if (departure_) return successor.refuse("another process is taking over");
+    if (!parts_.service_manager.would_follow(successor.process()))
+        return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
+    if (const auto could = parts_.check_reopening(); !could)
+        return successor.refuse("it could not go on if this process failed: " + could.error().where);
+    spdlog::info("process={} asks to take this server's place", successor.process());
+    departure_.emplace(std::move(successor), parts_.config, parts_.core, parts_.server);
+    parts_.feed.give(core::FlushImages{});
+    parts_.feed.settle();
+    parts_.storage.hurry_checkpoint();
+}
+
+void Shell::advance_departure() {
+    if (!departure_ || ended_) return;
+    const auto& storage = parts_.storage;
+    const auto checkpointed = storage.checkpoint_damage().empty() ? storage.zxid_checkpointed() : kZxidUnknown;
+    const auto state = departure_->advance(checkpointed, why_not_now());
+    if (state == Departure::State::kRefused) departure_.reset();
+    if (state == Departure::State::kQuiet) end({});
+}
+
+std::optional<Succession> Shell::finish() {
+    return departure_ ? std::optional(std::move(*departure_).collect()) : std::nullopt;
+}
+
+}  // namespace zabd::server::takeover
