@@ -81,8 +81,8 @@ def _base() -> pathlib.Path:
 def packages(*options: str) -> dict[str, pathlib.Path]:
     """The .deb files of this repository by the names of their packages, built once. `options`: of scripts/package."""
     folder = pathlib.Path(tempfile.mkdtemp(prefix="packages-", dir=_workplace()))
-    _run(["env", "ZABD_WERROR=ON", str(REPOSITORY / "scripts/package"), *options, "--output", str(folder)],
-         timeout=7200)
+    _run(["env", "ZABD_WERROR=ON", "DPKG_DEB_COMPRESSOR_LEVEL=1", str(REPOSITORY / "scripts/package"), *options,
+          "--output", str(folder)], timeout=7200)
     return {deb.name.split("_")[0]: deb for deb in folder.glob("*.deb")}
 
 

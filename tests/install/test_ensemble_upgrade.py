@@ -3,6 +3,8 @@
 import contextlib
 import types
 
+import pytest
+
 import containers
 import harness
 from certificates import Authority
@@ -53,6 +55,7 @@ def srvr(number):
     return harness.four_letter_word(2181, "srvr", address_of(number))
 
 
+@pytest.mark.long
 def test_three_members_are_upgraded_one_right_after_the_other(tmp_path):
     authority = Authority(tmp_path, "authority")
     with contextlib.ExitStack() as stack:

@@ -37,11 +37,6 @@ def image(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 
 @pytest.fixture(scope="session")
-def image_made_again(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    return make_image(tmp_path_factory.mktemp("again"))
-
-
-@pytest.fixture(scope="session")
 def bundle(image: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """Its files and settings, as umoci hands them to a container's runtime."""
     layout = json.loads((image / "zabd/index.json").read_text())
@@ -78,11 +73,14 @@ def get(url: str, token: str = "") -> str:
         return answer.read().decode()
 
 
-def test_the_image_is_small_and_the_same_each_time(image: pathlib.Path, image_made_again: pathlib.Path,
-                                                   bundle: pathlib.Path) -> None:
+def test_the_image_is_small(bundle: pathlib.Path) -> None:
     size = sum(path.lstat().st_size for path in (bundle / "rootfs").rglob("*") if not path.is_symlink())
     assert size < 60 * MEGABYTE
-    assert (image_made_again / "zabd.tar").read_bytes() == (image / "zabd.tar").read_bytes()
+
+
+@pytest.mark.long
+def test_the_image_is_the_same_each_time(image: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    assert (make_image(tmp_path) / "zabd.tar").read_bytes() == (image / "zabd.tar").read_bytes()
 
 
 def test_tools_read_the_image(image: pathlib.Path) -> None:

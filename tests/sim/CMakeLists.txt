@@ -21,8 +21,7 @@ function(zabd_sim_test name label)
 endfunction()
 
 zabd_sim_test(disk sim zabd_sim_tests [disk])
-if(ZABD_SANITIZE)       # scripts/test also compares the histories of more seeds with those of the release build
-    zabd_sim_test(seeds sim zabd-sim --seeds 10 --report)
+if(ZABD_SANITIZE)       # scripts/test runs the usual seeds itself, to compare their histories with the release build's
     zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 20 --report)
     zabd_sim_test(crash sim zabd_sim_tests [crash])
     zabd_sim_test(backup sim zabd_sim_tests [backup])
@@ -31,10 +30,10 @@ endif()
 
 add_subdirectory(scenario)
 
-# Always the same seeds, of which three in four are ensembles. The floors are for the first thousand.
+# Always the same seeds, of which three in four are ensembles.
 zabd_sim_test(seeds sim zabd-sim --seeds 200 --report)
 zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 100 --report)
-zabd_sim_test(seeds-full sim-full zabd-sim --seeds 1000 --report --floors)
+zabd_sim_test(seeds-full sim-full zabd-sim --from 201 --seeds 800 --report --floors)
 zabd_sim_test(reconfig-full sim-full zabd-sim --reconfigure --from 101 --seeds 200 --report)
 zabd_sim_test(reconfig-long sim-long zabd-sim --reconfigure --from 301 --seeds 1700 --report)
 zabd_sim_test(restore sim-full zabd-sim --restore --seeds 18 --report)

@@ -51,7 +51,7 @@ const std::array<FaultKind, kFaultKinds>& fault_kinds() { return kKinds; }
 
 std::vector<TooRare> too_rare(const FaultCounts& counts, std::uint64_t seeds) {
     std::vector<TooRare> found;
-    if (seeds < 1000) return found;
+    if (seeds < 800) return found;
     for (const auto& kind : kKinds) {
         const auto floor = kind.per_1000_seeds * seeds / 1000;
         if (counts.of(kind.fault) < floor) found.push_back({kind.name, counts.of(kind.fault), floor});

@@ -84,7 +84,7 @@ struct TooRare {
     std::uint64_t count = 0;
     std::uint64_t floor = 0;
 };
-/// The kinds of faults that occurred too rarely. Empty for fewer than 1000 seeds, where chance has too much influence.
+/// The kinds of faults that occurred too rarely. Empty for fewer than 800 seeds, where chance has too much influence.
 [[nodiscard]] std::vector<TooRare> too_rare(const FaultCounts& counts, std::uint64_t seeds);
 
 }  // namespace zabd::sim

@@ -137,7 +137,7 @@ int main(int argc, char** argv) {
     app.add_flag("--keep-going", keeps_going, "run the other seeds though one has failed");
     app.add_flag("--trace", options.trace, "print what happens");
     app.add_flag("--report", prints_report, "print counts at the end");
-    app.add_flag("--floors", wants_floors, "fail if a kind of fault was too rare; of 1000 seeds or more");
+    app.add_flag("--floors", wants_floors, "fail if a kind of fault was too rare; of 800 seeds or more");
     app.add_flag("--hashes", prints_hashes, "print each seed and its hash");
     app.add_flag("--no-faults", no_faults, "let nothing go wrong");
     app.add_option("--servers", options.voters, "so many voters: 1, 3, 5 or 7; else drawn for each seed")
