@@ -21,7 +21,7 @@ import wire
 from backups import archiving, await_archived, eventually, zabd
 from ensemble import Ensemble
 from secured import JAAS, context, digest_section, secure_session, secure_settings, written, zabctl
-from successions import PATIENT, WAYS, Steady, begin_by_command, listening, replace_by_signal
+from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal, listening, replace_by_signal
 from wire import Op, WatchMode
 from writers import lost
 
@@ -186,6 +186,25 @@ def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_pat
                                           stderr=full)
         assert old.wait(20) == 0
         link.result(Op.CREATE, wire.create("/after"))
+
+
+@pytest.mark.full
+def test_a_server_of_0_2_0_that_waits_for_its_archive_is_killed(only_zabd, tmp_path):
+    program = Program(tmp_path, "0.2.0")
+    server = harness.zabd(tmp_path / "server", {**archiving(tmp_path / "archive"), "zabd.takeOverTimeoutMs": 1000})
+    server.use_program(program.path)
+    stall = Stall(server, "both")
+    with server:
+        writer = Steady("writer", [server])
+        stall.at(f"fsync {tmp_path}/archive")
+        stall.await_reached()
+        program.upgrade()
+        old, server.process = server.process, begin_by_signal(server)
+        assert old.wait(30) == -signal.SIGKILL
+        writer.wait_for_progress()
+        writer.stop()
+        stall.end()
+        assert len(writer.sessions) == 1 and lost([writer], server) == []
 
 
 # --- what listens ----------------------------------------------------------------------------------------------------

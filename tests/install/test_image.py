@@ -37,6 +37,11 @@ def image(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 
 @pytest.fixture(scope="session")
+def image_made_again(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    return make_image(tmp_path_factory.mktemp("again"))
+
+
+@pytest.fixture(scope="session")
 def bundle(image: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     """Its files and settings, as umoci hands them to a container's runtime."""
     layout = json.loads((image / "zabd/index.json").read_text())
@@ -79,8 +84,8 @@ def test_the_image_is_small(bundle: pathlib.Path) -> None:
 
 
 @pytest.mark.long
-def test_the_image_is_the_same_each_time(image: pathlib.Path, tmp_path: pathlib.Path) -> None:
-    assert (make_image(tmp_path) / "zabd.tar").read_bytes() == (image / "zabd.tar").read_bytes()
+def test_the_image_is_the_same_each_time(image: pathlib.Path, image_made_again: pathlib.Path) -> None:
+    assert (image_made_again / "zabd.tar").read_bytes() == (image / "zabd.tar").read_bytes()
 
 
 def test_tools_read_the_image(image: pathlib.Path) -> None:
