@@ -63,9 +63,11 @@ void bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, error_code& er
     if (!error) acceptor.bind(endpoint, error);
 }
 
+int backlog_or_most(int backlog) { return backlog < 0 ? int{tcp::acceptor::max_listen_connections} : backlog; }
+
 void bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, int backlog, error_code& error) {
     bind(acceptor, endpoint, error);
-    if (!error) acceptor.listen(backlog < 0 ? int{tcp::acceptor::max_listen_connections} : backlog, error);
+    if (!error) acceptor.listen(backlog_or_most(backlog), error);
     if (!error) acceptor.non_blocking(true, error);
 }
 
@@ -228,7 +230,7 @@ Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io,
 
 std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, Descriptor listening, int backlog, OnAccept on_accept) {
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
-    ::listen(listening.get(), backlog < 0 ? int{tcp::acceptor::max_listen_connections} : backlog);
+    ::listen(listening.get(), backlog_or_most(backlog));
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     ::getsockname(listening.get(), reinterpret_cast<sockaddr*>(&address), &size);

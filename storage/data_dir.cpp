@@ -251,7 +251,7 @@ private:
         data_->lock_descriptors_.push_back(descriptor);
         if (auto locked = try_lock(descriptor, path); !locked) return locked;
         const auto pid = std::to_string(::getpid()) + "\n";
-        (void)!::ftruncate(descriptor, 0);  // nothing depends on the note, so errors are ignored
+        (void)!::ftruncate(descriptor, 0);  // its readers do without the note, so errors are ignored
         (void)!::pwrite(descriptor, pid.data(), pid.size(), 0);
         return {};
     }

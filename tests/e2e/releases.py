@@ -41,6 +41,12 @@ ROOT = pathlib.Path(__file__).parent.parent / "releases"
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
 
+def program_of(release: str, directory: pathlib.Path) -> pathlib.Path:
+    """Unpacks the package of a release, such as "0.2.0", and returns its zabd."""
+    harness.run("dpkg-deb", "--extract", next((ROOT / release).glob("zabd_*.deb")), directory)
+    return directory / "usr/bin/zabd"
+
+
 def lone_server(directory: pathlib.Path, archive: pathlib.Path) -> harness.Server:
     """Not started yet."""
     server = harness.zabd(directory, CONFIG)

@@ -17,7 +17,6 @@ from ensemble import Ensemble
 from every_kind import tree_of
 from starts import put_back, start_once
 from test_adoption import RECORDED
-from test_upgrade import PACKAGES
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -264,8 +263,7 @@ def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
 
 @pytest.mark.full
 def test_two_releases_share_a_restored_history_and_its_archive(tmp_path):
-    harness.run("dpkg-deb", "--extract", next(file for file in PACKAGES if "0.2.0" in file.name), tmp_path / "old")
-    old, archive = tmp_path / "old/usr/bin/zabd", tmp_path / "archive"
+    old, archive = releases.program_of("0.2.0", tmp_path / "old"), tmp_path / "archive"
     releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
     ensemble = Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1))
     zabd("restore", "--from", tmp_path / "backup", "--to", *(one.data_dir for one in ensemble.members.values()))

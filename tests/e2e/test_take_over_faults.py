@@ -186,14 +186,19 @@ def with_hanging_archive(directory):
         yield server, link, stall
 
 
+def assert_archive_catches_up(server, link, stall, directory):
+    link.result(Op.CREATE, wire.create("/after"))
+    stall.end()
+    await_archived(server, directory / "archive")
+    server.stop()
+    assert {"/before", "/during", "/after"} <= set(restored_tree(directory / "archive", directory / "restored"))
+
+
 @pytest.mark.parametrize("way", WAYS)
 def test_an_archive_that_hangs_does_not_hold_up_a_take_over(only_zabd, way, tmp_path):
     with with_hanging_archive(tmp_path) as (server, link, stall):
         WAYS[way](server)
-        link.result(Op.CREATE, wire.create("/after"))
-        stall.end()
-        await_archived(server, tmp_path / "archive")
-    assert {"/before", "/during", "/after"} <= set(restored_tree(tmp_path / "archive", tmp_path / "restored"))
+        assert_archive_catches_up(server, link, stall, tmp_path)
 
 
 def test_an_archive_that_wakes_up_after_a_failed_take_over_is_whole(only_zabd, tmp_path):
@@ -204,10 +209,7 @@ def test_an_archive_that_wakes_up_after_a_failed_take_over_is_whole(only_zabd, t
         of_new.await_reached()
         new.kill()
         new.wait()
-        link.result(Op.CREATE, wire.create("/after"))
-        stall.end()
-        await_archived(server, tmp_path / "archive")
-    assert {"/before", "/during", "/after"} <= set(restored_tree(tmp_path / "archive", tmp_path / "restored"))
+        assert_archive_catches_up(server, link, stall, tmp_path)
 
 
 def test_an_archive_that_hangs_does_not_hold_up_a_stop(only_zabd, tmp_path):

@@ -39,9 +39,7 @@ class Program:
         if release == "this":
             self.upgrade()
         else:
-            package = next((releases.ROOT / release).glob("zabd_*.deb"))
-            harness.run("dpkg-deb", "--extract", package, directory / release)
-            self.path.symlink_to(directory / release / "usr/bin/zabd")
+            self.path.symlink_to(releases.program_of(release, directory / release))
 
     def upgrade(self):
         self.path.unlink(missing_ok=True)

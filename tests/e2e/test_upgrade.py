@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 import harness
+import releases
 from histories import finish, playing
 from split import SplitEnsemble
 
@@ -18,9 +19,8 @@ assert PACKAGES
 
 @pytest.fixture(scope="module", params=PACKAGES, ids=lambda path: path.parent.name)
 def old_program(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    directory = tmp_path_factory.mktemp(request.param.parent.name)
-    subprocess.run(["dpkg-deb", "--extract", request.param, directory], check=True)
-    return directory / "usr/bin/zabd"
+    release = request.param.parent.name
+    return releases.program_of(release, tmp_path_factory.mktemp(release))
 
 
 @pytest.mark.parametrize("leader_first", (False, True), ids=("the-leader-last", "the-leader-first"))
