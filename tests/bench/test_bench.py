@@ -1,12 +1,17 @@
 """That the benchmark's programs work: a short run each, on zabd and the echo server; figures do not matter."""
 
 import os
+import subprocess
+import sys
 
 import pytest
 
 import client_library
 import contestants
 import earlier
+import neighbour_rows
+import neighbour_stage
+import neighbours
 
 SHORT = {"seconds": 0.3, "warm_up": 0.1, "sessions": 4, "nodes": 100, "parents": 10}
 
@@ -87,3 +92,26 @@ def test_a_row_that_loses_to_an_earlier_run_of_this_machine_is_found(tmp_path):
     assert earlier.losses(file, here, {"get": 20, "set": 10}) == {}
     assert earlier.losses(file, here, {"get": 19, "set": 7, "new": 1}) == {"set": 10}
     assert earlier.losses(file, here, {"set": 7}) == {"set": 10}
+
+
+def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
+    """Three runs at once, as most of a row is the wait for a leader. The row fill is too large at any scale."""
+    names = [name for name in neighbour_rows.rows(neighbour_stage.Options()) if name != "fill"]
+    runs = [subprocess.Popen([sys.executable, "-B", neighbours.__file__, "--kind", "zabd", "--scale", "0.01",
+                              "--member", member, "--rows", ",".join(names[number::3])],
+                             env={**os.environ, "ZABD_BINARY": str(programs.zabd)}, stdout=subprocess.PIPE, text=True)
+            for number, member in enumerate(["leader", "leader", "follower"])]
+    lines = [line for run in runs for line in run.communicate()[0].splitlines()[2:]]
+    assert [line.split(" | ")[5] for line in lines] == ["all"] * len(names), lines
+
+
+@pytest.mark.parametrize("ours, their_wait_ms, scale, verdict", [
+    ({"wait_ms": 50, "step_ms": 10}, 60, 1, "yes"),
+    ({"wait_ms": 90, "step_ms": 50}, 1000, 10, "yes"),
+    ({"wait_ms": 90, "step_ms": 11}, 800, 1, "**no**: wait, step"),
+    ({"wait_ms": 90}, None, 1, "open: needs the step and ZooKeeper's wait"),
+    ({"elections": 1, "remarks": ["member 2 has ended"]}, None, 1, "**no**: failure, election"),
+])
+def test_a_neighbours_row_is_held_against_its_goals(ours, their_wait_ms, scale, verdict):
+    theirs = neighbour_stage.Outcome(wait_ms=their_wait_ms)
+    assert neighbours.verdict(neighbour_stage.Outcome(**ours), theirs, scale) == verdict
