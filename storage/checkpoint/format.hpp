@@ -40,6 +40,7 @@ struct CheckpointMeta {
     std::uint64_t session_count = 0;
     std::uint64_t acl_count = 0;
     std::uint64_t content_sum = 0;  // sum of weight_of() over all records of the other databases
+    std::uint64_t dense_bytes = 0;  // sum of dense_bytes_of() over them; not stored, but counted when they are loaded
 
     static void fields(auto& self, auto&& visit) {
         visit(self.version, self.identity, self.zxid, self.digest, self.next_node, self.highest_session,
@@ -58,6 +59,9 @@ void seal(Database database, std::string_view key, std::string_view content, std
 
 /// The number that a record adds to the sum over all records. The sum detects a page that the disk did not write.
 [[nodiscard]] std::uint64_t weight_of(Database database, std::uint64_t id, std::string_view value);
+
+/// The share of the file that a record takes if its pages are full. An estimate, for pages of 4096 bytes.
+[[nodiscard]] std::uint64_t dense_bytes_of(std::size_t value_bytes);
 
 /// Each replaces the content of `out`, whose memory is reused.
 void encode_meta(const CheckpointMeta& meta, std::string& out);

@@ -106,6 +106,7 @@ private:
         const bool exists = !beyond && subtract_stored(table, id, key);
         seal(table.database, key, content, value_);
         meta_.content_sum += weight_of(table.database, id, value_);
+        meta_.dense_bytes += dense_bytes_of(value_.size());
         // A record after all others can be appended without a search, and then fills its page completely.
         store(table, key, beyond ? MDB_APPEND : exists ? MDB_CURRENT : 0);
         if (beyond) table.last_id = id;
@@ -126,7 +127,7 @@ private:
         if (++puts_ % kPutsPerSlice == 0) between_slices_();
     }
 
-    /// Subtracts the record stored under this key from the content sum. The cursor then stands on it. False if there is
+    /// Subtracts the record stored under this key from the sums. The cursor then stands on it. False if there is
     /// none.
     bool subtract_stored(Table& table, std::uint64_t id, std::string_view key) {
         if (code_ != MDB_SUCCESS) return false;
@@ -134,7 +135,9 @@ private:
         MDB_val value{};
         const int code = guarded([&] {
             const int got = mdb_cursor_get(table.cursor.get(), &borrowed_key, &value, MDB_SET);
-            if (got == MDB_SUCCESS) meta_.content_sum -= weight_of(table.database, id, view_of(value));
+            if (got != MDB_SUCCESS) return got;
+            meta_.content_sum -= weight_of(table.database, id, view_of(value));
+            meta_.dense_bytes -= dense_bytes_of(value.mv_size);
             return got;
         });
         if (code == MDB_NOTFOUND) return false;

@@ -81,7 +81,7 @@ public:
             if (auto loaded = (this->*load)(); !loaded) return std::unexpected(loaded.error());
         }
         if (content_sum_ != meta_.content_sum) return damage("the sum over its records is wrong, so some are outdated");
-        return meta;
+        return meta_;
     }
 
 private:
@@ -100,6 +100,7 @@ private:
 
     Result<void> finish(const LmdbScan& scan, Database database, std::uint64_t expected) {
         content_sum_ += scan.content_sum();
+        meta_.dense_bytes += scan.dense_bytes();
         if (scan.count() == expected) return {};
         return damage("database " + std::string(name_of(database)) + " has " + std::to_string(scan.count()) +
                       " records, but should have " + std::to_string(expected));

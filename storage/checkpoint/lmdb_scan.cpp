@@ -89,6 +89,7 @@ const char* LmdbScan::take(std::string_view key, std::string_view value) {
     id_ = *id;
     content_ = *content;
     content_sum_ += weight_of(database_, *id, value);
+    dense_bytes_ += dense_bytes_of(value.size());
     ++count_;
     return nullptr;
 }

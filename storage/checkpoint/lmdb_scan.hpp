@@ -47,6 +47,8 @@ public:
 
     /// Sum of weight_of() over all records so far.
     [[nodiscard]] std::uint64_t content_sum() const { return content_sum_; }
+    /// Sum of dense_bytes_of() over all records so far.
+    [[nodiscard]] std::uint64_t dense_bytes() const { return dense_bytes_; }
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
 private:
@@ -62,6 +64,7 @@ private:
     std::string_view content_;
     const char* at_ = nullptr;  // address of the value
     std::uint64_t content_sum_ = 0;
+    std::uint64_t dense_bytes_ = 0;
     std::uint64_t count_ = 0;
 };
 
