@@ -363,7 +363,10 @@ Result<void> DataDir::remove_other_generations(Generation generation) const {
     if (generation > 0 && is_marked_for_quarantine(generation - 1))
         if (auto moved = quarantine(generation - 1); !moved) return std::unexpected(moved.error());
     for (const auto& root : roots()) {
-        for (const auto& directory : generations_in(root / "zabd")) {
+        auto directories = generations_in(root / "zabd");
+        for (const auto& spare : spares_in(root / "zabd"))
+            if (generation_of(spare.stem()) != generation) directories.push_back(spare);
+        for (const auto& directory : directories) {
             if (generation_of(directory.filename()) == generation) continue;
             std::error_code error;
             fs::remove_all(directory, error);

@@ -10,6 +10,20 @@ namespace zabd::storage {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+std::vector<fs::path> entries_of(const fs::path& place, bool (*wanted)(const fs::path&)) {
+    std::vector<fs::path> found;
+    std::error_code error;
+    for (auto entry = fs::directory_iterator(place, error); !error && entry != fs::directory_iterator();
+         entry.increment(error)) {
+        if (wanted(entry->path())) found.push_back(entry->path());
+    }
+    return found;
+}
+
+}  // namespace
+
 std::string generation_name(std::string_view kind, std::uint64_t generation) {
     return std::string(kind) + (generation == 0 ? "" : "." + std::to_string(generation));
 }
@@ -26,13 +40,12 @@ std::optional<std::uint64_t> generation_of(const std::string& name) {
 }
 
 std::vector<fs::path> generations_in(const fs::path& place) {
-    std::vector<fs::path> found;
-    std::error_code error;
-    for (auto entry = fs::directory_iterator(place, error); !error && entry != fs::directory_iterator();
-         entry.increment(error)) {
-        if (generation_of(entry->path().filename())) found.push_back(entry->path());
-    }
-    return found;
+    return entries_of(place, [](const fs::path& path) { return generation_of(path.filename()).has_value(); });
+}
+
+std::vector<fs::path> spares_in(const fs::path& place) {
+    return entries_of(
+        place, [](const fs::path& path) { return path.extension() == kSpareSuffix && generation_of(path.stem()); });
 }
 
 bool has_segment(const fs::path& log_directory) {

@@ -13,6 +13,7 @@ namespace zabd::storage {
 
 inline constexpr std::string_view kLogDirectory = "log";
 inline constexpr std::string_view kCheckpointDirectory = "checkpoint";
+inline constexpr std::string_view kSpareSuffix = ".tmp";  // of the directory in which a checkpoint is rewritten
 
 /// "log" for generation 0, then "log.1".
 [[nodiscard]] std::string generation_name(std::string_view kind, std::uint64_t generation);
@@ -20,6 +21,8 @@ inline constexpr std::string_view kCheckpointDirectory = "checkpoint";
 [[nodiscard]] std::optional<std::uint64_t> generation_of(const std::string& name);
 /// The log and checkpoint directories of all generations.
 [[nodiscard]] std::vector<std::filesystem::path> generations_in(const std::filesystem::path& place);
+/// The spare directories (checkpoint/spare_directory.hpp) of all generations.
+[[nodiscard]] std::vector<std::filesystem::path> spares_in(const std::filesystem::path& place);
 
 [[nodiscard]] bool has_segment(const std::filesystem::path& log_directory);
 /// A generation gets its log last. So this is the newest one that was ever complete.

@@ -3,6 +3,8 @@
 #include "base/assert.hpp"
 #include "base/time.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
+#include "storage/checkpoint/rewriter.hpp"
+#include "storage/checkpoint/spare_directory.hpp"
 #include "storage/disk/file.hpp"
 
 #include <algorithm>
@@ -12,6 +14,7 @@
 #include <functional>
 #include <iterator>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -35,7 +38,8 @@ public:
         : triggers_(options.triggers),
           directory_(options.directory),
           store_(std::move(store)),
-          writer_(triggers_, *store_, zxid) {
+          rewriter_(options.rewrite, *store_),
+          writer_(triggers_, rewriter_, zxid) {
         store_->set_pause([this] { pause_between_slices(); });
         update_figures();
     }
@@ -108,9 +112,11 @@ private:
             const bool hurried = std::exchange(hurried_, false);
             if (due && (hurried || *due <= instant_of(steady_clock::now()))) write();
             open_snapshots();
-            if (snapshots_waiting_.empty() || !writer_.due()) continue;
-            write();  // a requested snapshot needs a first batch
-            open_snapshots();
+            if (!snapshots_waiting_.empty() && writer_.due()) {
+                write();  // a requested snapshot needs a first batch
+                open_snapshots();
+            }
+            if (rewrite_at_ && *rewrite_at_ <= steady_clock::now() && !is_awaited()) step_rewriter();
         }
         do {
             write();
@@ -137,13 +143,19 @@ private:
         const auto due = writer_.due();
         if (!due && queue_.empty() && snapshots_requested_.empty()) {
             asleep_ = true;
-            wake_.wait(lock, [this] { return !asleep_ || stopping_; });
+            const auto woken = [this] { return !asleep_ || stopping_; };
+            if (rewrite_at_) {
+                wake_.wait_until(lock, *rewrite_at_, woken);
+            } else {
+                wake_.wait(lock, woken);
+            }
         }
         const auto enough = [this] {
             return queued_bytes_ >= kFoldBytes || stopping_ || !snapshots_requested_.empty();
         };
-        wake_.wait_for(lock, due ? std::min(kFoldInterval, *due - instant_of(steady_clock::now())) : kFoldInterval,
-                       enough);
+        const auto now = steady_clock::now();
+        const auto until = now + (due ? std::min(kFoldInterval, *due - instant_of(now)) : kFoldInterval);
+        wake_.wait_until(lock, std::min(until, rewrite_at_.value_or(until)), enough);
         return move_queue_to_writer(lock);
     }
 
@@ -173,6 +185,26 @@ private:
         report_progress();
         update_figures();
         if (writer_.progress().zxid_durable != before) count_batch();
+        rewrite_at_ = steady_clock::now();
+    }
+
+    /// Somebody waits for the thread.
+    [[nodiscard]] bool is_awaited() const {
+        const std::lock_guard lock(mutex_);
+        return stopping_ || hurry_requested_ || hurried_ || !snapshots_requested_.empty();
+    }
+
+    void step_rewriter() {
+        const auto began = steady_clock::now();
+        const auto next = rewriter_.step(instant_of(began));
+        if (!next) stop_after_disk_error("checkpoint", next.error());
+        const auto now = steady_clock::now();
+        switch (*next) {
+            case Rewriter::Next::kAfterPause: rewrite_at_ = now + pause_after(now - began); break;
+            case Rewriter::Next::kInASecond: rewrite_at_ = now + std::chrono::seconds(1); break;
+            case Rewriter::Next::kAfterBatch: rewrite_at_.reset(); break;
+        }
+        update_figures();
     }
 
     void count_batch() {
@@ -187,16 +219,20 @@ private:
         figures_.low_on_space = !unknown && space.available < store_->growth_bytes();
     }
 
-    /// Pauses between slices of a batch. The more images wait for the next batch, the shorter the pause. There is none
-    /// if the next batch is due already, or if somebody waits for a snapshot.
-    void pause_between_slices() {
+    /// The more images wait for the next batch, the shorter the pause. There is none if that batch is due already.
+    [[nodiscard]] steady_clock::duration pause_after(steady_clock::duration slice) const {
         const auto next_batch = static_cast<double>(writer_.bytes_next()) / static_cast<double>(triggers_.bytes);
+        if (!(next_batch < 1) || writer_.progress().behind) return {};
+        return std::chrono::duration_cast<steady_clock::duration>(slice * (kPausePerWork * (1 - next_batch)));
+    }
+
+    /// Pauses between slices of a batch, unless somebody waits for a snapshot.
+    void pause_between_slices() {
         const auto slice = steady_clock::now() - slice_began_;
         worked_ += slice;
         std::unique_lock lock(mutex_);
-        if (next_batch < 1 && !writer_.progress().behind && snapshots_waiting_.empty())
-            wake_.wait_for(lock, std::chrono::duration<double>(slice) * (kPausePerWork * (1 - next_batch)),
-                           [this] { return stopping_ || !snapshots_requested_.empty(); });
+        if (const auto pause = pause_after(slice); pause.count() > 0 && snapshots_waiting_.empty())
+            wake_.wait_for(lock, pause, [this] { return stopping_ || !snapshots_requested_.empty(); });
         move_queue_to_writer(lock);
         slice_began_ = steady_clock::now();
     }
@@ -211,12 +247,14 @@ private:
         figures_.size_bytes = store_->size_bytes();
         figures_.pending_bytes = writer_.bytes();
         figures_.damage = writer_.damage();
+        figures_.rewrites = rewriter_.figures();
     }
 
     // Used by the checkpoint's thread; by the core's thread before start().
     const CheckpointTriggers triggers_;
     const std::filesystem::path directory_;
     std::unique_ptr<LmdbStore> store_;
+    Rewriter rewriter_;
     CheckpointWriter writer_;
     std::function<void(const CheckpointProgress&)> on_progress_;
     CheckpointProgress progress_reported_;
@@ -224,6 +262,7 @@ private:
     bool hurried_ = false;
     steady_clock::time_point slice_began_;
     steady_clock::duration worked_{};  // working time of earlier slices of this batch
+    std::optional<steady_clock::time_point> rewrite_at_ = steady_clock::now();  // of the rewriter's next step
 
     mutable std::mutex mutex_;  // guards all members below
     std::condition_variable wake_;
@@ -243,6 +282,7 @@ private:
 
 Result<std::unique_ptr<Checkpoint>> Checkpoint::open(const CheckpointOptions& options, const CheckpointVisitor& visitor,
                                                      CheckpointSummary& summary) {
+    remove_spare_if_space_is_short(options.directory, options.rewrite.reserve_bytes);
     const LmdbStoreOptions store_options{.directory = options.directory, .identity = options.identity};
     auto store = LmdbStore::open(store_options, visitor, summary);
     if (!store) return std::unexpected(store.error());

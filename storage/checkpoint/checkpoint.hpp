@@ -6,6 +6,8 @@
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
 // Pace      A batch is written in slices with pauses, so that syncs of the log do not wait for it. There are no pauses
 //           when too much is waiting, and none at the end.
+// Space     Between batches the thread rewrites a file that is much larger than its records (rewriter.hpp). Batches,
+//           snapshots and stop() wait for one slice of that at most.
 // Errors    open() returns them. A commit that fails for any reason but a full disk or damage stops the process.
 // Keys      Node ids: a path may be longer than an LMDB key, and a forward scan meets parents before their children.
 #pragma once
@@ -26,10 +28,19 @@
 
 namespace zabd::storage {
 
+/// When the file is rewritten to give disk space back (rewrite_policy.hpp).
+struct RewriteOptions {
+    std::uint64_t slack_bytes = 8 << 20;     // a smaller gain is not worth a rewrite
+    std::uint64_t reserve_bytes = 64 << 20;  // free space that a rewrite leaves to the log
+    Millis patience{2'000};                  // unless the last rewrite was in vain
+    Millis recent{120'000};                  // for how long a batch counts as recent: above CheckpointTriggers::age
+};
+
 struct CheckpointOptions {
     std::filesystem::path directory;
     std::uint64_t identity = 0;  // DataDir::identity(): distinguishes this checkpoint from that of another directory
     CheckpointTriggers triggers{};
+    RewriteOptions rewrite{};
 };
 
 struct LoadProgress {
@@ -56,6 +67,14 @@ struct CheckpointSummary {
     bool present = false;  // false: a fresh directory
 };
 
+struct RewriteFigures {
+    std::uint64_t count = 0;         // of completed rewrites
+    std::uint64_t bytes_before = 0;  // of the file, at the last one
+    std::uint64_t bytes_after = 0;
+    Millis took{};
+    std::string obstacle{};  // why an attempt since then has failed or could not begin; empty: none has
+};
+
 struct CheckpointFigures {
     std::uint64_t size_bytes = 0;     // of the file
     std::uint64_t pending_bytes = 0;  // of images that are not written yet
@@ -64,6 +83,7 @@ struct CheckpointFigures {
     Summary write_ms{};         // working time per batch, without pauses
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
     std::string damage{};       // CheckpointWriter::damage()
+    RewriteFigures rewrites{};
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly

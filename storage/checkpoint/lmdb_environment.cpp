@@ -32,6 +32,7 @@ constexpr off_t kLockFileBytes = 4096;
 constexpr off_t kNewFilePages = 8;  // more than the empty databases need
 constexpr mode_t kMode = 0640;
 constexpr std::uint64_t kSyncSlice = 512 << 10;
+constexpr unsigned kWriteAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
 /// LMDB's own databases. kNames holds the names of the others. The keys of kFreePages are the ids of the transactions
 /// that freed pages, its values the number of pages and then the page numbers.
 constexpr MDB_dbi kNames = 1;
@@ -41,18 +42,20 @@ constexpr MDB_dbi kFreePages = 0;
 /// first close would release the locks of the other opening.
 class OpenDirectories {
 public:
-    bool add(const struct stat& directory) {
+    using Id = std::pair<dev_t, ino_t>;
+
+    bool add(const Id& directory) {
         const std::lock_guard lock(mutex_);
-        return open_.emplace(directory.st_dev, directory.st_ino).second;
+        return open_.insert(directory).second;
     }
-    void remove(const struct stat& directory) {
+    void remove(const Id& directory) {
         const std::lock_guard lock(mutex_);
-        open_.erase({directory.st_dev, directory.st_ino});
+        open_.erase(directory);
     }
 
 private:
     std::mutex mutex_;
-    std::set<std::pair<dev_t, ino_t>> open_;
+    std::set<Id> open_;
 };
 
 OpenDirectories& open_directories() {
@@ -189,7 +192,7 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbEnvironment::open_to_read(const fs:
 
 LmdbEnvironment::~LmdbEnvironment() {
     close();
-    if (claimed_ && owner_ == ::getpid()) open_directories().remove(status_of(directory_));
+    if (claimed_ && owner_ == ::getpid()) open_directories().remove(*claimed_);
 }
 
 void LmdbEnvironment::close() {
@@ -200,10 +203,12 @@ void LmdbEnvironment::close() {
 }
 
 Result<void> LmdbEnvironment::claim() {
-    if (!open_directories().add(status_of(directory_)))
+    const auto status = status_of(directory_);
+    const OpenDirectories::Id id{status.st_dev, status.st_ino};
+    if (!open_directories().add(id))
         return failure(ErrorKind::kInUse, directory_.string() + ": this process has already opened this checkpoint");
     owner_ = ::getpid();
-    claimed_ = true;
+    claimed_ = id;
     return {};
 }
 
@@ -289,12 +294,16 @@ Result<void> LmdbEnvironment::sync(const std::function<void()>& between_slices) 
     const int descriptor = descriptor_of(env_);
     // Writing in slices first leaves little for the one fdatasync at the end.
     for (std::uint64_t at = 0; at < file_bytes(); at += kSyncSlice) {
-        constexpr unsigned kWritten = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-        if (::sync_file_range(descriptor, static_cast<off64_t>(at), kSyncSlice, kWritten) != 0)
+        if (::sync_file_range(descriptor, static_cast<off64_t>(at), kSyncSlice, kWriteAndWait) != 0)
             return std::unexpected(sync_error());
         between_slices();
     }
     if (::fdatasync(descriptor) != 0) return std::unexpected(sync_error());
+    return {};
+}
+
+Result<void> LmdbEnvironment::write_back() {
+    if (::sync_file_range(descriptor_of(env_), 0, 0, kWriteAndWait) != 0) return std::unexpected(sync_error());
     return {};
 }
 

@@ -27,6 +27,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 struct MDB_env;
 struct MDB_txn;
@@ -73,6 +74,8 @@ public:
     static int commit(LmdbTransaction transaction);
     /// Writes all changes to the disk, in slices. `between_slices` may pause, to leave the disk to others.
     Result<void> sync(const std::function<void()>& between_slices);
+    /// Waits until the disk has taken all changes, so that sync() has little to do. Makes nothing durable.
+    Result<void> write_back();
     /// Makes the newest commit the state that a start finds. Requires sync().
     Result<void> publish();
     Result<LmdbCursor> cursor(MDB_txn* transaction, Database database) const;
@@ -91,6 +94,8 @@ public:
     /// Goes back to the published state, as a restart would. No transaction may be open. After an error no other
     /// function may be called.
     Result<void> start_over();
+    /// Call it when the directory has got another name.
+    void note_rename(std::filesystem::path directory) { directory_ = std::move(directory); }
 
     /// The number of transactions between the oldest state that another reader holds and the newest one; nullopt if no
     /// reader holds one. Pages freed since that state cannot be reused. Also removes readers whose process has died.
@@ -121,7 +126,7 @@ private:
 
     std::filesystem::path directory_;
     pid_t owner_ = 0;
-    bool claimed_ = false;
+    std::optional<std::pair<dev_t, ino_t>> claimed_;  // the directory, whatever its name becomes
     MDB_env* env_ = nullptr;
     std::array<unsigned, kDatabaseNames.size()> handles_{};
     std::string_view map_;

@@ -6,6 +6,8 @@
 #include "storage/checkpoint/lmdb_loading.hpp"
 #include "storage/checkpoint/lmdb_snapshot.hpp"
 #include "storage/checkpoint/lmdb_view.hpp"
+#include "storage/checkpoint/spare_directory.hpp"
+#include "storage/disk/file.hpp"
 
 #include <lmdb.h>
 
@@ -47,6 +49,7 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
     if (*loaded) store->meta_ = **loaded;
     store->published_ = *loaded;
     store->present_ = loaded->has_value();
+    store->exchange_unsynced_ = has_spare(options.directory);
     summary = {.zxid = store->meta_.zxid,
                .digest = store->meta_.digest,
                .node_count = store->meta_.node_count,
@@ -57,6 +60,7 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
 }
 
 Result<void> LmdbStore::commit(const CheckpointBatch& batch) {
+    if (auto synced = sync_exchange(); !synced) return synced;
     if (must_discard_)
         if (auto discarded = discard_unpublished(); !discarded) return discarded;
     // LMDB does not overwrite the pages of the two newest states. So as long as the newest one is not published, no
@@ -94,6 +98,7 @@ Result<void> LmdbStore::discard_unpublished() {
 Result<void> LmdbStore::write(const CheckpointBatch& batch) {
     const auto page_bytes = make_room(batch);
     if (!page_bytes) return std::unexpected(page_bytes.error());
+    last_batch_bytes_ = *page_bytes;
     for (;;) {
         const auto committed = try_commit(batch);
         if (!committed) return std::unexpected(committed.error());
@@ -199,5 +204,22 @@ void LmdbStore::end_idle_snapshots(Instant now) {
 }
 
 Result<std::optional<std::uint64_t>> LmdbStore::oldest_reader_lag() { return environment_->oldest_reader_lag(); }
+
+Result<void> LmdbStore::exchange_with(std::unique_ptr<LmdbEnvironment> copy) {
+    ZABD_ASSERT(settled());
+    if (auto exchanged = exchange_with_spare(options_.directory); !exchanged) return exchanged;
+    exchange_unsynced_ = true;
+    copy->note_rename(options_.directory);
+    environment_ = std::move(copy);
+    views_.clear();  // they hold no page of the new file
+    return {};
+}
+
+Result<void> LmdbStore::sync_exchange() {
+    if (!exchange_unsynced_) return {};
+    auto synced = real_file_system().sync_directory(options_.directory.parent_path());
+    exchange_unsynced_ = !synced;
+    return synced;
+}
 
 }  // namespace zabd::storage

@@ -12,6 +12,7 @@
 #include "base/time.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/checkpoint/format.hpp"
+#include "storage/checkpoint/rewrite_policy.hpp"
 #include "storage/checkpoint/writer.hpp"
 
 #include <cstdint>
@@ -54,6 +55,23 @@ public:
     /// LmdbEnvironment::oldest_reader_lag().
     Result<std::optional<std::uint64_t>> oldest_reader_lag();
 
+    // For a rewrite (rewriter.hpp), between two batches.
+    [[nodiscard]] const std::filesystem::path& directory() const { return options_.directory; }
+    [[nodiscard]] CheckpointSizes sizes() const {
+        return {.file_bytes = size_bytes(), .dense_bytes = meta_.dense_bytes};
+    }
+    /// The free pages that the last batch asked for.
+    [[nodiscard]] std::uint64_t last_batch_bytes() const { return last_batch_bytes_; }
+    /// The file holds a state, and its newest one is published. Only then may it be copied.
+    [[nodiscard]] bool settled() const { return present_ && !unpublished_ && !must_discard_; }
+    [[nodiscard]] LmdbEnvironment& environment() { return *environment_; }
+    [[nodiscard]] const CheckpointMeta& meta() const { return meta_; }
+    /// Goes on with `copy`, which has published the same state in the spare directory (spare_directory.hpp). Open
+    /// sources go on reading the former file. After an error nothing has changed.
+    Result<void> exchange_with(std::unique_ptr<LmdbEnvironment> copy);
+    /// Makes the last exchange durable, if it may not be yet. Errors are those of commit(), which calls it first.
+    Result<void> sync_exchange();
+
 private:
     LmdbStore(LmdbStoreOptions options, std::unique_ptr<LmdbEnvironment> environment);
 
@@ -77,6 +95,10 @@ private:
     /// overwriting takes new blocks, so nobody knows what the disk holds of the batch. The batch is written again on
     /// top of the published state.
     bool must_discard_ = false;
+    /// A power cut could bring the former file back. So it must stay whole, and no batch may be reported as durable. The
+    /// exchange may also be that of a process that was killed.
+    bool exchange_unsynced_ = false;
+    std::uint64_t last_batch_bytes_ = 0;
 };
 
 }  // namespace zabd::storage

@@ -192,8 +192,13 @@ TEST_CASE("directories of generations come and go, and nothing else", "[storage]
     put_file(state / "zabd" / "checkpoint.012" / "kept", "");
     put_file(state / "zabd" / "quarantine-1" / "kept", "");
     put_file(log / "zabd" / "log" / "0000000000000001.log", "");
+    for (const auto* spare : {"checkpoint.tmp", "checkpoint.11.tmp", "checkpoint.12.tmp"})
+        put_file(state / "zabd" / spare / "data.mdb", "");
 
     REQUIRE((*directory)->remove_other_generations(12));
+    CHECK_FALSE(fs::exists(state / "zabd" / "checkpoint.tmp"));
+    CHECK_FALSE(fs::exists(state / "zabd" / "checkpoint.11.tmp"));
+    CHECK(fs::exists(state / "zabd" / "checkpoint.12.tmp"));  // the checkpoint's thread removes it, in slices
     CHECK_FALSE(fs::exists(log / "zabd" / "log"));
     CHECK_FALSE(fs::exists(state / "zabd" / "checkpoint"));
     CHECK(fs::is_directory(log / "zabd" / "log.12"));

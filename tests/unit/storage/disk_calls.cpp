@@ -155,6 +155,14 @@ int rename(const char* from, const char* to) noexcept {
     return result;
 }
 
+int renameat2(int from_directory, const char* from, int to_directory, const char* to, unsigned flags) noexcept {
+    static auto* const next = next_of<int(int, const char*, int, const char*, unsigned)>("renameat2");
+    DiskCalls::instance().count_down();
+    const auto failures = DiskCalls::instance().failures();
+    if (fails(failures.rename) || fails(failures.exchange)) return -1;
+    return next(from_directory, from, to_directory, to, flags);
+}
+
 int ftruncate(int descriptor, off_t size) noexcept {
     static auto* const next = next_of<int(int, off_t)>("ftruncate");
     const int result = next(descriptor, size);

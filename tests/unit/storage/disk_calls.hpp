@@ -43,6 +43,7 @@ public:
         int allocate = 0;
         int rename = 0;
         int make_directory = 0;
+        int exchange = 0;  // of two names
     };
     void fail(const Failures& failures);
 

@@ -1,0 +1,67 @@
+// Decides when the checkpoint's file is worth a rewrite.
+//
+// Effects     none. Callers pass the time.
+// Oversized   The file is 1.75 times as long as its records and the working space of recent batches, plus some slack.
+//             Growth alone never gets there, because the file grows by half.
+// Patience    A rewrite is due when the file has been oversized without a break for a while: at first for seconds.
+// Hysteresis  If the file soon grows back, the rewrite was in vain. The patience then becomes minutes, and four times
+//             as long with each further one. So it soon exceeds the period of a workload that needs the space again and
+//             again. It does not apply once the records have halved or the file has doubled: that is another workload.
+#pragma once
+
+#include "base/time.hpp"
+#include "storage/checkpoint/checkpoint.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+namespace zabd::storage {
+
+struct CheckpointSizes {
+    std::uint64_t file_bytes = 0;
+    std::uint64_t dense_bytes = 0;  // of the records in full pages
+};
+
+class RewritePolicy {
+public:
+    explicit RewritePolicy(const RewriteOptions& options) : options_(options) {}
+
+    /// A batch has needed `bytes` of free pages.
+    void note_batch(std::uint64_t bytes, Instant now);
+    /// `before`: the sizes just before the new file replaced the old one.
+    void note_rewrite(const CheckpointSizes& before, Instant now);
+    /// The next attempt waits: 10 s at first, an hour at most.
+    void note_failure(Instant now);
+
+    /// Call it after each batch, and every few seconds while may_become_due().
+    [[nodiscard]] bool due(const CheckpointSizes& sizes, Instant now);
+    /// False: only another batch can make a rewrite due.
+    [[nodiscard]] bool may_become_due(const CheckpointSizes& sizes) const;
+
+private:
+    struct RecentBatch {
+        std::uint64_t bytes = 0;
+        Instant at;
+    };
+    struct LastRewrite {
+        CheckpointSizes before;
+        Instant at;
+        bool in_vain = false;
+    };
+
+    [[nodiscard]] std::uint64_t file_bytes_max(std::uint64_t bytes_needed) const;
+    [[nodiscard]] std::uint64_t working_bytes(const CheckpointSizes& sizes) const;
+    [[nodiscard]] bool repeats_last_rewrite(const CheckpointSizes& sizes) const;
+    [[nodiscard]] Millis patience(const CheckpointSizes& sizes) const;
+
+    RewriteOptions options_;
+    std::deque<RecentBatch> batches_;  // oldest first; each is larger than all later ones
+    std::optional<Instant> oversized_since_;
+    std::optional<LastRewrite> last_;
+    Millis patience_after_vain_{};  // applies if the last rewrite was in vain
+    Millis retry_delay_{};
+    std::optional<Instant> retry_at_;
+};
+
+}  // namespace zabd::storage

@@ -1,0 +1,113 @@
+#include "storage/checkpoint/rewriter.hpp"
+
+#include "storage/checkpoint/spare_directory.hpp"
+#include "storage/disk/file.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <string>
+#include <utility>
+
+namespace zabd::storage {
+
+Rewriter::Rewriter(const RewriteOptions& options, LmdbStore& store)
+    : options_(options), store_(store), policy_(options), must_remove_spare_(has_spare(store.directory())) {}
+
+Result<void> Rewriter::commit(const CheckpointBatch& batch) {
+    auto committed = store_.commit(batch);
+    if (committed) {
+        batch_bytes_ = std::max(batch_bytes_, store_.last_batch_bytes());
+        if (copy_) copy_->note_batch(batch);
+        return committed;
+    }
+    damaged_ = damaged_ || committed.error().code == ErrorKind::kDamaged;
+    if (copy_) abandon(committed.error(), last_step_);
+    return committed;
+}
+
+Result<Rewriter::Next> Rewriter::step(Instant now) {
+    last_step_ = now;
+    if (batch_bytes_ != 0) policy_.note_batch(std::exchange(batch_bytes_, 0), now);
+    if (auto synced = store_.sync_exchange(); !synced) {
+        if (synced.error().code == ErrorKind::kNoSpace) return Next::kInASecond;
+        return std::unexpected(synced.error());
+    }
+    if (copy_) {
+        if (auto copied = copy_slice(now); !copied) abandon(copied.error(), now);
+        return Next::kAfterPause;
+    }
+    return must_remove_spare_ ? remove_slice() : begin_if_due(now);
+}
+
+Rewriter::Next Rewriter::begin_if_due(Instant now) {
+    if (damaged_) return Next::kAfterBatch;
+    const auto sizes = store_.sizes();
+    if (!policy_.due(sizes, now) || !store_.settled())
+        return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
+    // Looking costs nothing, so a lack of room does not count as a failure: the rewrite begins as soon as there is room.
+    if (const auto room = check_room(sizes.dense_bytes + sizes.dense_bytes / 4); !room) {
+        figures_.obstacle = room.error().where;
+        return Next::kInASecond;
+    }
+    if (auto begun = begin(now); !begun) abandon(begun.error(), now);
+    return Next::kAfterPause;
+}
+
+Result<void> Rewriter::begin(Instant now) {
+    if (auto made = make_spare(store_.directory()); !made) return made;
+    auto copy = LmdbCopy::open(spare_of(store_.directory()));
+    if (!copy) return std::unexpected(copy.error());
+    copy_ = std::move(*copy);
+    began_ = now;
+    return {};
+}
+
+Result<void> Rewriter::copy_slice(Instant now) {
+    if (auto room = check_room(0); !room) return room;
+    const auto complete = copy_->copy_slice(store_.environment());
+    if (!complete) return std::unexpected(complete.error());
+    return *complete ? finish(now) : Result<void>{};
+}
+
+Result<void> Rewriter::finish(Instant now) {
+    auto finished = std::move(*copy_).finish(store_.meta());
+    if (!finished) return std::unexpected(finished.error());
+    const auto before = store_.sizes();
+    if (auto exchanged = store_.exchange_with(std::move(*finished)); !exchanged) return exchanged;
+    copy_.reset();
+    must_remove_spare_ = true;
+    policy_.note_rewrite(before, now);
+    figures_ = {.count = figures_.count + 1,
+                .bytes_before = before.file_bytes,
+                .bytes_after = store_.size_bytes(),
+                .took = now - began_};
+    return {};
+}
+
+Rewriter::Next Rewriter::remove_slice() {
+    const auto removal = remove_slice_of_spare(store_.directory());
+    if (!removal) figures_.obstacle = removal.error().where;
+    if (!removal || *removal == SpareRemoval::kInUse) return Next::kInASecond;
+    must_remove_spare_ = *removal != SpareRemoval::kDone;
+    return Next::kAfterPause;
+}
+
+Result<void> Rewriter::check_room(std::uint64_t bytes) const {
+    std::error_code error;
+    const auto space = std::filesystem::space(store_.directory(), error);
+    if (error) return std::unexpected(system_error(error.value(), store_.directory(), "find the free space"));
+    const auto wanted = bytes + options_.reserve_bytes + store_.growth_bytes();
+    if (space.available >= wanted) return {};
+    return failure(ErrorKind::kNoSpace, store_.directory().string() + ": a copy needs " + std::to_string(wanted) +
+                                            " free bytes, and the disk has " + std::to_string(space.available));
+}
+
+void Rewriter::abandon(const Error& reason, Instant now) {
+    copy_.reset();
+    must_remove_spare_ = true;
+    damaged_ = damaged_ || reason.code == ErrorKind::kDamaged;
+    figures_.obstacle = reason.where;
+    policy_.note_failure(now);
+}
+
+}  // namespace zabd::storage

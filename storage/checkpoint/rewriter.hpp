@@ -1,0 +1,68 @@
+// Gives disk space back: replaces a checkpoint that is much larger than its records by a dense copy.
+//
+// Contract  Batches go to the store through commit(). Between them the caller calls step(), which does a few
+//           milliseconds of work: it copies a slice (lmdb_copy.hpp), exchanges the directories, or frees a slice of the
+//           former file (spare_directory.hpp). rewrite_policy.hpp says when a rewrite begins.
+// End       It may be destroyed between any two steps, at no cost. The next Rewriter removes what is left.
+// Space     A rewrite begins only if the copy leaves room for the log and for the checkpoint's next extension. It is
+//           abandoned when that room is gone, or a batch finds none.
+// Threads   one at a time.
+// Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, figures() has the reason, and it is
+//           tried again later, unless it met damage. step() returns only a failed sync of the directory, after which
+//           the process must stop.
+#pragma once
+
+#include "base/result.hpp"
+#include "base/time.hpp"
+#include "storage/checkpoint/checkpoint.hpp"
+#include "storage/checkpoint/lmdb_copy.hpp"
+#include "storage/checkpoint/lmdb_store.hpp"
+#include "storage/checkpoint/rewrite_policy.hpp"
+#include "storage/checkpoint/writer.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace zabd::storage {
+
+class Rewriter final : public CheckpointStore {
+public:
+    /// When step() should be called again. It must also be called after each batch.
+    enum class Next {
+        kAfterPause,
+        kInASecond,
+        kAfterBatch,
+    };
+
+    /// `store` must outlive the object.
+    Rewriter(const RewriteOptions& options, LmdbStore& store);
+
+    Result<void> commit(const CheckpointBatch& batch) override;
+    [[nodiscard]] std::uint64_t size_bytes() const override { return store_.size_bytes(); }
+
+    Result<Next> step(Instant now);
+    [[nodiscard]] const RewriteFigures& figures() const { return figures_; }
+
+private:
+    Next begin_if_due(Instant now);
+    Result<void> begin(Instant now);
+    Result<void> copy_slice(Instant now);
+    Result<void> finish(Instant now);
+    Next remove_slice();
+    /// ErrorKind::kNoSpace if a copy of `bytes` more would leave too little.
+    [[nodiscard]] Result<void> check_room(std::uint64_t bytes) const;
+    void abandon(const Error& reason, Instant now);
+
+    RewriteOptions options_;
+    LmdbStore& store_;
+    RewritePolicy policy_;
+    std::optional<LmdbCopy> copy_;
+    Instant began_{};  // of the copy
+    Instant last_step_{};
+    bool must_remove_spare_;
+    bool damaged_ = false;           // no rewrite begins any more
+    std::uint64_t batch_bytes_ = 0;  // of the largest batch since the last step
+    RewriteFigures figures_;
+};
+
+}  // namespace zabd::storage
