@@ -36,6 +36,16 @@ std::int64_t written_at(const std::filesystem::path& file) {
     return std::chrono::duration_cast<milliseconds>(wall).count();
 }
 
+/// Logs what is new in `now`, and notes it in `logged`.
+void log_rewrites(storage::RewriteFigures& logged, const storage::RewriteFigures& now) {
+    if (now.count != logged.count)
+        spdlog::info("rewrote the checkpoint to free disk space bytes_before={} bytes_after={} took_ms={}",
+                     now.bytes_before, now.bytes_after, now.took.count());
+    if (!now.obstacle.empty() && (logged.obstacle.empty() || now.count != logged.count))
+        spdlog::warn("cannot rewrite the checkpoint to free disk space: {}", now.obstacle);
+    logged = now;
+}
+
 }  // namespace
 
 Result<void> check_directories(const Config& config) {
@@ -199,6 +209,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     installing_ = false;
     progress_ = {zxid, zxid};
     checkpoint_at_ = wall_ms();
+    checkpoint_figures_last_.rewrites = {};
     log_begin_reported_ = zxid;
     zxid_discarded_ = {};
     truncations_pending_.clear();
@@ -301,6 +312,7 @@ void StorageShell::on_tick() {
     discard_log();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_damage();
+    log_rewrites(checkpoint_figures_last_.rewrites, storage_.checkpoint->figures().rewrites);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
@@ -348,6 +360,7 @@ void StorageShell::warn_of_checkpoint() {
         spdlog::warn(
             "a reader keeps the checkpoint's file growing: end it if it is a backup that hangs. batches_behind={}",
             now.reader_lag);
+    log_rewrites(checkpoint_figures_last_.rewrites, now.rewrites);
     checkpoint_figures_last_ = now;
 }
 
