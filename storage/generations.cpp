@@ -1,5 +1,6 @@
 #include "storage/generations.hpp"
 
+#include "storage/checkpoint/spare_directory.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/log/format.hpp"
 

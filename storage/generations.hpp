@@ -13,7 +13,6 @@ namespace zabd::storage {
 
 inline constexpr std::string_view kLogDirectory = "log";
 inline constexpr std::string_view kCheckpointDirectory = "checkpoint";
-inline constexpr std::string_view kSpareSuffix = ".tmp";  // of the directory in which a checkpoint is rewritten
 
 /// "log" for generation 0, then "log.1".
 [[nodiscard]] std::string generation_name(std::string_view kind, std::uint64_t generation);

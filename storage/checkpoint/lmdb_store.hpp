@@ -95,8 +95,8 @@ private:
     /// overwriting takes new blocks, so nobody knows what the disk holds of the batch. The batch is written again on
     /// top of the published state.
     bool must_discard_ = false;
-    /// A power cut could bring the former file back. So it must stay whole, and no batch may be reported as durable. The
-    /// exchange may also be that of a process that was killed.
+    /// A power cut could bring the former file back. So it must stay whole, and no batch may be reported as durable.
+    /// The exchange may also be that of a process that was killed.
     bool exchange_unsynced_ = false;
     std::uint64_t last_batch_bytes_ = 0;
 };

@@ -44,7 +44,8 @@ Rewriter::Next Rewriter::begin_if_due(Instant now) {
     const auto sizes = store_.sizes();
     if (!policy_.due(sizes, now) || !store_.settled())
         return policy_.may_become_due(sizes) ? Next::kInASecond : Next::kAfterBatch;
-    // Looking costs nothing, so a lack of room does not count as a failure: the rewrite begins as soon as there is room.
+    // Looking costs nothing, so a lack of room does not count as a failure: the rewrite begins as soon as there is
+    // room.
     if (const auto room = check_room(sizes.dense_bytes + sizes.dense_bytes / 4); !room) {
         figures_.obstacle = room.error().where;
         return Next::kInASecond;

@@ -7,8 +7,8 @@
 // Space     A rewrite begins only if the copy leaves room for the log and for the checkpoint's next extension. It is
 //           abandoned when that room is gone, or a batch finds none.
 // Threads   one at a time.
-// Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, figures() has the reason, and it is
-//           tried again later, unless it met damage. step() returns only a failed sync of the directory, after which
+// Errors    A failed rewrite changes nothing in the checkpoint. Its copy is removed, figures() has the reason, and it
+//           is tried again later, unless it met damage. step() returns only a failed sync of the directory, after which
 //           the process must stop.
 #pragma once
 

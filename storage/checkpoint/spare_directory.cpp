@@ -1,7 +1,6 @@
 #include "storage/checkpoint/spare_directory.hpp"
 
 #include "storage/disk/file.hpp"
-#include "storage/generations.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -11,8 +11,11 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <string_view>
 
 namespace zabd::storage {
+
+inline constexpr std::string_view kSpareSuffix = ".tmp";
 
 [[nodiscard]] std::filesystem::path spare_of(const std::filesystem::path& checkpoint);
 [[nodiscard]] bool has_spare(const std::filesystem::path& checkpoint);
