@@ -13,7 +13,9 @@
 #include "admin/stages.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "server/config/budgets.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/process.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -40,17 +42,26 @@ ServerId self_of(const Config& config) { return config.ensemble ? config.ensembl
 
 void log_failure(std::string_view why) { spdlog::error("admin: a request failed: {}", printable(why)); }
 
-net::HttpOptions admin_options(const AdminConfig& admin) {
+/// A quarter of the descriptors is for connections that are told 503.
+void fit_into(std::size_t descriptors, net::HttpOptions& options) {
+    options.descriptors_max = descriptors;
+    options.connections_max = std::min(options.connections_max, descriptors - descriptors / 4);
+}
+
+net::HttpOptions admin_options(const Config& config) {
+    const auto& admin = config.admin;
     net::HttpOptions options;
+    fit_into(descriptor_budget(config, descriptor_limit()).admin_port, options);
     if (admin.tls) options.tls = endpoint_options(*admin.tls);
     options.plain_too = admin.plain_too;
     options.on_failure = log_failure;
     return options;
 }
 
-net::HttpOptions metrics_options() {
+net::HttpOptions metrics_options(const Config& config) {
     net::HttpOptions options;
     options.connections_max = kMetricsConnectionsMax;
+    fit_into(descriptor_budget(config, descriptor_limit()).metrics_port, options);
     options.body_bytes_max = 0;
     options.on_failure = log_failure;
     return options;
@@ -103,7 +114,7 @@ struct Admin::Impl final : public RuntimeObserver {
         if (config.admin.enabled) {
             add_routes();
             auto handler = [this](net::HttpRequest request) { return dispatch(router, access, std::move(request)); };
-            auto options = admin_options(config.admin);
+            auto options = admin_options(config);
             options.file_bytes_max = [this](const net::HttpRequest& head) {
                 return file_bytes_max(router, access, head);
             };
@@ -124,12 +135,12 @@ struct Admin::Impl final : public RuntimeObserver {
     Result<void> listen_for_metrics() {
         const auto& metrics = config.metrics;
         if (metrics.https_port) {
-            auto options = metrics_options();
+            auto options = metrics_options(config);
             options.tls = endpoint_options(metrics.tls);
             if (auto opened = open_provider(secure_provider, options, *metrics.https_port); !opened) return opened;
             services.https["metrics"] = secure_provider->tls();
         }
-        return metrics.plain ? open_provider(provider, metrics_options(), metrics.port) : Result<void>{};
+        return metrics.plain ? open_provider(provider, metrics_options(config), metrics.port) : Result<void>{};
     }
 
     Result<void> open_provider(std::optional<net::HttpServer>& server, const net::HttpOptions& options,

@@ -130,11 +130,13 @@ CommandAnswer stats_command(Services& services) {
 CommandAnswer dump_command(Services& services) {
     auto query = [](QueryContext& context) {
         const auto status = context.core().status();
-        std::optional<core::SessionsStatus> sessions;
-        if (status.sessions + status.ephemerals <= kCommandItemsMax) sessions = context.core().inspect().sessions();
-        return sessions;
+        std::pair<std::optional<core::SessionsStatus>, core::SessionPaths> found;
+        if (status.sessions + status.ephemerals > kCommandItemsMax) return found;
+        found.first = context.core().inspect().sessions();
+        context.core().inspect().list_ephemerals({}, kCommandItemsMax, found.second);
+        return found;
     };
-    const auto sessions = co_await ask(services.queries, std::move(query));
+    const auto [sessions, owned] = co_await ask(services.queries, std::move(query));
     if (!sessions) co_return too_many("sessions and ephemerals", "/api/v1/sessions");
     auto expiring = CommandJson::object();
     for (const auto& [at_ms, ids] : sessions->by_expiry_ms) {
@@ -143,7 +145,7 @@ CommandAnswer dump_command(Services& services) {
         expiring[std::to_string(at_ms)] = std::move(list);
     }
     auto ephemerals = CommandJson::object();
-    for (const auto& [id, paths] : sessions->ephemerals) ephemerals[std::to_string(number(id))] = paths;
+    for (const auto& [id, path] : owned) ephemerals[std::to_string(number(id))].push_back(path);
     CommandResult result;
     result.fields["expiry_time_to_session_ids"] = std::move(expiring);
     result.fields["session_id_to_ephemeral_paths"] = std::move(ephemerals);

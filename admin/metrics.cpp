@@ -177,6 +177,28 @@ void add_server(Families& out, const core::Status& status) {
                 static_cast<double>(status.writes_refused));
 }
 
+void add_limits(Families& out, const core::Status& status, const ServerFigures& figures) {
+    out.gauge("zabd_memory_max_bytes", "The memory limit that this server goes by",
+              static_cast<double>(figures.memory_bytes_max));
+    out.gauge("zabd_tree_memory_bytes", "Memory of tree, ACLs and sessions, by estimate",
+              static_cast<double>(status.state_bytes));
+    out.gauge("zabd_tree_memory_max_bytes",
+              "What the smallest voter has for them. Beyond it, writes that grow the tree are refused",
+              static_cast<double>(status.state_bytes_max));
+    out.gauge("zabd_watch_memory_bytes", "Memory of this server's watches, by estimate",
+              static_cast<double>(status.watch_bytes));
+    out.gauge("zabd_longest_turn_seconds",
+              "Most processor time that one piece of work has kept all clients waiting, since the start or srst",
+              static_cast<double>(figures.longest_turn_cpu_us) / kMicrosPerSecond);
+    auto& hits =
+        out.family("zabd_limit_hits_total", "Times that a client has run into each limit", MetricType::Counter);
+    for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit) {
+        auto& metric = hits.metric.emplace_back();
+        metric.label.push_back({"limit", std::string(kLimitNames.at(limit))});
+        metric.counter.value = static_cast<double>(figures.limit_hits.at(limit));
+    }
+}
+
 void add_checks(Families& out, const core::Status& status, const CheckFigures& checks) {
     out.counter("zabd_scrubs_total", "Times that the scrubber has read log and checkpoint",
                 static_cast<double>(checks.scrubs));
@@ -273,6 +295,7 @@ asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
     Families out;
     add_zookeeper(out, services, state);
     add_server(out, state.status);
+    add_limits(out, state.status, state.figures);
     add_storage(out, services.config, state.figures);
     if (state.figures.archive) add_archive(out, *state.figures.archive);
     add_checks(out, state.status, state.figures.checks);

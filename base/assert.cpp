@@ -19,6 +19,10 @@ void fatal(std::string_view what) {
     std::abort();
 }
 
+void out_of_memory() {
+    fatal("out of memory: the system gives no more. Give the process more, or set zabd.memoryMaxMiB below what it has");
+}
+
 void assertion_failed(const char* condition, const char* file, int line) {
     ::alarm(kPrintSecondsMax);
     std::fprintf(stderr, "fatal: %s:%d: assertion failed: %s\n", file, line, condition);

@@ -58,13 +58,14 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
     }
 }
 
-void Audit::own(const wire::TxnHeader& header, OwnAct act, Outputs& out) {
+void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
+    const auto& header = applied.header;
     if (!core_.options.audit) return;
     const bool closes = header.type == wire::OpCode::kCloseSession && (act.expired || act.ours);
     const bool reaps = header.type == wire::OpCode::kDeleteContainer && act.leads;
     if (!closes && !reaps) return;
     Audited audited{.time = core_.now.wall, .session = header.session, .op = header.type, .zxid = header.zxid};
-    if (act.expired) out.items.emplace_back(audited);
+    if (act.expired && applied.whole) out.items.emplace_back(audited);
     audited.op = closes ? wire::OpCode::kDelete : wire::OpCode::kDeleteContainer;
     for (const auto& trigger : core_.pipeline.changes().triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;

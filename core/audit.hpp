@@ -28,7 +28,7 @@ public:
         bool leads = false;
     };
     /// What the server did by itself, and the ephemerals that a session's end deleted. Each is reported by one server.
-    void own(const wire::TxnHeader& header, OwnAct act, Outputs& out);
+    void own(const Applied& applied, OwnAct act, Outputs& out);
 
 private:
     void report(const Client& client, const Audited& what, Outputs& out);

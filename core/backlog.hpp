@@ -1,4 +1,9 @@
 // Requests that were taken from clients and not answered yet: counted, and bounded by pausing clients.
+//
+// Shared    requests that are under way count for all clients: at Options::outstanding_max, each one that sends another
+//           is paused.
+// Own       frames that are held count for their client alone. It may not read its answers, or have a limited rate, and
+//           that must not stop the others.
 #pragma once
 
 #include "core/client_state.hpp"
@@ -23,22 +28,30 @@ public:
     Held pop_held(Client& client);
     /// All of the client's.
     void drop(Client& client);
-    void forget(ConnectionId connection) { paused_.erase(connection); }
+    void forget(ConnectionId connection) { resumable_.erase(connection); }
 
-    /// Lets paused clients go on whose frames fit again, unless too much is in flight.
+    /// Lets paused clients go on whose own frames fit again, unless too much is in flight.
     void resume(Clients& clients, Outputs& out);
 
     /// Requests in all.
     [[nodiscard]] std::size_t size() const { return size_; }
+    /// Those that are not merely held.
+    [[nodiscard]] std::size_t under_way() const { return under_way_; }
+    /// Of their frames, or of this leader's proposals if those are more.
+    [[nodiscard]] std::size_t write_bytes() const;
 
 private:
     void pause_if_too_much(Client& client, Outputs& out);
+    void note_less(const Client& client);
     [[nodiscard]] bool too_many_in_flight() const;
+    [[nodiscard]] bool has_too_much(const Client& client) const;
 
     CoreContext core_;
     const Member& member_;
     std::size_t size_ = 0;
-    std::set<ConnectionId> paused_;
+    std::size_t under_way_ = 0;
+    std::size_t under_way_bytes_ = 0;
+    std::set<ConnectionId> resumable_;  // paused clients, except those that are known to have too much themselves
 };
 
 }  // namespace zabd::core

@@ -28,6 +28,10 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       backlog_(core, member),
       replies_(core),
       audit_(core),
+      tenants_(core, clients_, watch_table_),
+      watches_(core, watch_table_, tenants_),
+      events_(core, clients_, watch_table_, replies_),
+      pacing_(core, member, tenants_, clients_),
       event_history_(core.options.event_history_bytes_max, core.zxid_applied()),
       session_ids_(core.options.server, core.pipeline.alone() ? core.options.start : WallTime{}),
       login_limit_(core.options.failed_logins_max),
@@ -48,10 +52,10 @@ void ClientSessions::on(const ClientOpened& opened, Outputs&) {
     ZABD_ASSERT(fresh);
 }
 
-void ClientSessions::on(const ClientFrame& frame, Outputs& out) {
+ClientSessions::Sequel ClientSessions::on(const ClientFrame& frame, Outputs& out) {
     using enum Client::Phase;
     auto* client = find(frame.connection);
-    if (!client || client->phase == kClosing) return;
+    if (!client || client->phase == kClosing) return Sequel::kNone;
     ++core_.status.traffic.received;
     ++client->status.traffic.received;
     if (client->phase == kNew && client->held.empty()) {
@@ -64,13 +68,7 @@ void ClientSessions::on(const ClientFrame& frame, Outputs& out) {
     if (silent > client->timeout / 2 && client->phase == kOpen && member_.serving() && !member_.leads() &&
         member_.records_attachments())
         resume(*client, out);
-    const bool ready = (client->phase == kOpen || client->phase == kNew) && client->held.empty() && client->lost == 0;
-    if (ready && answers(*client) && !must_wait(*client, frame.frame))
-        return dispatch(*client, frame.frame, core_.now.monotonic, out);
-    // The client is alive, whatever becomes of its frame.
-    if (client->phase == kOpen || (client->phase == kResuming && member_.serving())) (void)touch(*client);
-    if (!read_only_ && lease_.waited_enough(*client)) return close(*client, out);
-    hold(*client, frame.frame, out);
+    return receive(*client, frame.frame, out);
 }
 
 void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
@@ -79,10 +77,8 @@ void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
     auto& client = found->second;
     if (client.phase != Client::Phase::kClosing && client.session != SessionId::kNone)
         ++core_.status.counters.connections_dropped;
-    audit_.abandoned(client, out);
-    watches_.remove_connection(client.id);
+    if (client.phase != Client::Phase::kClosing) release(client, out);
     if (connection_of(client.session) == client.id) connections_.erase(client.session);
-    backlog_.drop(client);
     backlog_.forget(client.id);
     waiting_for_leader_.erase(client.id);
     clients_.erase(found);
@@ -114,10 +110,20 @@ void ClientSessions::dispatch(Client& client, std::string_view frame, Instant si
 void ClientSessions::close(Client& client, Outputs& out) {
     if (client.phase == Client::Phase::kClosing) return;
     client.phase = Client::Phase::kClosing;
-    audit_.abandoned(client, out);
-    watches_.remove_connection(client.id);
-    backlog_.drop(client);  // its writes in flight commit all the same
+    // It gets the rest when it sets its watches again.
+    while (!client.events.empty() && core_.pipeline.is_whole() && core_.work.left() && pacing_.has_room(client, out))
+        events_.send_some(client, out);
+    release(client, out);
     out.items.emplace_back(CloseClient{client.id});
+}
+
+void ClientSessions::release(Client& client, Outputs& out) {
+    audit_.abandoned(client, out);
+    watches_.drop(client.id);
+    events_.drop(client);
+    tenants_.leave(client.id);
+    pacing_.forget(client.id);
+    backlog_.drop(client);  // its writes in flight commit all the same
 }
 
 void ClientSessions::disconnect(SessionId session, Outputs& out) {
@@ -157,6 +163,7 @@ void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& 
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
     client.says_read_only = request->read_only.has_value();
     client.accepts_read_only = request->read_only.value_or(false);
+    tenants_.enroll(client);
     if (read_only_) return open_read_only(client, *request, out);
     if (request->session == SessionId::kNone) {
         open_session(client, out);
@@ -168,15 +175,18 @@ void ClientSessions::handshake(Client& client, std::string_view frame, Outputs& 
 void ClientSessions::open_session(Client& client, Outputs& out) {
     const bool room = !member_.leads() || core_.pipeline.has_room(LogUse::kSession);
     // Thousands of sessions may expire in one tick, and their clients come back just then.
-    const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.closing();
-    if (!room || member_.in_flight() > in_flight_max) return close(client, out);
+    const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.in_flight().closing.size();
+    if (!room || member_.in_flight() > in_flight_max) {
+        out.items.emplace_back(client.hit(room ? Limit::kInFlight : Limit::kDisk));
+        return close(client, out);
+    }
     client.session = new_session();
     create_session(client, out);
 }
 
 void ClientSessions::create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
-    ZABD_ASSERT(member_.available());
+    ZABD_ASSERT(member_.takes_writes());
     client.phase = Client::Phase::kOpening;
     client.attached_at = core_.zxid_applied();
     connections_[client.session] = client.id;
@@ -248,7 +258,7 @@ void ClientSessions::attach(Client& client, bool valid, Outputs& out) {
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
     if (core_.pipeline.knows(session)) return close(client, out);
-    if (readers_.contains(session)) return member_.available() ? create_session(client, out) : close(client, out);
+    if (readers_.contains(session)) return member_.takes_writes() ? create_session(client, out) : close(client, out);
     out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
     refuse(client, out);
 }
@@ -341,6 +351,8 @@ void ClientSessions::check_invariants() const {
             if (client.waiting[i].lost) ++lost;
             if (client.waiting[i].what == Waiting::For::kBarrier) ++barriers;
         }
+        ZABD_ASSERT(client.waiting.empty() ? client.promised_bytes == 0 : client.phase != Client::Phase::kClosing);
+        ZABD_ASSERT(client.events.empty() || client.in_turns || client.awaits_sent);
         ZABD_ASSERT(lost == client.lost);
         ZABD_ASSERT(barriers == client.barriers);
     }

@@ -7,11 +7,13 @@
 //           answers the write at the front of that client's queue, if the xid is the same and the write was asked for
 //           after the client connected.
 // Waiting   without a leader connections stay, and what clients send is kept in order (resuming.cpp).
+// Pacing    a frame is executed when it arrives, or else held until pacing.hpp lets it, in the client's turn.
 // Events    enter a connection's output before any reply that could show the change.
 //
 // client_sessions.cpp   connections, and the sessions they open or take up again
 // authentication.cpp    their identities
 // requests.cpp          requests, their order, their answers
+// taking_turns.cpp      frames that are held and events that wait: when they are served
 // resuming.cpp          what happens to all of this when the leader is lost and when there is one again
 // password_renewal.cpp  new passwords, after a change of the key and before a ZooKeeper server joins
 // taking_over.cpp       clients that stay connected while another process takes this server's place
@@ -20,16 +22,20 @@
 #include "core/audit.hpp"
 #include "core/backlog.hpp"
 #include "core/client_state.hpp"
+#include "core/client_watches.hpp"
 #include "core/context.hpp"
 #include "core/event_history.hpp"
+#include "core/event_queues.hpp"
 #include "core/inputs.hpp"
 #include "core/lease.hpp"
 #include "core/login_limit.hpp"
 #include "core/lost_writes.hpp"
 #include "core/member.hpp"
+#include "core/pacing.hpp"
 #include "core/path_loads.hpp"
 #include "core/replies.hpp"
 #include "core/request.hpp"
+#include "core/tenants.hpp"
 #include "session/credentials.hpp"
 #include "wire/connect.hpp"
 #include "wire/txns.hpp"
@@ -53,18 +59,23 @@ public:
 
     void on(const ClientOpened& opened, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
-    void on(const ClientFrame& frame, Outputs& out);
+    /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
+    enum class Sequel : std::uint8_t { kNone, kAny };
+    Sequel on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
+    void on(const SentToClient& sent, Outputs& out);
+    void on(const SendBuffersFull& buffers, Outputs&) { pacing_.on(buffers); }
+    void on(const HandingOver& handing, Outputs&) { pacing_.on(handing); }
     void on(const ClientClosed& closed, Outputs& out);
     void on(const ClientTakenOver& taken, Outputs& out);
     void on(const ResetStatistics& reset, Outputs& out);
 
     // --- a transaction was applied ---
-    /// First, also during recovery. `exact`: its changes tell exactly which events it has caused.
-    void remember_events(bool exact);
-    /// Watchers get their events, then the client that asked gets its answer.
+    /// First, also during recovery.
+    void remember_events(const Applied& applied);
+    /// Watchers are due their events, and the client that asked gets its answer.
     /// `expired`: the transaction ends a session that this leader has expired.
-    void applied(const wire::TxnHeader& header, bool expired, Outputs& out);
+    void applied(const Applied& applied, bool expired, Outputs& out);
     /// The leader has refused a write without a transaction.
     void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out);
     /// The session has ended, or its client has connected to another server.
@@ -84,6 +95,15 @@ public:
     /// Answers reads behind syncs that have passed.
     void release_syncs(Outputs& out);
 
+    // --- work that was put off (taking_turns.cpp) ---
+    /// Serves clients in turn while the step has work left.
+    void take_turns(Outputs& out);
+    /// The same, unless clients were left over the last time: those wait for GoOn. True: some were served.
+    [[nodiscard]] bool take_new_turns(Outputs& out);
+    void remove_dropped_watches() { watches_.remove_dropped(); }
+    [[nodiscard]] bool has_work() const { return pacing_.has_turns() || watches_.has_dropped(); }
+    [[nodiscard]] Unfinished unfinished() const;
+
     /// After each input: notices a new key of session passwords.
     void follow_key(Outputs& out);
     [[nodiscard]] bool accepts_former_key() const { return core_.now.monotonic < former_key_until_; }
@@ -96,8 +116,9 @@ public:
     [[nodiscard]] ConnectionId connection_of(SessionId session) const;
     /// kNone: the connection has gone.
     [[nodiscard]] SessionId session_of(ConnectionId connection) const;
-    [[nodiscard]] const znode::Watches& watches() const { return watches_; }
-    [[nodiscard]] std::size_t outstanding() const { return backlog_.size(); }
+    [[nodiscard]] const znode::Watches& watches() const { return watch_table_; }
+    [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
+    [[nodiscard]] const Backlog& backlog() const { return backlog_; }
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] std::vector<PathLoad> top_paths() const { return path_loads_.top(); }
     [[nodiscard]] wire::Password password_of(SessionId session) const;
@@ -118,6 +139,8 @@ private:
     void greet(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);
     void close(Client& client, Outputs& out);
+    /// Of a client that is being closed, or has gone.
+    void release(Client& client, Outputs& out);
     [[nodiscard]] Client* find(ConnectionId connection);
     /// False: the session has ended.
     [[nodiscard]] bool touch(Client& client);
@@ -155,17 +178,23 @@ private:
     void refuse_write(Client& client, const Request& request, wire::ErrorCode error, Outputs& out);
     void refuse_unknown(Client& client, const Request& request, Outputs& out);
     void submit(Client& client, const wire::RequestHeader& header, std::string_view body, Outputs& out);
-    void notify_watchers(Outputs& out);
     void answer_write(const wire::TxnHeader& header, Outputs& out);
     void answer_read(Client& client, const Request& request, Outputs& out);
-    void answer_turns(Client& client, Outputs& out);
+    /// False: the step has no work left for the rest.
+    [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
     void answer_turn(Client& client, Outputs& out);
-    [[nodiscard]] bool must_wait(const Client& client, std::string_view frame) const;
     void count_load(const Request& request);
+
+    // --- frames that are held, and events that wait (taking_turns.cpp) ---
+    /// Executes the frame, or holds it.
+    [[nodiscard]] Sequel receive(Client& client, std::string_view frame, Outputs& out);
+    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out);
+    /// True: it wants another turn.
+    [[nodiscard]] bool take_turn(Client& client, Outputs& out);
+    void close_for_memory(Outputs& out);
 
     // --- frames that wait for a leader, or for their session (resuming.cpp) ---
     void resume(Client& client, Outputs& out);
-    void hold(Client& client, std::string_view frame, Outputs& out);
     void wait_for_leader(const Client& client);
     void take_up(Client& client, Outputs& out);
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
@@ -175,10 +204,12 @@ private:
     void begin_read_only(Outputs& out);
     void end_read_only(Outputs& out);
     void forget_silent_readers(Outputs& out);
-    /// Its requests can be answered now.
-    [[nodiscard]] bool answers(const Client& client) const {
+    /// This server may tell it that its session is alive.
+    [[nodiscard]] bool vouches_for(const Client& client) const {
         return read_only_ || (member_.available() && lease_.covers(client.timeout));
     }
+    /// Its requests can be answered now.
+    [[nodiscard]] bool answers(const Client& client) const { return vouches_for(client) && core_.pipeline.is_whole(); }
     [[nodiscard]] std::vector<ConnectionId> connections_in_order() const;
 
     CoreContext core_;
@@ -188,13 +219,17 @@ private:
     Backlog backlog_;
     Replies replies_;
     Audit audit_;
-    znode::Watches watches_;
+    Clients clients_;
+    znode::Watches watch_table_;
+    Tenants tenants_;
+    ClientWatches watches_;
+    EventQueues events_;
+    Pacing pacing_;
     EventHistory event_history_;
     PathLoads path_loads_;
     session::IdSource session_ids_;
     LoginLimit login_limit_;
 
-    Clients clients_;
     Client* found_last_ = nullptr;                                    // requests and replies come in runs of one client
     boost::unordered_flat_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
 
@@ -204,6 +239,7 @@ private:
     /// Sessions opened while we were read-only, which no other server knows, and when they end if they stay silent.
     std::map<SessionId, Instant> readers_;
     std::set<ConnectionId> waiting_for_leader_;
+    bool turns_left_over_ = false;
 
     bool mixed_ = false;                                       // a ZooKeeper server is a member
     mutable std::optional<session::Credentials> credentials_;  // see credentials()
@@ -214,8 +250,6 @@ private:
     Millis renewal_time_{0};
     std::deque<ConnectionId> to_renew_;  // clients that shall reconnect to get another password
     std::size_t renewals_ = 0;           // how many they were at first
-
-    std::vector<ConnectionId> watching_;  // scratch of notify_watchers
 };
 
 }  // namespace zabd::core

@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
+#include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
@@ -11,7 +12,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -31,15 +34,23 @@ struct Waiting {
     Xid xid = 0;
     wire::OpCode op = wire::OpCode::kNotification;
     wire::ErrorCode error = wire::ErrorCode::kOk;
+    std::uint32_t bytes = 0;  // kWrite: of its frame. Else: of its answer, by estimate
     std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: see LostWrites
     Instant since{};
     std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
 };
 
-/// A frame that cannot be handled yet, because there is no leader or the session is not open.
+/// A frame that cannot be handled yet, for one of the reasons in pacing.hpp.
 struct Held {
     Instant since{};
     std::string frame;
+};
+
+/// Events that a client has still to be sent: one of the lists of a Fanout (event_queues.hpp).
+struct Fanout;
+struct EventShare {
+    std::shared_ptr<const Fanout> fanout;
+    std::uint32_t first_link = 0;
 };
 
 struct Client {
@@ -76,9 +87,23 @@ struct Client {
     bool dropped = false;         // a request was ignored, because the session's end had been proposed
     std::size_t barriers = 0;     // how many of `waiting` are barriers
     std::size_t frame_bytes = 0;  // of the frames in `waiting` and `held`
-    ConnectionStatus status;      // what the four-letter word cons prints; updated with each request
+    Ring<EventShare, 4> events;   // oldest first
+
+    // For Pacing.
+    std::size_t unsent_bytes = 0;     // given to the shell, and not reported as sent
+    bool awaits_sent = false;         // an AwaitSent is not answered yet
+    std::size_t promised_bytes = 0;   // of the answers to the reads in `waiting`
+    std::size_t write_bytes_max = 0;  // of the largest write since `waiting` was last empty
+    std::size_t held_bytes = 0;
+    bool in_turns = false;
+    std::uint64_t turn_finish = 0;  // see Turns
+
+    ConnectionStatus status;  // what the four-letter word cons prints; updated with each request
 
     [[nodiscard]] std::size_t queued() const { return waiting.size() + held.size(); }
+    [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {
+        return {limit, session, status.address, std::string(detail)};
+    }
 };
 
 using Clients = std::unordered_map<ConnectionId, Client>;

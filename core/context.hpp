@@ -5,6 +5,7 @@
 #include "core/options.hpp"
 #include "core/pipeline.hpp"
 #include "core/status.hpp"
+#include "core/work.hpp"
 
 #include <cstdint>
 
@@ -15,6 +16,7 @@ struct CoreContext {
     const Now& now;  // as the last TimeIs said
     Pipeline& pipeline;
     Status& status;  // its counters. Core::status() fills in the rest
+    Work& work;
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }
     [[nodiscard]] const zab::Participant& zab() const { return pipeline.zab(); }

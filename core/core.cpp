@@ -14,7 +14,11 @@ Core::Core(const Options& options, Recovered recovered)
 Core::~Core() = default;
 
 void Core::step(const Input& input, Outputs& out) {
-    std::visit([&](const auto& event) { impl_->on(event, out); }, input);
+    if (const auto* frame = std::get_if<ClientFrame>(&input)) {
+        if (impl_->clients_.on(*frame, out) == ClientSessions::Sequel::kNone) return;
+    } else {
+        std::visit([&](const auto& event) { impl_->on(event, out); }, input);
+    }
     impl_->settle(out);
 }
 
@@ -29,14 +33,14 @@ void Core::for_each_images(const ImagesVisitor& visit) const {
 Core::Impl::Impl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(
-          options, std::move(recovered), [this](const wire::TxnHeader& header, Outputs& out) { applied(header, out); },
+          options_, work_, std::move(recovered), [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { carry_out(std::move(output), out); }),
-      member_({options_, now_, pipeline_, status_},
+      member_({options_, now_, pipeline_, status_, work_},
               {.session_of = [this](ConnectionId connection) { return clients_.session_of(connection); },
                .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
                .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
                                        Outputs& out) { clients_.refused(session, xid, error, out); }}),
-      clients_({options_, now_, pipeline_, status_}, member_),
+      clients_({options_, now_, pipeline_, status_, work_}, member_),
       reaper_(options) {}
 
 // --- time ------------------------------------------------------------------------------------------------------------
@@ -50,12 +54,38 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
     if (!started_) start(out);
+    work_.grant(options_.work_per_step);
     pipeline_.step_zab(zab::Tick{}, out);
     member_.review_if_due(out);
     clients_.time_passed(out);
-    expire_sessions(out);
+    if (may_expire()) {
+        const bool put_off = member_.sessions().has_expired();  // these wait for GoOn, behind the clients
+        member_.sessions().advance(now_.monotonic);
+        if (!put_off) expire_sessions(out);
+    }
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
+    pipeline_.look_after_memory(out);
+}
+
+/// Each kind of work has a share of its own, so that none can starve another.
+void Core::Impl::on(const GoOn&, Outputs& out) {
+    const auto share = options_.work_per_step / 2 + 1;
+    work_.grant(pipeline_.is_whole() ? share : 2 * share);
+    pipeline_.go_on(out);
+    work_.grant(share / 2 + 1);
+    member_.handle_deferred(out);
+    work_.grant(share);
+    clients_.take_up_held(out);
+    clients_.take_turns(out);
+    work_.grant(share / 2 + 1);
+    expire_sessions(out);
+    clients_.remove_dropped_watches();
+}
+
+bool Core::Impl::has_work() const {
+    return pipeline_.is_behind() || member_.has_deferred() || clients_.has_work() ||
+           (member_.sessions().has_expired() && may_expire());
 }
 
 void Core::Impl::start(Outputs& out) {
@@ -70,13 +100,15 @@ void Core::Impl::start(Outputs& out) {
     pipeline_.put_checkpoint(out);
 }
 
+/// A leader that does not hear from its quorum may miss what sessions do elsewhere (hazard Z-64).
+bool Core::Impl::may_expire() const {
+    return member_.takes_writes() && member_.leads() && pipeline_.zab().hears_quorum();
+}
+
 void Core::Impl::expire_sessions(Outputs& out) {
-    // A leader that does not hear from its quorum may miss what sessions do elsewhere (hazard Z-64).
-    if (!member_.available() || !member_.leads() || !pipeline_.zab().hears_quorum()) return;
-    for (const auto session : member_.expired_sessions()) {
-        // The epoch's last number has been given. The next leader gives all sessions their full time again.
-        if (!member_.available()) return;
-        if (!pipeline_.accepts(session)) continue;  // it is being closed already
+    while (member_.sessions().has_expired() && may_expire() && work_.left()) {
+        const auto session = member_.sessions().next_expired().value_or(SessionId::kNone);
+        if (!pipeline_.accepts(session)) continue;  // it was heard again, or is being closed already
         ++status_.sessions_expired;
         out.items.emplace_back(Event{Event::Kind::kSessionExpired, session, pipeline_.zxid_applied(), {}});
         expired_here_.insert(session);
@@ -85,7 +117,7 @@ void Core::Impl::expire_sessions(Outputs& out) {
 }
 
 bool Core::Impl::may_reap() const {
-    return member_.available() && member_.leads() && pipeline_.has_room(LogUse::kWrite);
+    return member_.takes_writes() && member_.leads() && pipeline_.has_room(LogUse::kWrite);
 }
 
 void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
@@ -93,7 +125,7 @@ void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
 }
 
 void Core::Impl::reap(Outputs& out) {
-    while (may_reap()) {
+    while (may_reap() && work_.left()) {
         const auto path = reaper_.next(pipeline_.state().tree, now_);
         if (!path) return;
         const auto zxid = pipeline_.zab().next_zxid();
@@ -155,23 +187,30 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     clients_.leader_found(member_.begin_serving(), out);
 }
 
-void Core::Impl::applied(const wire::TxnHeader& header, Outputs& out) {
-    clients_.remember_events(header.zxid > pipeline_.zab().hard_state().fuzzy_until);
+void Core::Impl::applied(const Applied& applied, Outputs& out) {
+    const auto& header = applied.header;
+    clients_.remember_events(applied);
     if (!started_) return;
-    member_.applied(header, out);
-    clients_.applied(header, expired_here_.erase(header.session) != 0, out);
-    if (header.type == wire::OpCode::kCloseSession) clients_.disconnect(header.session, out);
+    if (applied.whole) member_.applied(header, out);
+    clients_.applied(applied, expired_here_.contains(header.session), out);
+    if (!applied.whole) return;
+    if (header.type == wire::OpCode::kCloseSession) {
+        expired_here_.erase(header.session);
+        clients_.disconnect(header.session, out);
+    }
     if (pipeline_.alone()) clients_.release_syncs(out);  // a write behind a sync may be the next to be applied
 }
 
 void Core::Impl::settle(Outputs& out) {
     member_.note_election();
     clients_.follow_key(out);
-    member_.handle_deferred(out);
-    clients_.use_answers(out);
-    clients_.release_syncs(out);
-    member_.answer_learners(out);
-    clients_.take_up_held(out);
+    do {
+        member_.handle_deferred(out);
+        clients_.use_answers(out);
+        clients_.release_syncs(out);
+        member_.answer_learners(out);
+        clients_.take_up_held(out);
+    } while (clients_.take_new_turns(out));
     member_.note_requests_handled();
 }
 

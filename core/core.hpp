@@ -5,6 +5,8 @@
 // Outputs   outputs.hpp: frames to clients and servers, orders for the log, the hard state and the checkpoint, events.
 // Queries   status() for the figures; inspect() to look at nodes, sessions, watches and connections.
 // Effects   none: no clock, random source, thread, file or socket. The same inputs give the same outputs.
+// Steps     are short (work.hpp). What takes longer is put off: while has_work(), give GoOn whenever nothing else
+//           waits.
 // Order     the caller keeps outputs first in, first out for each connection and towards the log and the checkpoint.
 // Errors    none returned. Bad frames end in an error reply or CloseClient; a broken invariant stops the process.
 // Bounds    Options::outstanding_max requests in flight, above which PauseClient asks for back-pressure. At twice as
@@ -37,6 +39,13 @@ struct Recovered {
     std::vector<Zxid> epoch_ends{};  // between log_begin and zxid: the last zxid of each epoch that is over
 };
 
+/// What a server that stops reading from its clients would still have to wait for.
+enum class Unfinished : std::uint8_t {
+    kNothing,
+    kSlowClients,  // requests or events wait only for their own clients: these do not read, or have a limited rate
+    kRequests,
+};
+
 class Core {
 public:
     Core(const Options& options, Recovered recovered);
@@ -46,10 +55,17 @@ public:
     /// Optional, and only saves time: these frames, with their length prefixes, will be the next inputs.
     void expect(std::string_view frames) const;
 
+    [[nodiscard]] bool has_work() const;
+    /// False: a transaction is half applied, and GoOn will finish it. Until then the figures are those from before it,
+    /// and nobody may look at nodes.
+    [[nodiscard]] bool is_whole() const;
+    [[nodiscard]] Unfinished unfinished() const;
+
     /// All figures, in O(1).
     [[nodiscard]] Status status() const;
     // Some of them, for callers that need them at every turn.
     [[nodiscard]] std::size_t outstanding() const;
+    [[nodiscard]] std::size_t write_bytes() const;  // of writes that are under way
     [[nodiscard]] Zxid zxid_applied() const;
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;

@@ -26,9 +26,10 @@ struct Core::Impl {
     Impl(const Options& options, Recovered recovered);
 
     void on(const TimeIs& time, Outputs& out);
+    void on(const GoOn&, Outputs& out);
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogRoom& room, Outputs& out) { pipeline_.on(room, out); }
-    void on(const FlushImages&, Outputs& out) { pipeline_.put_checkpoint(out); }
+    void on(const FlushImages&, Outputs& out) { pipeline_.make_whole(out), pipeline_.put_checkpoint(out); }
     void on(const LogDurable& durable, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const RenewKey& renew, Outputs& out);
@@ -45,12 +46,14 @@ struct Core::Impl {
     }
     /// What the last input has made possible, whatever it was.
     void settle(Outputs& out);
+    [[nodiscard]] bool has_work() const;
 
     void carry_out(zab::Output&& output, Outputs& out);
     void change_role(const zab::RoleChanged& changed, Outputs& out);
-    void applied(const wire::TxnHeader& header, Outputs& out);
+    void applied(const Applied& applied, Outputs& out);
 
     void start(Outputs& out);
+    [[nodiscard]] bool may_expire() const;
     void expire_sessions(Outputs& out);
     void reap(Outputs& out);
     [[nodiscard]] bool may_reap() const;
@@ -59,6 +62,7 @@ struct Core::Impl {
     Options options_;
     Now now_;
     Status status_;  // its counters
+    Work work_;
     Pipeline pipeline_;
     Member member_;
     ClientSessions clients_;

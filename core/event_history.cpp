@@ -24,7 +24,7 @@ void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, c
     auto& block = blocks_.back();
     const auto bytes_before = block.bytes;
     for (const auto& trigger : triggers) {
-        // Only the end of a session with some 10 million ephemerals is that long, and no history keeps it.
+        // No history keeps a transaction that is so long.
         if (block.paths.size() + trigger.path.size() > kPathsBytesMax) return skip_to(zxid);
         auto& event = block.events.emplace_back();
         event.zxid = zxid;

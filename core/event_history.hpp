@@ -7,7 +7,7 @@
 // Bound     bytes_max. The oldest transactions are dropped first, many at once.
 // Memory    16 bytes and the path for each event: 65 bytes for a node that is created at a path of 25 characters (its
 //           parent has an event too), 41 bytes for a change of its data.
-// Time      about 0.1 us to add a new node, and 25 ns to look at an event: 6 ms for all that fit into 8 MiB.
+// Time      about 0.1 us to add a new node, and 5 ns to pass over an event: 1 ms for all that fit into 8 MiB.
 #pragma once
 
 #include "base/ids.hpp"
@@ -33,7 +33,7 @@ public:
     EventHistory(std::size_t bytes_max, Zxid zxid)
         : bytes_max_(bytes_max), complete_after_(zxid), last_changes_(zxid) {}
 
-    /// The transaction at `zxid` was applied and has these triggers.
+    /// The transaction at `zxid`, or a slice of it, was applied and has these triggers.
     void add(Zxid zxid, const std::vector<znode::Trigger>& triggers, const znode::AclTable& acls);
     /// Transactions up to `zxid` were applied without their exact events.
     void skip_to(Zxid zxid);
@@ -51,14 +51,22 @@ public:
         std::string_view path;
         const wire::AclList* acl = nullptr;  // decides who may see the event; nullptr: everyone may
     };
-    /// Calls visit(const Past&) for all events after `seen`, in their order.
+    /// Calls visit(const Past&) for the events after `seen` whose paths begin with `prefix`, in their order. Returns
+    /// how many events it has looked at.
     template <class Visit>
-    void for_each_after(Zxid seen, Visit&& visit) const {
+    std::size_t for_each_after(Zxid seen, std::string_view prefix, Visit&& visit) const {
+        std::size_t looked_at = 0;
         for (const auto& block : blocks_) {
             if (block.last <= seen) continue;
-            for (std::size_t i = 0; i < block.events.size(); ++i)
-                if (block.events[i].zxid > seen) visit(block.at(i));
+            looked_at += block.events.size();
+            for (std::size_t i = 0; i < block.events.size(); ++i) {
+                const auto& event = block.events[i];
+                if (event.zxid <= seen || !std::string_view(block.paths).substr(event.path_begin()).starts_with(prefix))
+                    continue;
+                if (const auto past = block.at(i); past.path.size() >= prefix.size()) visit(past);
+            }
         }
+        return looked_at;
     }
 
 private:
@@ -74,7 +82,7 @@ private:
     };
     static_assert(sizeof(Event) == 16);
 
-    /// Events of successive transactions. Those of one transaction are always in the same block.
+    /// Events of successive transactions.
     struct Block {
         Zxid last;
         std::vector<Event> events;

@@ -37,6 +37,7 @@ void Member::forward(const Asker& asker, OpCode op, std::string_view body, Outpu
                               wire::encoded_request({asker.session, asker.xid, op, body})};
     if (op != OpCode::kCreateSession) packet.identities.emplace(asker.identities.begin(), asker.identities.end());
     ZABD_ASSERT(serving_ && leader_link_ != LinkId::kNone);
+    core_.work.add(Work::kRequest + Work::of_bytes(body.size()));
     forwarded_.push_back({asker.session, asker.xid});
     peers_.send(leader_link_, packet, out);
 }
@@ -85,6 +86,7 @@ void Member::handle_refusal(std::string_view txn, Outputs& out) {
     wire::decode(in, header);
     wire::decode(in, refusal);
     ZABD_ASSERT(!in.failed());
+    core_.pipeline.make_whole(out);  // reads that have waited for this write are answered at once
     for (std::size_t i = 0; i < forwarded_.size(); ++i) {
         if (forwarded_[i] != std::pair(header.session, header.xid)) continue;
         forwarded_[i].first = SessionId::kNone;
@@ -111,12 +113,12 @@ void Member::handle_answer(const zab::PacketForCore& from, Outputs& out) {
 void Member::carry_out(zab::PacketForCore& from, Outputs& out) {
     if (from.link == leader_link_) return handle_answer(from, out);
     if (from.packet.type == PacketType::kPing) return handle_touches(from);
-    if (deferred_.empty() && available()) return handle_question(from, out);
+    if (deferred_.empty() && takes_writes() && core_.work.left()) return handle_question(from, out);
     deferred_.push_back(std::move(from));
 }
 
 void Member::handle_deferred(Outputs& out) {
-    while (!deferred_.empty() && available()) {
+    while (has_deferred() && core_.work.left()) {
         const auto from = std::move(deferred_.front());
         deferred_.pop_front();
         handle_question(from, out);
@@ -194,7 +196,10 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
         }
         return propose(asker, request->op, request->body, out);
     }
-    if (error == ErrorCode::kSystemError) ++core_.status.writes_refused;
+    if (error == ErrorCode::kSystemError) {
+        ++core_.status.writes_refused;
+        out.items.emplace_back(LimitHit{Limit::kDisk, asker.session, asker.address()});
+    }
     // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
     if (!core_.pipeline.has_room(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);

@@ -19,6 +19,9 @@ struct TimeIs {
     Now now;
 };
 
+/// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
+struct GoOn {};
+
 // --- clients ---------------------------------------------------------------------------------------------------------
 
 struct ClientOpened {
@@ -41,6 +44,20 @@ struct SaslTokenChecked {
     enum class Login : std::uint8_t { kGoesOn, kDone, kFailed } login = Login::kFailed;
     std::string_view token{};  // for the client
     std::string_view id{};     // kDone: who it is
+};
+/// Answers AwaitSent: the client's socket has taken so many bytes since the last such input.
+struct SentToClient {
+    ConnectionId connection;
+    std::size_t bytes = 0;
+};
+/// Much output waits for all clients together, or no longer. Meanwhile each gets less room, and large answers wait.
+struct SendBuffersFull {
+    bool full = false;
+};
+/// Another process is about to get the clients, or no longer. Only those can be handed over for whom nothing waits in
+/// the core. So meanwhile no rate holds a client back, and each may have much more unsent output.
+struct HandingOver {
+    bool now = true;
 };
 struct ClientClosed {
     ConnectionId connection;
@@ -125,7 +142,7 @@ struct ResetStatistics {
 using zab::RenewKey;
 using zab::StepDown;
 
-using Input = std::variant<TimeIs,                                                                        //
+using Input = std::variant<TimeIs, GoOn, SentToClient, SendBuffersFull, HandingOver,                      //
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
                            Inherited, SaslTokenChecked,                                                   //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //

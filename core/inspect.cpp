@@ -1,19 +1,18 @@
 #include "core/inspect.hpp"
 
+#include "base/assert.hpp"
 #include "core/core_impl.hpp"
 #include "core/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace zabd::core {
 namespace {
 
-constexpr std::size_t kEphemeralsCountedMax = 10'000;  // in one slice
-
 WalkContext walk_context(const Pipeline& pipeline, const Options& options, znode::Identities who) {
+    ZABD_ASSERT(pipeline.is_whole());
     return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements()};
 }
 
@@ -62,7 +61,7 @@ WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const 
 std::vector<PathLoad> Inspector::top_paths() const { return core_.impl_->clients_.top_paths(); }
 
 std::vector<DigestSample> Inspector::digests() const {
-    const auto& digests = core_.impl_->pipeline_.digests();
+    const auto& digests = core_.impl_->pipeline_.digests().samples();
     return {digests.begin(), digests.end()};
 }
 
@@ -72,12 +71,9 @@ SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
     const auto& core = *core_.impl_;
     const auto& all = core.pipeline_.sessions().all();
     SessionsAnswer answer{.total = all.size()};
-    std::size_t ephemerals = 0;
     auto session = all.lower_bound(from);
-    for (; session != all.end() && answer.sessions.size() < max && ephemerals < kEphemeralsCountedMax; ++session) {
+    for (; session != all.end() && answer.sessions.size() < max; ++session)
         answer.sessions.push_back(view_of(core.pipeline_, core.clients_, session->first, session->second));
-        ephemerals += answer.sessions.back().ephemerals;
-    }
     if (session != all.end()) answer.next = session->first;
     return answer;
 }
@@ -99,16 +95,26 @@ wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->
 SessionsStatus Inspector::sessions() const {
     const auto& core = *core_.impl_;
     SessionsStatus status;
-    for (const auto& [deadline, sessions] : core.member_.expiry().buckets()) {
+    for (const auto& [deadline, sessions] : core.member_.sessions().expiry().buckets()) {
         const auto wall_ms = static_cast<std::int64_t>(core.now_.wall) + (deadline - core.now_.monotonic).count();
         status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
     }
-    for (const auto& [session, timeout] : core.pipeline_.sessions().all()) {
-        auto paths = core.pipeline_.state().tree.ephemerals_of(session);
-        if (!paths.empty()) status.ephemerals.emplace(session, std::move(paths));
-    }
+    status.with_ephemerals = core.pipeline_.state().tree.ephemerals().usages().sessions();
     return status;
 }
+
+std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
+                                                                 SessionPaths& list) const {
+    ZABD_ASSERT(core_.is_whole());
+    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto& slots = tree.ephemerals().slots();
+    auto entry = slots.lower_bound(from);
+    for (; entry != slots.end() && max != 0; ++entry, --max)
+        list.emplace_back(entry->first.first, tree.path_of(tree.at(entry->second)));
+    return entry == slots.end() ? std::nullopt : std::optional(entry->first);
+}
+
+znode::LimitRules Inspector::limit_rules() const { return core_.impl_->clients_.limit_rules(); }
 
 // --- connections -----------------------------------------------------------------------------------------------------
 
@@ -165,17 +171,17 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
     return answer;
 }
 
-WatchesStatus Inspector::watches() const {
+std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std::size_t max,
+                                                           SessionPaths& list) const {
     const auto& clients = core_.impl_->clients_;
-    WatchesStatus status;
-    std::set<ConnectionId> watching;
-    clients.watches().for_each_data_watch([&](std::string_view path, ConnectionId connection) {
-        watching.insert(connection);
-        const auto session = clients.session_of(connection);
-        status.by_path[std::string(path)].push_back(session);
-    });
-    status.connections = watching.size();
-    return status;
+    const auto next =
+        clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
+            if (const auto session = clients.session_of(watcher); session != SessionId::kNone)
+                list.emplace_back(session, path);
+        });
+    return next == 0 ? std::nullopt : std::optional(next);
 }
+
+znode::Watches::DataCounts Inspector::watch_counts() const { return core_.impl_->clients_.watches().data_counts(); }
 
 }  // namespace zabd::core

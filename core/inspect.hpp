@@ -1,7 +1,8 @@
 // Read access to what the core holds: nodes, sessions, watches and connections. In slices, so that a large query does
 // not make clients wait.
 //
-// Effects   none. Const functions, called between two steps of the core.
+// Effects   none. Const functions, called between two steps of the core. Those that look at nodes need
+//           Core::is_whole().
 // Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
 //           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
 //           other watches of the same connection are removed meanwhile).
@@ -19,6 +20,8 @@
 #include "wire/error_codes.hpp"
 #include "wire/stat.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/ephemerals.hpp"
+#include "znode/limit_rules.hpp"
 #include "znode/owner.hpp"
 #include "znode/watches.hpp"
 
@@ -26,6 +29,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace zabd::core {
@@ -95,6 +99,9 @@ struct WatchesAnswer {
     std::size_t total = 0;
 };
 
+/// Pairs of a session and a path, for the four-letter words that list them.
+using SessionPaths = std::vector<std::pair<SessionId, std::string>>;
+
 /// A learner of this leader.
 struct LearnerView {
     ServerId server{};
@@ -135,10 +142,19 @@ public:
     /// Secret: a client that knows the password can take over the session.
     [[nodiscard]] wire::Password password_of(SessionId id) const;
 
-    // For the four-letter words, which list everything at once.
+    /// Those in force, from the options and from the tree.
+    [[nodiscard]] znode::LimitRules limit_rules() const;
+
+    // For the four-letter words. The first two append about `max` entries, and return where the next slice begins.
+    /// In order of sessions, and then of creation.
+    std::optional<znode::Ephemerals::Key> list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
+                                                          SessionPaths& list) const;
+    /// Those of the data table. All watchers of a path are in one slice, one after the other. The first slice begins at
+    /// 0.
+    std::optional<std::size_t> list_watches_by_path(std::size_t from, std::size_t max, SessionPaths& list) const;
+    [[nodiscard]] znode::Watches::DataCounts watch_counts() const;
     [[nodiscard]] std::vector<ConnectionStatus> connections() const;
     [[nodiscard]] SessionsStatus sessions() const;
-    [[nodiscard]] WatchesStatus watches() const;
     [[nodiscard]] std::vector<DigestSample> digests() const;
 
 private:

@@ -21,15 +21,13 @@ void prefetch_for_requests(std::string_view frames, const znode::Tree& tree, con
     nodes.run();
 }
 
-void prefetch_for_deliveries(std::span<const zab::Output> outputs, const znode::Tree& tree) {
-    outputs = outputs.first(std::min(outputs.size(), znode::Prefetch::kPathsMax));
-    for (const auto& output : outputs)
-        if (const auto* committed = std::get_if<zab::Deliver>(&output)) committed->txn.prefetch();
+void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree& tree) {
+    const auto& queue = transactions.queue();
+    const auto count = std::min(queue.size(), znode::Prefetch::kPathsMax);
+    for (std::size_t i = 0; i < count; ++i) queue[i].txn.prefetch();
     znode::Prefetch nodes(tree);
-    for (const auto& output : outputs) {
-        const auto* committed = std::get_if<zab::Deliver>(&output);
-        if (!committed) continue;
-        wire::Decoder in(committed->txn.view());
+    for (std::size_t i = 0; i < count; ++i) {
+        wire::Decoder in(queue[i].txn.view());
         wire::TxnHeader header;
         wire::decode(in, header);
         if (const auto path = in.get_counted(); path && path->starts_with('/')) nodes.add(*path);

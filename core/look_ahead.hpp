@@ -3,10 +3,9 @@
 // Effects   none but on time. So nothing is checked: a body that begins with a string is taken to begin with a path.
 #pragma once
 
-#include "zab/events.hpp"
+#include "core/unapplied.hpp"
 #include "znode/prefetch.hpp"
 
-#include <span>
 #include <string_view>
 
 namespace zabd::core {
@@ -14,7 +13,7 @@ namespace zabd::core {
 /// `frames` have their length prefixes, and may be any bytes.
 void prefetch_for_requests(std::string_view frames, const znode::Tree& tree, const znode::Overlay& overlay);
 
-/// For the transactions that the first Prefetch::kPathsMax of `outputs` deliver.
-void prefetch_for_deliveries(std::span<const zab::Output> outputs, const znode::Tree& tree);
+/// For the first Prefetch::kPathsMax of them.
+void prefetch_for_transactions(const Unapplied& transactions, const znode::Tree& tree);
 
 }  // namespace zabd::core

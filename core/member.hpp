@@ -92,14 +92,18 @@ public:
     [[nodiscard]] Instant unserved_since() const { return unserved_since_; }
     /// Valid while we serve.
     [[nodiscard]] bool leads() const { return role_ == zab::Role::kLeading; }
-    /// Writes can be proposed or forwarded now, and reads answered.
+    /// Reads can be answered now, as far as the role goes.
     [[nodiscard]] bool available() const;
+    /// Writes can be proposed or forwarded now.
+    [[nodiscard]] bool takes_writes() const { return available() && (!leads() || core_.pipeline.may_prepare()); }
 
     // --- for clients ---
     /// Proposes a write if we lead, else forwards it to the leader.
     void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
     /// Writes submitted here and not applied yet, whether or not their clients are still connected.
-    [[nodiscard]] std::size_t in_flight() const { return std::max(core_.pipeline.in_flight(), forwarded_.size()); }
+    [[nodiscard]] std::size_t in_flight() const {
+        return std::max(core_.pipeline.in_flight().size(), forwarded_.size());
+    }
     /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader, until both disks are
     /// full: each refusal of a forwarded write uses up some of their reserves.
     [[nodiscard]] bool has_room_for(wire::OpCode op, std::size_t bytes) const;
@@ -129,16 +133,17 @@ public:
     void state_replaced() { attachments_.clear(); }
     void note_election();
     void review_if_due(Outputs& out);
-    /// Handles requests of learners that came while nothing could be proposed.
+    /// Handles requests of learners that came while nothing could be proposed, or while the step had no work left.
     void handle_deferred(Outputs& out);
+    [[nodiscard]] bool has_deferred() const { return !deferred_.empty() && takes_writes(); }
     void answer_learners(Outputs& out);
     /// Call when all requests are handled that waited while nothing could be proposed.
     void note_requests_handled() { changing_members_ = changing_members_ && core_.zab().members().proposed(); }
-    /// Leader: sessions whose clients have been silent for too long.
-    [[nodiscard]] std::vector<SessionId> expired_sessions() { return sessions_.expired(core_.now.monotonic); }
+    /// Leader: for the expiry of sessions.
+    [[nodiscard]] SharedSessions& sessions() { return sessions_; }
+    [[nodiscard]] const SharedSessions& sessions() const { return sessions_; }
 
     // --- for who looks in ---
-    [[nodiscard]] const session::Expiry& expiry() const { return sessions_.expiry(); }
     [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + learners_.syncs_queued(); }
     [[nodiscard]] std::vector<LearnerView> learners() const;
 

@@ -5,6 +5,7 @@
 #include "base/time.hpp"
 #include "session/credentials.hpp"
 #include "zab/participant.hpp"
+#include "znode/limit_rules.hpp"
 #include "znode/prepare.hpp"
 
 #include <algorithm>
@@ -51,6 +52,17 @@ struct Options {
     Millis image_interval{0};
     znode::PrepareOptions prepare;
     Counter counter_max = zab::kCounterMax;
+
+    // What keeps one client from hurting the others.
+    std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
+    std::size_t send_room_bytes = 1 << 20;       // per client: at so much unsent output, its requests and events wait
+    std::size_t large_answer_bytes = 256 << 10;  // see pacing.hpp
+    std::size_t event_bytes_max = 256 << 20;     // of events that wait for all clients together
+    std::uint64_t in_flight_bytes_max = 256 << 20;  // of proposals, above which the server stops reading from clients
+    std::uint64_t state_bytes_max = 0;              // that this server has memory for; 0: any. See state_room.hpp
+    std::uint64_t watch_bytes_reserved = 0;         // watches may take these, and what the state leaves of its share
+    std::uint64_t compaction_bytes_min = 16 << 20;  // see znode::Compaction
+    znode::LimitRules limit_rules;                  // a rule of the same name in znode::kLimitsPath replaces one here
 
     // The ensemble. Without other members this server is standalone, and leads.
     zab::Membership membership{{ServerId{1}}};

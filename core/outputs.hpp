@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/limit.hpp"
 #include "base/state_images.hpp"
 #include "base/time.hpp"
 #include "wire/acl.hpp"
@@ -32,6 +33,10 @@ struct CloseClient {
 struct PauseClient {
     ConnectionId connection;
     bool paused = true;
+};
+/// Answered by SentToClient, as soon as the socket has taken bytes that were not reported yet.
+struct AwaitSent {
+    ConnectionId connection;
 };
 /// The next token of the connection's SASL login. Answered by SaslTokenChecked, at any later time.
 struct CheckSaslToken {
@@ -116,10 +121,18 @@ struct Event {
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
         kReconfigRefused,  // `detail` says why
+        kCompacted,        // the tree has freed memory, which can go back to the system
     } kind;
     SessionId session = SessionId::kNone;
     Zxid zxid;
     std::string detail;
+};
+/// A client has run into a limit. May come for each of its requests.
+struct LimitHit {
+    Limit limit{};
+    SessionId session = SessionId::kNone;
+    std::string address;   // of the client, without the port
+    std::string detail{};  // text from outside: the name of a tenant's rule, or else the request's path, if any
 };
 /// A change that a client asked for, and its result: for the audit log, if Options::audit is set.
 struct Audited {
@@ -134,11 +147,11 @@ struct Audited {
     Zxid zxid{};           // of its transaction. 0: there was none
 };
 
-using Output = std::variant<SendToClient, CloseClient, PauseClient, CheckSaslToken,                //
+using Output = std::variant<SendToClient, CloseClient, PauseClient, AwaitSent, CheckSaslToken,     //
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
                             SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            DistrustData, Event, Audited>;
+                            DistrustData, Event, LimitHit, Audited>;
 
 struct Outputs {
     std::vector<Output> items;

@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "core/look_ahead.hpp"
-#include "wire/zookeeper_txn.hpp"
+#include "wire/txn_dialect.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
@@ -13,9 +13,8 @@
 namespace zabd::core {
 namespace {
 
-constexpr std::size_t kDigestSamplesMax = 1024;
-constexpr Counter kDigestSampleInterval = 128;
 constexpr std::uint64_t kLogBytesPerImages = 16 << 20;
+constexpr std::uint64_t kSessionBytes = 256;  // in memory, in all tables together
 
 zab::Options zab_options(const Options& options, const session::Table& sessions) {
     return {.self = options.server,
@@ -40,8 +39,10 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
 
 }  // namespace
 
-Pipeline::Pipeline(const Options& options, Recovered recovered, OnApplied on_applied, OnOutput on_output)
-    : state_(std::move(recovered.state)),
+Pipeline::Pipeline(const Options& options, Work& work, Recovered recovered, OnApplied on_applied, OnOutput on_output)
+    : options_(options),
+      work_(work),
+      state_(std::move(recovered.state)),
       sessions_(std::move(recovered.sessions)),
       zab_(zab_options(options, sessions_), {.applied = recovered.zxid,
                                              .log_begin = recovered.log_begin,
@@ -53,21 +54,28 @@ Pipeline::Pipeline(const Options& options, Recovered recovered, OnApplied on_app
       on_output_(std::move(on_output)),
       zxid_applied_(recovered.zxid),
       log_space_(options.log_reserve_bytes),
-      log_overhead_bytes_max_(options.log_overhead_bytes_max),
-      image_interval_(options.image_interval) {
+      state_room_(options.server, options.state_bytes_max),
+      compaction_(options.compaction_bytes_min) {
     if (recovered.fresh) images_ = state_.images();
     if (zab_.hard_state().mixed_since(zxid_applied_)) accept_zookeeper_passwords();
 }
 
-bool Pipeline::accepts(SessionId session) const { return knows(session) && !closing_.contains(session); }
+bool Pipeline::accepts(SessionId session) const { return knows(session) && !in_flight_.closing.contains(session); }
 
-bool Pipeline::knows(SessionId session) const { return sessions_.is_open(session) || opening_.contains(session); }
+bool Pipeline::knows(SessionId session) const {
+    return sessions_.is_open(session) || in_flight_.opening.contains(session);
+}
 
 // --- proposals -------------------------------------------------------------------------------------------------------
 
 void Pipeline::submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
-    preparer_.prepare(op, body, begin_txn(asker), txn_);
-    propose(out);
+    auto context = begin_txn(asker);
+    context.room_bytes = state_room_.left(state_bytes() + in_flight_.growth_bytes());
+    auto prepared = preparer_.prepare(op, body, context, txn_);
+    if (op == wire::OpCode::kMulti) work_.add(body.size());  // an operation takes about as many units as it has bytes
+    if (prepared.limit)
+        out.items.emplace_back(LimitHit{*prepared.limit, asker.session, asker.address(), std::move(prepared.path)});
+    propose(out, {.growth_bytes = prepared.growth_bytes});
 }
 
 void Pipeline::submit_reconfig(const Asker& asker, std::string_view members, Outputs& out) {
@@ -81,39 +89,53 @@ void Pipeline::submit_error(const Asker& asker, wire::ErrorCode error, Outputs& 
 }
 
 void Pipeline::submit_create_session(const Asker& asker, Millis timeout, Outputs& out) {
-    opening_.insert(asker.session);
+    in_flight_.opening.insert(asker.session);
     preparer_.prepare_create_session(static_cast<std::int32_t>(timeout.count()), begin_txn(asker), txn_);
     propose(out);
 }
 
+/// A list of many ephemerals would take long to make, to send and to log. Without it each server finds them itself, and
+/// the overlay does not know that they go. So the next proposal waits for this one, as its result would have to anyway.
 void Pipeline::submit_close_session(const Asker& asker, Outputs& out) {
-    closing_.insert(asker.session);
-    preparer_.prepare_close_session(begin_txn(asker), txn_);
+    in_flight_.closing.insert(asker.session);
+    const auto context = begin_txn(asker);
+    if (!lists_ephemerals(asker.session)) {
+        znode::Preparer::prepare_unlisted_close(context, txn_);
+        return propose(out, {.unlisted = true});
+    }
+    work_.add(2 * Work::kNodeChanged * static_cast<std::uint64_t>(overlay().ephemeral_usage_of(asker.session).count));
+    preparer_.prepare_close_session(context, txn_);
     propose(out);
 }
 
+/// ZooKeeper servers get the list whenever they can take it: they need it to replay their fuzzy snapshots exactly.
+bool Pipeline::lists_ephemerals(SessionId session) const {
+    const auto usage = overlay().ephemeral_usage_of(session);
+    if (std::cmp_less_equal(usage.count, nodes_per_slice())) return true;
+    return zab_.hard_state().mixed() && std::cmp_less(usage.path_bytes + 4 * usage.count, wire::kZookeeperTxnBytesMax);
+}
+
 znode::WriteContext Pipeline::begin_txn(const Asker& asker) {
+    ZABD_ASSERT(may_prepare());
     txn_.clear();
     return {asker.session, asker.xid, zab_.next_zxid(), asker.time, asker.identities};
 }
 
-void Pipeline::propose(Outputs& out) {
+void Pipeline::propose(Outputs& out, Proposals::Proposal proposal) {
     const auto zxid = zab_.next_zxid();
     if (alone_ && zxid.epoch() != zab_.zxid_proposed().epoch())
         out.items.emplace_back(Event{Event::Kind::kEpochAdvanced, SessionId::kNone, zxid, {}});
-    ZABD_ASSERT(in_flight_.empty() || in_flight_.back().zxid < zxid);
-    in_flight_.push_back({zxid, txn_.size() + log_overhead_bytes_max_});
-    in_flight_bytes_ += in_flight_.back().log_bytes;
+    proposal.zxid = zxid;
+    proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
+    in_flight_.add(proposal);
     ++proposals_;
+    work_.add(Work::kTransaction + Work::of_bytes(txn_.size()));
     step_zab(zab::Submit{zxid, txn_}, out);
 }
 
 void Pipeline::discard_proposals() {
     preparer_.discard();
-    opening_.clear();
-    closing_.clear();
-    in_flight_.clear();
-    in_flight_bytes_ = 0;
+    in_flight_ = {};
 }
 
 void Pipeline::on(const LogRoom& room, Outputs& out) {
@@ -123,7 +145,7 @@ void Pipeline::on(const LogRoom& room, Outputs& out) {
 }
 
 bool Pipeline::has_room(LogUse use, std::uint64_t txn_bytes) const {
-    return log_space_.fits(in_flight_bytes_ + txn_bytes + log_overhead_bytes_max_, use);
+    return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);
 }
 
 // --- from the log to the tree ----------------------------------------------------------------------------------------
@@ -135,14 +157,36 @@ void Pipeline::on(const LogRecovered& recovered, Outputs& out) {
 
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
     zab_.step(now_, input, zab_outputs_);
-    if (std::exchange(carrying_out_, true)) return;
-    for (std::size_t i = 0, prefetched = 0; i < zab_outputs_.size(); ++i) {
-        if (i >= prefetched && std::holds_alternative<zab::Deliver>(zab_outputs_[i])) {
-            prefetch_for_deliveries(std::span(zab_outputs_).subspan(i), state_.tree);
-            prefetched = i + znode::Prefetch::kPathsMax;
+    if (!carrying_out_ && !zab_outputs_.empty()) carry_out_all(!is_behind(), out);
+}
+
+void Pipeline::go_on(Outputs& out) {
+    if (pace_ == Pace::kOnePerStep && is_whole()) work_.grant(1);
+    carry_out_all(true, out);
+}
+
+/// Transactions that wait are not applied in just any call: the caller may be in the middle of a client's request.
+void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
+    ZABD_ASSERT(!carrying_out_);
+    carrying_out_ = true;
+    for (std::size_t next = 0;;) {
+        for (; next < zab_outputs_.size(); ++next) {
+            auto* committed = std::get_if<zab::Deliver>(&zab_outputs_[next]);
+            if (!committed) break;
+            ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
+            const auto fit = committed->zxid <= zab_.hard_state().fuzzy_until ? znode::Fit::kFuzzy : znode::Fit::kExact;
+            unapplied_.push({committed->zxid, std::move(committed->txn), fit});
         }
-        auto output = std::move(zab_outputs_[i]);
-        carry_out(std::move(output), out);
+        if (may_apply) apply_while_work_is_left(out);
+        if (next < zab_outputs_.size()) {
+            if (std::holds_alternative<zab::Deliver>(zab_outputs_[next])) continue;
+            auto output = std::move(zab_outputs_[next++]);
+            carry_out(std::move(output), out);
+        } else if (std::exchange(deliveries_held_, is_behind()) != is_behind()) {
+            zab_.step(now_, zab::HoldDeliveries{deliveries_held_}, zab_outputs_);
+        } else {
+            break;
+        }
     }
     zab_outputs_.clear();
     carrying_out_ = false;
@@ -153,8 +197,10 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
         times_.push_back({append_to_log->zxid, now_, now_});
         if (zab_.serving() && zab_.role() == zab::Role::kFollowing) ++proposals_received_;
         out.items.emplace_back(std::move(*append_to_log));
-    } else if (const auto* committed = std::get_if<zab::Deliver>(&output)) {
-        deliver(*committed, out);
+    } else if (auto* role = std::get_if<zab::RoleChanged>(&output)) {
+        unapplied_.drop_role();
+        if (role->serving && is_behind()) return unapplied_.defer(std::move(*role));
+        on_output_(std::move(output), out);
     } else if (const auto* truncate = std::get_if<TruncateLog>(&output)) {
         while (!times_.empty() && times_.back().zxid > truncate->up_to) times_.pop_back();
         durable_times_ = std::min(durable_times_, times_.size());
@@ -169,32 +215,77 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
     }
 }
 
-void Pipeline::deliver(const zab::Deliver& committed, Outputs& out) {
-    ZABD_ASSERT(committed.zxid > zxid_applied_ && committed.zxid <= zab_.zxid_committed());
+void Pipeline::apply_while_work_is_left(Outputs& out) {
+    for (std::size_t count = 0; is_behind() && work_.left() && (pace_ != Pace::kNone || !is_whole()); ++count) {
+        if (count % znode::Prefetch::kPathsMax == 0) prefetch_for_transactions(unapplied_, state_.tree);
+        apply_next(out);
+    }
+}
+
+void Pipeline::make_whole(Outputs& out) {
+    if (is_whole()) return;
+    const bool nested = std::exchange(carrying_out_, true);
+    while (!is_whole()) apply_next(out);
+    carrying_out_ = nested;
+    if (!nested) carry_out_all(false, out);
+}
+
+std::size_t Pipeline::nodes_per_slice() const {
+    return std::max<std::size_t>(options_.work_per_step / Work::kNodeChanged / 5, 1);
+}
+
+void Pipeline::apply_next(Outputs& out) {
+    if (ending_) return apply_slice(out);
+    const auto& committed = unapplied_.queue().front();
     wire::Decoder in(committed.txn.view());
     wire::TxnHeader header;
     wire::decode(in, header);
     ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
-    const bool fuzzy = committed.zxid <= zab_.hard_state().fuzzy_until;
-    if (!znode::apply(header, in.rest(), state_, changes_, fuzzy ? znode::Fit::kFuzzy : znode::Fit::kExact))
+    ZABD_ASSERT(header.zxid > zxid_applied_);
+    if (header.type == wire::OpCode::kCloseSession && committed.fit == znode::Fit::kExact) {
+        if (const auto nodes = state_.tree.ephemeral_count_of(header.session); nodes > nodes_per_slice()) {
+            ending_.emplace(znode::SessionEnd(header, in.rest(), state_), figures());
+            images_.nodes.reserve(images_.nodes.size() + changed_nodes_.size() + 2 * nodes);
+            return apply_slice(out);
+        }
+    }
+    if (!znode::apply(header, in.rest(), state_, changes_, committed.fit))
         fatal("cannot decode transaction " + hex(header.zxid) + ": was it written by a newer version?");
-    if (fuzzy && header.type == wire::OpCode::kCreateSession)
+    collect_images();
+    if (committed.fit == znode::Fit::kFuzzy && header.type == wire::OpCode::kCreateSession)
         sessions_.close(header.session);  // a fuzzy snapshot may already hold it
     apply_to_sessions(header, in.rest());
-    zxid_applied_ = header.zxid;
+    finish_txn(header, out);
+}
+
+/// The images are made slice by slice too, and go to the checkpoint together.
+void Pipeline::apply_slice(Outputs& out) {
+    const auto header = ending_->slices.header();
+    const bool last = ending_->slices.apply_slice(state_, changes_, nodes_per_slice());
+    collect_images();
+    changed_nodes_.take(state_.tree, images_.nodes);
+    if (!last) return on_applied_({.header = header, .before = zxid_applied_, .whole = false}, out);
+    ending_.reset();
+    apply_to_sessions(header, {});
+    finish_txn(header, out);
+}
+
+/// The first of unapplied_ is in the state now.
+void Pipeline::finish_txn(const wire::TxnHeader& header, Outputs& out) {
+    const auto& committed = unapplied_.queue().front();
+    const bool exact = committed.fit == znode::Fit::kExact;
+    const auto before = std::exchange(zxid_applied_, header.zxid);
+    work_.add(Work::kTransaction + Work::of_bytes(committed.txn.size()));
+    images_.log_bytes += committed.txn.size();
     finish_times(header.zxid);
     preparer_.applied(header.zxid);
-    if (!fuzzy) sample_digest();
-    if (!fuzzy && zab_.hard_state().mixed()) compare_digest(committed.txn.view(), out);
-    collect_images(committed.txn.size());
-
-    if (!in_flight_.empty() && in_flight_.front().zxid == committed.zxid) {
-        ZABD_ASSERT(in_flight_bytes_ >= in_flight_.front().log_bytes);
-        in_flight_bytes_ -= in_flight_.pop_front().log_bytes;
-    }
-    // Transactions are applied in zxid order, so none of ours can have been left out.
-    ZABD_ASSERT(in_flight_.empty() || in_flight_.front().zxid > committed.zxid);
-    on_applied_(header, out);
+    in_flight_.applied(header.zxid);
+    const DigestSample digest{header.zxid, state_.tree.digest()};
+    if (exact) digests_.sample(digest);
+    if (exact && zab_.hard_state().mixed()) digests_.compare(digest, committed.txn.view(), out);
+    on_applied_({.header = header, .before = before, .exact = exact}, out);
+    unapplied_.pop();  // only now: the changes point into its bytes
+    if (auto role = unapplied_.take_role_if_due()) on_output_(std::move(*role), out);
 }
 
 void Pipeline::on_durable(Zxid up_to) {
@@ -216,11 +307,11 @@ void Pipeline::apply_to_sessions(const wire::TxnHeader& header, std::string_view
         ZABD_ASSERT(created);
         const bool zookeeper = zab_.hard_state().mixed_since(header.zxid);
         sessions_.open(header.session, Millis(created->timeout_ms), zookeeper);
-        opening_.erase(header.session);
+        in_flight_.opening.erase(header.session);
         images_.sessions.push_back(SessionImage::open(header.session, created->timeout_ms, zookeeper));
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.close(header.session);
-        closing_.erase(header.session);
+        in_flight_.closing.erase(header.session);
         images_.sessions.push_back({header.session, std::nullopt});
     }
 }
@@ -234,29 +325,32 @@ void Pipeline::accept_zookeeper_passwords() {
     images_due_ = true;
 }
 
-// --- digests and the checkpoint --------------------------------------------------------------------------------------
+// --- memory ----------------------------------------------------------------------------------------------------------
 
-void Pipeline::sample_digest() {
-    if (zxid_applied_.counter() % kDigestSampleInterval != 0) return;
-    digests_.push_back({zxid_applied_, state_.tree.digest()});
-    if (digests_.size() > kDigestSamplesMax) digests_.pop_front();
+std::uint64_t Pipeline::state_bytes() const { return state_.memory_bytes() + sessions_.size() * kSessionBytes; }
+
+void Pipeline::look_after_memory(Outputs& out) {
+    constexpr Millis kPause{20};
+    // Nodes can move only while no change of theirs waits for its image.
+    const bool due = now_ >= memory_due_ && is_whole() && changed_nodes_.size() == 0;
+    if (!due) return;
+    memory_due_ = now_ + kPause;
+    state_room_.follow(zab_);
+    state_room_.warn_if_short(state_bytes(), out);
+    if (compaction_.due(state_.tree) && compaction_.advance(state_.tree, 4 * nodes_per_slice()))
+        out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, zxid_applied_, {}});
 }
 
-/// A ZooKeeper leader sends the digest that the tree must have after the transaction. A mismatch is counted, and
-/// reported once. It is no reason to stop: ZooKeeper's own servers only count it too.
-void Pipeline::compare_digest(std::string_view txn, Outputs& out) {
-    const auto expected = wire::read_zookeeper_txn(txn);
-    if (!expected || !expected->digest) return;
-    ++digests_compared_;
-    if (*expected->digest == state_.tree.digest()) return;
-    if (digest_mismatches_++ != 0) return;
-    out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, zxid_applied_,
-                                 "the tree's digest differs from the ZooKeeper leader's: mntr counts the mismatches "
-                                 "(zk_digest_mismatches_count)"});
+// --- figures and the checkpoint --------------------------------------------------------------------------------------
+
+TreeFigures Pipeline::figures() const {
+    const auto& tree = state_.tree;
+    if (ending_) return ending_->before;
+    return {tree.node_count(), tree.ephemeral_count(), tree.approximate_bytes(), tree.digest()};
 }
 
-void Pipeline::collect_images(std::size_t txn_bytes) {
-    images_.log_bytes += txn_bytes;
+void Pipeline::collect_images() {
+    work_.add(Work::kNodeChanged * changes_.nodes.size() / 2);  // a node that comes or goes is there with its parent
     for (const auto& change : changes_.nodes) changed_nodes_.add(change);
     std::ranges::move(changes_.acls, std::back_inserter(images_.acls));
     images_due_ = true;
@@ -267,11 +361,11 @@ bool Pipeline::many_changes_wait() const {
 }
 
 void Pipeline::put_checkpoint_if_due(Outputs& out) {
-    if (now_ - images_put_at_ >= image_interval_ || many_changes_wait()) put_checkpoint(out);
+    if (now_ - images_put_at_ >= options_.image_interval || many_changes_wait()) put_checkpoint(out);
 }
 
 void Pipeline::put_checkpoint(Outputs& out) {
-    if (replacement_ || !std::exchange(images_due_, false)) return;
+    if (replacement_ || !is_whole() || !std::exchange(images_due_, false)) return;
     images_.zxid = zxid_applied_;
     images_.digest = state_.tree.digest();
     images_.next_node = state_.tree.next_id();
@@ -281,6 +375,7 @@ void Pipeline::put_checkpoint(Outputs& out) {
 }
 
 void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
+    while (is_behind()) apply_next(out);
     out.items.emplace_back(FinishInstall{replacement.zxid});
     replacement_ = std::move(replacement);
 }
@@ -297,8 +392,9 @@ void Pipeline::finish_replacement() {
     durable_times_ = 0;
     images_ = {};  // they describe the replaced state
     changed_nodes_ = {};
+    compaction_ = znode::Compaction(options_.compaction_bytes_min);
     images_due_ = false;
-    digests_.clear();
+    digests_.forget_samples();
     if (zab_.hard_state().mixed()) accept_zookeeper_passwords();
 }
 
@@ -320,10 +416,11 @@ void Pipeline::set_config(WallTime time) {
 
 void Pipeline::check_invariants() const {
     state_.check_invariants();
-    ZABD_ASSERT(in_flight_.size() <= zab_.in_flight());
+    ZABD_ASSERT(in_flight_.size() <= zab_.in_flight() + unapplied_.queue().size());
     ZABD_ASSERT(replacement_ || zxid_applied_ <= zab_.zxid_committed());
     state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions_.is_open(owner)); });
-    for (const auto session : closing_) ZABD_ASSERT(sessions_.is_open(session) || opening_.contains(session));
+    for (const auto session : in_flight_.closing)
+        ZABD_ASSERT(sessions_.is_open(session) || in_flight_.opening.contains(session));
 }
 
 }  // namespace zabd::core

@@ -1,10 +1,13 @@
 #include "core/reads.hpp"
 
 #include "base/assert.hpp"
+#include "base/big_endian.hpp"
+#include "core/request_paths.hpp"
 #include "wire/acl.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
@@ -23,19 +26,44 @@ bool has_permission(const ReadContext& context, const Node& node, std::int32_t p
     return znode::allowed(context.state.acls.list(node.acl), permissions, context.client.identities);
 }
 
-void add_watch(const ReadContext& context, std::string_view path, WatchKind kind) {
-    context.watches.add({.path = path, .connection = context.client.id, .kind = kind});
+/// False: a limit forbids it.
+bool add_watch(const ReadContext& context, std::string_view path, WatchKind kind) {
+    return context.watches.add(context.client, path, kind, context.out);
 }
 
-bool room_for_watches(const ReadContext& context, std::size_t more = 1) {
-    return context.watches.count_of(context.client.id) + more <= context.watches_max;
+/// By estimate: names are often alike.
+std::size_t child_names_bytes(const znode::Tree& tree, const Node& node) {
+    if (node.child_count() == 0) return 0;
+    const auto& last = tree.at(tree.at(node.first_child()).previous_sibling);
+    return node.child_count() * (sizeof(std::int32_t) + last.name().size());
 }
 
-std::vector<wire::Text> child_names(const ReadContext& context, const Node& node) {
-    std::vector<wire::Text> names;
-    names.reserve(node.child_count());
-    context.state.tree.for_each_child(node, [&](const Node& child) { names.push_back(child.name()); });
-    return names;
+/// A wire::NamesReply, without a copy of the names in between.
+void put_child_names(const ReadContext& context, const Node& node, wire::Encoder& out) {
+    const auto& tree = context.state.tree;
+    context.work.add(node.child_count() * Work::kNodeListed);
+    out.put_int(static_cast<std::int32_t>(node.child_count()));
+    std::array<char, 4096> chunk;
+    // Growing step by step would touch twice as much fresh memory. One long name must not make this huge.
+    constexpr std::size_t kReservedPerChildMax = 64;
+    const auto expected = std::min(child_names_bytes(tree, node), node.child_count() * kReservedPerChildMax);
+    if (expected > chunk.size()) context.out.bytes.reserve(context.out.bytes.size() + expected + chunk.size());
+    std::size_t used = 0;
+    for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
+        const auto& child = tree.at(slot);
+        slot = child.next_sibling;
+        const auto name = child.name();
+        const auto bytes = sizeof(std::uint32_t) + name.size();
+        if (used + bytes > chunk.size()) out.put_raw({chunk.data(), std::exchange(used, 0)});
+        if (bytes > chunk.size()) {
+            out.put_counted(name);
+            continue;
+        }
+        store_big_endian(&chunk[used], static_cast<std::uint32_t>(name.size()));
+        name.copy(chunk.data() + used + sizeof(std::uint32_t), name.size());
+        used += bytes;
+    }
+    out.put_raw({chunk.data(), used});
 }
 
 /// The node at `path` if the client may read it; otherwise NoNode or NoAuth.
@@ -55,8 +83,8 @@ ErrorCode exists(const ReadContext& context, const wire::ReadRequest& request, w
     if (request.path.find('\0') != std::string_view::npos) return ErrorCode::kBadArguments;
     const auto found = readable(context, request.path);
     if (found.error == ErrorCode::kNoAuth) return found.error;
-    if (request.watch && !room_for_watches(context)) return ErrorCode::kSystemError;
-    if (request.watch) add_watch(context, request.path, WatchKind::kData);  // on a missing node too
+    // On a missing node too.
+    if (request.watch && !add_watch(context, request.path, WatchKind::kData)) return ErrorCode::kSystemError;
     if (found.node) wire::encode(out, wire::StatReply{znode::stat_of(*found.node)});
     return found.error;
 }
@@ -64,8 +92,7 @@ ErrorCode exists(const ReadContext& context, const wire::ReadRequest& request, w
 ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
     const auto found = readable(context, request.path);
     if (!found.node) return found.error;
-    if (request.watch && !room_for_watches(context)) return ErrorCode::kSystemError;
-    if (request.watch) add_watch(context, request.path, WatchKind::kData);
+    if (request.watch && !add_watch(context, request.path, WatchKind::kData)) return ErrorCode::kSystemError;
     wire::encode(out, wire::DataReply{found.node->data.nullable_view(), znode::stat_of(*found.node)});
     return ErrorCode::kOk;
 }
@@ -74,9 +101,8 @@ ErrorCode get_children(const ReadContext& context, const wire::ReadRequest& requ
                        wire::Encoder& out) {
     const auto found = readable(context, request.path);
     if (!found.node) return found.error;
-    if (request.watch && !room_for_watches(context)) return ErrorCode::kSystemError;
-    if (request.watch) add_watch(context, request.path, WatchKind::kChild);
-    wire::encode(out, wire::NamesReply{child_names(context, *found.node)});
+    if (request.watch && !add_watch(context, request.path, WatchKind::kChild)) return ErrorCode::kSystemError;
+    put_child_names(context, *found.node, out);
     if (with_stat) wire::encode(out, znode::stat_of(*found.node));
     return ErrorCode::kOk;
 }
@@ -102,6 +128,7 @@ ErrorCode get_ephemerals(const ReadContext& context, const wire::NullablePathReq
     const auto prefix = request.path.value_or("");
     const bool all = prefix == "/" || std::ranges::all_of(prefix, [](char c) { return c > '\0' && c <= ' '; });
     const auto owned = context.state.tree.ephemerals_of(context.client.session);
+    context.work.add(owned.size() * Work::kPathListed);
     wire::NamesReply reply;
     for (const auto& path : owned)
         if (all || path.starts_with(prefix)) reply.names.push_back(path);
@@ -118,14 +145,10 @@ ErrorCode who_am_i(const ReadContext& context, wire::Encoder& out) {
 }
 
 ErrorCode add_persistent_watch(const ReadContext& context, const wire::AddWatchRequest& request, wire::Encoder& out) {
-    if (!room_for_watches(context)) return ErrorCode::kSystemError;
-    switch (request.mode) {
-        case wire::AddWatchMode::kPersistent: add_watch(context, request.path, WatchKind::kPersistent); break;
-        case wire::AddWatchMode::kPersistentRecursive:
-            add_watch(context, request.path, WatchKind::kPersistentRecursive);
-            break;
-        default: return ErrorCode::kMarshallingError;
-    }
+    const bool recursive = request.mode == wire::AddWatchMode::kPersistentRecursive;
+    if (!recursive && request.mode != wire::AddWatchMode::kPersistent) return ErrorCode::kMarshallingError;
+    if (!add_watch(context, request.path, recursive ? WatchKind::kPersistentRecursive : WatchKind::kPersistent))
+        return ErrorCode::kSystemError;
     wire::encode(out, wire::ErrorReply{});
     return ErrorCode::kOk;
 }
@@ -136,13 +159,13 @@ bool known(wire::WatcherType type) {
 
 ErrorCode check_watches(const ReadContext& context, const wire::WatchesRequest& request) {
     if (!known(request.type)) return ErrorCode::kMarshallingError;
-    const bool there = context.watches.has(request.path, context.client.id, request.type);
+    const bool there = context.watches.table().has(request.path, context.client.id, request.type);
     return there ? ErrorCode::kOk : ErrorCode::kNoWatcher;
 }
 
 ErrorCode remove_watches(const ReadContext& context, const wire::WatchesRequest& request) {
     if (!known(request.type)) return ErrorCode::kMarshallingError;
-    const bool was_there = context.watches.remove(request.path, context.client.id, request.type);
+    const bool was_there = context.watches.table().remove(request.path, context.client.id, request.type);
     return was_there ? ErrorCode::kOk : ErrorCode::kNoWatcher;
 }
 
@@ -185,7 +208,10 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
         if (!ok) wire::encode(result, wire::ErrorReply{error});
         out.put_raw(scratch);
         bytes += scratch.size();
-        if (bytes > kMultiReadBytesMax) return {ErrorCode::kSystemError};
+        context.work.add(Work::kRequest);
+        if (bytes <= kMultiReadBytesMax) continue;
+        context.out.items.emplace_back(context.client.hit(Limit::kMultiReadBytes, request.path));
+        return {ErrorCode::kSystemError};
     }
     wire::encode(out, wire::kMultiEnd);
     return writes ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
@@ -197,7 +223,39 @@ ReadOutcome with(std::string_view body, Answer answer) {
     return {request ? answer(*request) : ErrorCode::kMarshallingError};
 }
 
+std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& state) {
+    constexpr std::size_t kAclEntryBytes = 64;
+    const bool lists = op == OpCode::kGetChildren || op == OpCode::kGetChildren2;
+    const auto* node = lists || op == OpCode::kGetData || op == OpCode::kGetAcl ? state.tree.find(path) : nullptr;
+    if (!node) return 0;
+    if (op == OpCode::kGetAcl) return state.acls.list(node->acl).size() * kAclEntryBytes;
+    return lists ? child_names_bytes(state.tree, *node) : node->data.size();
+}
+
 }  // namespace
+
+bool is_answered_here(OpCode op) {
+    return is_read(op) || op == OpCode::kSync || op == OpCode::kSetWatches || op == OpCode::kSetWatches2;
+}
+
+std::size_t answer_bytes(const Request& request, const znode::State& state, SessionId session) {
+    constexpr std::size_t kHeaderAndStatBytes = 92;
+    constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
+    auto bytes = kHeaderAndStatBytes;
+    switch (request.header.op) {
+        case OpCode::kMultiRead:
+            for (const auto& [op, path] : operations_of(request.header.op, request.body))
+                bytes += kHeaderAndStatBytes + result_bytes(op, path, state);
+            return bytes;
+        case OpCode::kGetEphemerals:
+            return bytes + static_cast<std::size_t>(state.tree.ephemerals().usages().of(session).path_bytes);
+        case OpCode::kSetWatches: return bytes + request.body.size();
+        case OpCode::kSetWatches2: return bytes + request.body.size() + kMissedEventsBytes;
+        default:
+            return bytes +
+                   result_bytes(request.header.op, wire::Decoder(request.body).get_counted().value_or(""), state);
+    }
+}
 
 bool is_read(OpCode op) {
     switch (op) {

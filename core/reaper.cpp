@@ -8,12 +8,16 @@ namespace zabd::core {
 
 std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now) {
     if (!scan_at_) scan_at_ = now.monotonic + interval_;
-    if (now.monotonic >= *scan_at_) {
+    if (now.monotonic >= *scan_at_ && !scan_from_) {
         scan_at_ = now.monotonic + interval_;
-        next_at_ = now.monotonic;
-        scan(tree, now.wall);
+        scan_from_ = NodeId::kNone;
+        found_.clear();
     }
-    if (found_.empty() || now.monotonic < next_at_) return std::nullopt;
+    if (scan_from_) {
+        scan(tree, now.wall);
+        next_at_ = now.monotonic;
+    }
+    if (scan_from_ || found_.empty() || now.monotonic < next_at_) return std::nullopt;
     next_at_ += pause_;
     auto path = std::move(found_.front());
     found_.pop_front();
@@ -21,10 +25,11 @@ std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now)
 }
 
 void Reaper::scan(const znode::Tree& tree, WallTime wall) {
-    found_.clear();
-    tree.for_each_reapable([&](const znode::Node& node) {
-        if (due(node, wall)) found_.push_back(tree.path_of(node));
-    });
+    constexpr int kNodesAtOnce = 4096;
+    auto entry = tree.reapables().lower_bound(*scan_from_);
+    for (int count = 0; count < kNodesAtOnce && entry != tree.reapables().end(); ++count, ++entry)
+        if (const auto& node = tree.at(entry->second); due(node, wall)) found_.push_back(tree.path_of(node));
+    scan_from_ = entry == tree.reapables().end() ? std::nullopt : std::optional(entry->first);
 }
 
 bool Reaper::due(const znode::Node& node, WallTime wall) const {

@@ -3,6 +3,7 @@
 // Rule      once per interval it looks for containers without children that once had a child (or that are older than
 //           the limit for never-used containers), and for TTL nodes without children whose last change is longer ago
 //           than their TTL. It returns them at a limited rate. Each is checked again when its deletion is prepared.
+// Cost      one call looks at a few thousand nodes at most. The next one goes on from there.
 // Time      ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
 #pragma once
 
@@ -36,6 +37,7 @@ private:
     Millis pause_;  // between two deletions
     Millis never_used_max_;
     std::optional<Instant> scan_at_;
+    std::optional<NodeId> scan_from_;  // a scan is under way
     Instant next_at_{};
     std::deque<std::string> found_;
 };

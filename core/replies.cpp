@@ -6,9 +6,6 @@
 namespace zabd::core {
 namespace {
 
-/// The shell checks its limit of queued bytes once for each SendToClient.
-constexpr std::size_t kJoinedSendBytesMax = 64 << 10;
-
 void count_latency(Traffic& traffic, std::uint64_t ms) {
     traffic.latency_ms_min = traffic.requests == 0 ? ms : std::min(traffic.latency_ms_min, ms);
     traffic.latency_ms_max = std::max(traffic.latency_ms_max, ms);
@@ -27,6 +24,7 @@ std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, 
 void Replies::send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out) {
     FrameWriter writer(out.bytes);
     const auto size = write_event(type, path, zxid, writer);
+    core_.work.add(Work::kEvent);
     send(client, writer.begin(), size, out);
 }
 
@@ -39,6 +37,7 @@ void Replies::send_reply(Client& client, ReplyWriter& writer, const Answered& an
     const auto size = writer.finish_reply(answered.header, answered.keep_body);
     send(client, writer.begin(), size, out);
 
+    core_.work.add(Work::kRequest);
     auto& status = core_.status;
     const auto bytes = static_cast<std::int64_t>(size - wire::kFramePrefixBytes);
     status.reply_bytes_last = bytes;
@@ -76,12 +75,14 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
     out.items.emplace_back(Event{Event::Kind::kSlowRequest, client.session, answered.header.zxid, std::move(text)});
 }
 
-void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out) {
-    ++core_.status.traffic.sent;
-    ++client.status.traffic.sent;
+void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames) {
+    core_.status.traffic.sent += frames;
+    client.status.traffic.sent += frames;
+    client.unsent_bytes += size;
+    core_.work.add(Work::of_bytes(size));
     auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
     const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
-    if (continues && last->size + size <= kJoinedSendBytesMax) return void(last->size += size);
+    if (continues) return void(last->size += size);
     out.items.emplace_back(SendToClient{client.id, begin, size});
 }
 

@@ -27,7 +27,7 @@ public:
     explicit Replies(const CoreContext& core) : core_(core) {}
 
     /// The range of Outputs::bytes that begins at `begin`.
-    void send(Client& client, std::size_t begin, std::size_t size, Outputs& out);
+    void send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames = 1);
     void send_reply(Client& client, ReplyWriter& writer, const Answered& answered, Outputs& out);
     /// A reply without a body.
     void send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);

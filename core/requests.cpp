@@ -5,7 +5,7 @@
 #include "core/request_paths.hpp"
 #include "core/set_watches.hpp"
 #include "core/write_replies.hpp"
-#include "znode/acl_rules.hpp"
+#include "znode/path.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,11 +15,6 @@ namespace {
 
 using wire::ErrorCode;
 using wire::OpCode;
-
-/// Answered from this server's state, in the session's order.
-bool is_answered_here(OpCode op) {
-    return is_read(op) || op == OpCode::kSync || op == OpCode::kSetWatches || op == OpCode::kSetWatches2;
-}
 
 /// Whether a transaction of this type can be the result of the request. The end of a session, for example, may have the
 /// same xid as a request of its client.
@@ -50,9 +45,14 @@ void ClientSessions::handle_request(Client& client, std::string_view frame, Inst
     }
     // If the session has ended there is no answer: the client learns it when its connection ends.
     if (!touch(client)) return void(client.dropped = true);
+    if (!tenants_.admits_session(client, out)) {
+        if (member_.takes_writes()) submit(client, {0, OpCode::kCloseSession}, {}, out);
+        return close(client, out);
+    }
     if (op == OpCode::kPing) {
         request.header.xid = wire::kXidPing;
-        return replies_.send_header(client, request, core_.zxid_applied(), ErrorCode::kOk, out);
+        const auto shown = client.events.empty() ? core_.zxid_applied() : client.events.front().fanout->before;
+        return replies_.send_header(client, request, shown, ErrorCode::kOk, out);
     }
     if (read_only_ && (is_write(op) || op == OpCode::kSync)) return handle_write_read_only(client, request, out);
     if (is_write(op)) return handle_write(client, request, out);
@@ -81,11 +81,15 @@ void ClientSessions::handle_write(Client& client, const Request& request, Output
     const auto op = request.header.op;
     if (!member_.has_room_for(op, request.frame.size())) {
         ++core_.status.writes_refused;
+        out.items.emplace_back(client.hit(Limit::kDisk));
         return refuse_write(client, request, ErrorCode::kSystemError, out);
     }
     if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
         return refuse_write(client, request, ErrorCode::kMarshallingError, out);
+    if (!tenants_.admits_write(client, request, out))
+        return refuse_write(client, request, ErrorCode::kSystemError, out);
     Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
+    waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
     lost_writes_.sent(waiting);
     backlog_.push(client, std::move(waiting), out);
@@ -130,42 +134,22 @@ void ClientSessions::refused(SessionId session, Xid xid, ErrorCode error, Output
     }
 }
 
-void ClientSessions::applied(const wire::TxnHeader& header, bool expired, Outputs& out) {
-    ZABD_ASSERT(header.zxid == core_.zxid_applied());
+void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out) {
+    const auto& header = applied.header;
+    ZABD_ASSERT(applied.whole == (header.zxid == core_.zxid_applied()));
     if (header.type == OpCode::kCreateSession) readers_.erase(header.session);
-    notify_watchers(out);
-    answer_write(header, out);
+    for (auto* client : events_.add(applied)) pacing_.add_turn(*client);
+    if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
+        tenants_.time_passed(out);
+    if (applied.whole) answer_write(header, out);
     if (!core_.options.audit) return;
     const bool connected = connection_of(header.session) != ConnectionId::kNone;
-    audit_.own(header, {.expired = expired, .ours = connected, .leads = member_.leads()}, out);
+    audit_.own(applied, {.expired = expired, .ours = connected, .leads = member_.leads()}, out);
 }
 
-void ClientSessions::remember_events(bool exact) {
-    const auto zxid = core_.zxid_applied();
-    if (!exact) return event_history_.skip_to(zxid);
-    event_history_.add(zxid, core_.pipeline.changes().triggers, core_.pipeline.state().acls);
-}
-
-void ClientSessions::notify_watchers(Outputs& out) {
-    for (const auto& trigger : core_.pipeline.changes().triggers) {
-        watches_.fire(trigger.type, trigger.path, watching_);
-        if (watching_.empty()) continue;
-        auto& counters = core_.status.counters;
-        counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watching_.size());
-        const auto& list = core_.pipeline.state().acls.list(trigger.acl);
-        FrameWriter writer(out.bytes);
-        const auto size = write_event(trigger.type, trigger.path, core_.zxid_applied(), writer);
-        for (const auto id : watching_) {
-            auto* client = find(id);
-            ZABD_ASSERT(client);
-            // A client that may not read the node gets no event. Its one-shot watch is used up all the same.
-            const bool may_see =
-                !core_.options.prepare.check_acls || znode::allowed(list, wire::kRead, client->identities);
-            if (!may_see) continue;
-            replies_.send(*client, writer.begin(), size, out);
-            counters.event_bytes += size;
-        }
-    }
+void ClientSessions::remember_events(const Applied& applied) {
+    if (!applied.exact) return event_history_.skip_to(applied.header.zxid);
+    event_history_.add(applied.header.zxid, core_.pipeline.changes().triggers, core_.pipeline.state().acls);
 }
 
 void ClientSessions::answer_write(const wire::TxnHeader& header, Outputs& out) {
@@ -176,7 +160,9 @@ void ClientSessions::answer_write(const wire::TxnHeader& header, Outputs& out) {
     const bool is_its_result = front.what == Waiting::For::kWrite && front.xid == header.xid &&
                                header.zxid > client->attached_at && may_become(front.op, header.type);
     if (!is_its_result) return;
+    events_.send_all(*client, out);
     const auto done = backlog_.pop(*client);
+    tenants_.answered(*client, done.xid);
     const auto& results = core_.pipeline.changes().results;
     const bool failed = header.type == OpCode::kError;
     audit_.applied(*client, done, header, out);
@@ -208,6 +194,8 @@ void ClientSessions::handle_read(Client& client, const Request& request, Outputs
     const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
     if (client.waiting.empty() && !barrier) return answer_read(client, request, out);
     Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
+    waiting.bytes =
+        static_cast<std::uint32_t>(std::min(pacing_.promised_bytes(client, request), core_.options.large_answer_bytes));
     if (barrier) {
         waiting.what = Waiting::For::kBarrier;
         auto& syncs = member_.syncs();
@@ -219,8 +207,8 @@ void ClientSessions::handle_read(Client& client, const Request& request, Outputs
 
 void ClientSessions::answer_read(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
-    const ReadContext context{core_.pipeline.state(), watches_, client, core_.options.prepare.check_acls,
-                              core_.options.watches_max};
+    const ReadContext context{core_.pipeline.state(),          watches_, client, core_.work, out,
+                              core_.options.prepare.check_acls};
     ReadOutcome outcome;
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
         outcome.error = set_watches(op, request.body, context, event_history_,
@@ -243,18 +231,24 @@ void ClientSessions::answer_read(Client& client, const Request& request, Outputs
 
 // --- order -----------------------------------------------------------------------------------------------------------
 
-void ClientSessions::answer_turns(Client& client, Outputs& out) {
+/// In an ensemble no write is submitted behind a barrier, so it may wait for work. What follows it may not.
+bool ClientSessions::answer_turns(Client& client, Outputs& out) {
     while (!client.waiting.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.waiting.front();
-        if (front.what == Waiting::For::kWrite) return;
-        if (front.what == Waiting::For::kBarrier && (front.lost || !member_.syncs().passed(front.group))) return;
-        if (!answers(client)) return wait_for_leader(client);
+        const bool barrier = front.what == Waiting::For::kBarrier;
+        if (front.what == Waiting::For::kWrite) break;
+        if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
+        if (!answers(client)) return wait_for_leader(client), true;
+        if (barrier && !core_.pipeline.alone() && !core_.work.left()) return false;
         answer_turn(client, out);
     }
+    return true;
 }
 
 void ClientSessions::answer_turn(Client& client, Outputs& out) {
+    events_.send_all(client, out);
     const auto turn = backlog_.pop(client);
+    tenants_.answered(client, turn.xid);
     if (turn.what == Waiting::For::kRefusal) {
         const Request refused{.header{turn.xid, turn.op}, .body{}, .frame{}, .since = turn.since};
         return replies_.send_header(client, refused, core_.zxid_applied(), turn.error, out);
@@ -262,15 +256,6 @@ void ClientSessions::answer_turn(Client& client, Outputs& out) {
     const auto request = parse_request(turn.frame, turn.since);
     ZABD_ASSERT(request);
     answer_read(client, *request, out);
-}
-
-/// A write behind a sync that is not confirmed yet is not even submitted. It could be applied first, and the read
-/// before it would see it.
-bool ClientSessions::must_wait(const Client& client, std::string_view frame) const {
-    if (client.login == Client::Login::kChecking) return true;  // it may need the identity
-    if (client.barriers == 0 || core_.pipeline.alone()) return false;
-    const auto request = parse_request(frame, {});
-    return request && is_write(request->header.op);
 }
 
 void ClientSessions::release_syncs(Outputs& out) {

@@ -80,6 +80,8 @@ void ClientSessions::resume(Client& client, Outputs& out) {
 /// get the events when they set their watches again.
 void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
+    events_.seal();
+    tenants_.time_passed(out);  // the new tree has to count for its subtrees
     drop_unproven(member_.has_served(), out);
     for (const auto id : connections_in_order())
         if (auto& client = *find(id); client.lost != 0) close(client, out);
@@ -113,6 +115,9 @@ void ClientSessions::time_passed(Outputs& out) {
             turn_away_waiting(out);
         }
     }
+    tenants_.time_passed(out);
+    pacing_.time_passed();
+    close_for_memory(out);
     forget_silent_readers(out);
     renew_passwords(out);
 }
@@ -159,19 +164,14 @@ void ClientSessions::forget_silent_readers(Outputs& out) {
 
 // --- frames that wait ------------------------------------------------------------------------------------------------
 
-void ClientSessions::hold(Client& client, std::string_view frame, Outputs& out) {
-    backlog_.hold(client, frame, out);
-    if (!answers(client)) wait_for_leader(client);
-}
-
 void ClientSessions::wait_for_leader(const Client& client) { waiting_for_leader_.insert(client.id); }
 
 void ClientSessions::take_up_held(Outputs& out) {
     const auto confirmed_anew = [&] {
         return std::exchange(taken_up_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
     };
-    if (!waiting_for_leader_.empty() &&
-        (read_only_ || (member_.available() && (lease_.covers_all() || confirmed_anew())))) {
+    if (!waiting_for_leader_.empty() && core_.pipeline.is_whole() &&
+        (read_only_ || (member_.takes_writes() && (lease_.covers_all() || confirmed_anew())))) {
         for (const auto id : std::exchange(waiting_for_leader_, {}))
             if (auto* client = find(id)) take_up(*client, out);
     }
@@ -179,15 +179,8 @@ void ClientSessions::take_up_held(Outputs& out) {
 }
 
 void ClientSessions::take_up(Client& client, Outputs& out) {
-    using enum Client::Phase;
     if (client.lost != 0 && !submit_lost(client, out)) return;
-    answer_turns(client, out);
-    while (!client.held.empty() && (client.phase == kNew || client.phase == kOpen)) {
-        if (must_wait(client, client.held.front().frame)) return;
-        if (!answers(client)) return wait_for_leader(client);
-        const auto held = backlog_.pop_held(client);
-        dispatch(client, held.frame, held.since, out);
-    }
+    if (!answer_turns(client, out) || !client.held.empty()) pacing_.add_turn(client);
 }
 
 /// False: the rest has to wait.
@@ -198,7 +191,7 @@ bool ClientSessions::submit_lost(Client& client, Outputs& out) {
     for (std::size_t i = 0; i < client.waiting.size() && client.lost != 0; ++i) {
         auto& waiting = client.waiting[i];
         if (!waiting.lost) continue;
-        if (!member_.available()) return wait_for_leader(client), false;
+        if (!member_.takes_writes()) return wait_for_leader(client), false;
         waiting.lost = false;
         --client.lost;
         if (waiting.what == Waiting::For::kBarrier) {
@@ -214,6 +207,7 @@ bool ClientSessions::submit_lost(Client& client, Outputs& out) {
         }
         if (!member_.has_room_for(waiting.op, waiting.frame.size())) {
             ++core_.status.writes_refused;
+            out.items.emplace_back(client.hit(Limit::kDisk));
             waiting.what = Waiting::For::kRefusal;
             waiting.error = wire::ErrorCode::kSystemError;
             continue;

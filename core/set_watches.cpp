@@ -3,9 +3,12 @@
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -26,6 +29,40 @@ std::optional<wire::SetWatches2Request> decode(OpCode op, std::string_view body)
     return wire::SetWatches2Request{
         older->relative_zxid, std::move(older->data), std::move(older->exist), std::move(older->child), {}, {}};
 }
+
+/// Tells which events the persistent watches of one client cover.
+class Coverage {
+public:
+    /// There is at least one path.
+    Coverage(const std::vector<wire::Text>& exact, const std::vector<wire::Text>& recursive)
+        : exact_(exact.begin(), exact.end()),
+          recursive_(recursive.begin(), recursive.end()),
+          prefix_(exact.empty() ? recursive.front() : exact.front()) {
+        for (const auto* paths : {&exact, &recursive})
+            for (const std::string_view path : *paths)
+                prefix_ = {prefix_.begin(), std::ranges::mismatch(prefix_, path).in1};
+        for (const std::string_view path : recursive) lengths_.insert(path.size());
+    }
+
+    /// Every covered path begins with this. Most events can be passed over for that alone.
+    [[nodiscard]] std::string_view prefix() const { return prefix_; }
+    [[nodiscard]] bool covers(EventType type, std::string_view path) const {
+        if (exact_.contains(path)) return true;
+        if (type == EventType::kNodeChildrenChanged) return false;
+        for (const auto length : lengths_) {
+            if (length > path.size()) break;
+            const bool at_or_above = length == path.size() || length == 1 || (length > 1 && path[length] == '/');
+            if (at_or_above && recursive_.contains(path.substr(0, length))) return true;
+        }
+        return false;
+    }
+
+private:
+    std::unordered_set<std::string_view> exact_;
+    std::unordered_set<std::string_view> recursive_;
+    std::set<std::size_t> lengths_;  // of the recursive ones
+    std::string_view prefix_;
+};
 
 /// One setWatches request.
 class Rearming {
@@ -54,7 +91,7 @@ private:
     void set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
                           Zxid (Node::*changed)() const);
     void watch(std::string_view path, WatchKind kind) const {
-        context_.watches.add({.path = path, .connection = context_.client.id, .kind = kind});
+        context_.watches.table().add({.path = path, .connection = context_.client.id, .kind = kind});
     }
 
     const wire::SetWatches2Request& request_;
@@ -108,16 +145,14 @@ bool Rearming::may_have_changed(std::string_view path) const {
 }
 
 void Rearming::replay(const EventHistory& history) {
-    znode::Watches away;
-    const auto connection = context_.client.id;
-    for (const auto path : changed_) away.add({.path = path, .connection = connection, .kind = WatchKind::kPersistent});
-    for (const auto path : changed_below_)
-        away.add({.path = path, .connection = connection, .kind = WatchKind::kPersistentRecursive});
-    std::vector<ConnectionId> watching;
-    history.for_each_after(request_.relative_zxid, [&](const EventHistory::Past& past) {
-        away.fire(past.type, past.path, watching);
-        if (!watching.empty() && (!past.acl || may_read(*past.acl))) tell(past.zxid, past.type, past.path);
-    });
+    const Coverage away(changed_, changed_below_);
+    const auto passed =
+        history.for_each_after(request_.relative_zxid, away.prefix(), [&](const EventHistory::Past& past) {
+            context_.work.add(Work::kEvent);
+            if (away.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
+                tell(past.zxid, past.type, past.path);
+        });
+    context_.work.add(passed / 2);
 }
 
 void Rearming::look_again(std::string_view path, bool recursive) {
@@ -177,7 +212,7 @@ ErrorCode set_watches(OpCode op, std::string_view body, const ReadContext& conte
     if (!request) return ErrorCode::kMarshallingError;
     const auto wanted = request->data.size() + request->exist.size() + request->child.size() +
                         request->persistent.size() + request->persistent_recursive.size();
-    if (context.watches.count_of(context.client.id) + wanted > context.watches_max) return ErrorCode::kSystemError;
+    if (!context.watches.may_set_again(context.client, wanted, context.out)) return ErrorCode::kSystemError;
 
     Rearming rearming(*request, context, emit);
     rearming.tell_persistent(history);

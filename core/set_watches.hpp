@@ -3,7 +3,7 @@
 // One-shot  as in ZooKeeper: if the node has changed since the client's last reply (relativeZxid), the watch fires at
 //           once and is not set.
 // Persistent  the client gets every event since that zxid, in order, as if it had been connected: EventHistory has
-//           them, and znode::Watches decides which ones the client watches.
+//           them.
 // History   does not reach back so far: what changed is not known, so a persistent watch that may have missed something
 //           gets an event of its own path. All clients understand that as "look again".
 // Cost      a watch that has missed nothing costs a look-up (last_changes.hpp). Else the history since then is searched:

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::core {
 
@@ -19,6 +20,7 @@ void SharedSessions::begin_leading(const session::Table& open, Instant now) {
 void SharedSessions::stop() {
     leading_ = false;
     expiry_ = session::Expiry(tick_);
+    expired_.clear();
     reported_.clear();
     reported_at_.clear();
     touched_.clear();
@@ -40,7 +42,7 @@ void SharedSessions::remove(SessionId session) {
     touched_.erase(session);
 }
 
-std::vector<SessionId> SharedSessions::expired(Instant now) {
+void SharedSessions::advance(Instant now) {
     constexpr Millis kOverdueMin{500};  // the core gets the time only so often
     for (auto learner = reported_at_.begin(); learner != reported_at_.end();) {
         const auto [link, reported_at] = *learner++;
@@ -49,7 +51,16 @@ std::vector<SessionId> SharedSessions::expired(Instant now) {
     std::vector<SessionId> expired;
     expiry_.advance(now, expired);
     for (const auto session : expired) reported_.erase(session);
-    return expired;
+    expired_.insert(expired_.end(), expired.begin(), expired.end());
+}
+
+std::optional<SessionId> SharedSessions::next_expired() {
+    while (!expired_.empty()) {
+        const auto session = expired_.front();
+        expired_.pop_front();
+        if (!expiry_.contains(session)) return session;
+    }
+    return std::nullopt;
 }
 
 void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeout, Instant now) {

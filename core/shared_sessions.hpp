@@ -19,7 +19,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <vector>
 
 namespace zabd::core {
 
@@ -36,8 +35,11 @@ public:
     void remove(SessionId session);
 
     // --- leader ---
-    /// Sessions that have been silent for too long; each is returned once.
-    [[nodiscard]] std::vector<SessionId> expired(Instant now);
+    /// Finds the sessions that have been silent for too long.
+    void advance(Instant now);
+    /// Returns each of them once, unless it has been heard since.
+    [[nodiscard]] std::optional<SessionId> next_expired();
+    [[nodiscard]] bool has_expired() const { return !expired_.empty(); }
     [[nodiscard]] const session::Expiry& expiry() const { return expiry_; }
     /// The learner on this link has heard the session's client.
     void touch_through(LinkId link, SessionId session, Millis timeout, Instant now);
@@ -74,6 +76,7 @@ private:
     Millis tick_;
     bool leading_ = false;
     session::Expiry expiry_;
+    std::deque<SessionId> expired_;
     struct Reported {
         LinkId link{};
         Millis timeout{0};

@@ -22,7 +22,7 @@ ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
 Status Core::status() const {
     const auto& [pipeline, member, clients] = std::tie(impl_->pipeline_, impl_->member_, impl_->clients_);
     const auto& zab = pipeline.zab();
-    const auto& tree = pipeline.state().tree;
+    const auto tree = pipeline.figures();
     auto status = impl_->status_;
     status.state = state_of(pipeline, clients);
     status.serving = member.serving();
@@ -33,15 +33,19 @@ Status Core::status() const {
     status.zxid_proposed = zab.zxid_proposed();
     status.zxid_applied = pipeline.zxid_applied();
     status.connections = clients.all().size();
-    status.outstanding = clients.outstanding();
+    status.outstanding = clients.backlog().size();
     status.sessions = pipeline.sessions().size();
-    status.nodes = tree.node_count();
-    status.ephemerals = tree.ephemeral_count();
+    status.nodes = tree.nodes;
+    status.ephemerals = tree.ephemerals;
     status.watches = clients.watches().count();
-    status.approximate_bytes = tree.approximate_bytes();
-    status.digest = tree.digest();
-    status.digests_compared = pipeline.digests_compared();
-    status.digest_mismatches = pipeline.digest_mismatches();
+    status.approximate_bytes = tree.approximate_bytes;
+    status.state_bytes = pipeline.state_bytes();
+    status.state_bytes_max = pipeline.state_room().bytes_max();
+    status.watch_bytes = clients.watches().memory_bytes();
+    status.work_done = impl_->work_.done();
+    status.digest = tree.digest;
+    status.digests_compared = pipeline.digests().compared();
+    status.digest_mismatches = pipeline.digests().mismatches();
     status.members_agreeing = zab.review().count(true);
     status.members_differing = zab.review().count(false);
     status.counters.proposals = pipeline.proposals();
@@ -52,7 +56,12 @@ Status Core::status() const {
     return status;
 }
 
-std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
+bool Core::has_work() const { return impl_->has_work(); }
+bool Core::is_whole() const { return impl_->pipeline_.is_whole(); }
+Unfinished Core::unfinished() const { return has_work() ? Unfinished::kRequests : impl_->clients_.unfinished(); }
+
+std::size_t Core::outstanding() const { return impl_->clients_.backlog().size(); }
+std::size_t Core::write_bytes() const { return impl_->clients_.backlog().write_bytes(); }
 Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
 const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }

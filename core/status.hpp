@@ -88,6 +88,10 @@ struct Status {
     std::size_t ephemerals = 0;
     std::size_t watches = 0;
     std::uint64_t approximate_bytes = 0;  // of paths and data
+    std::uint64_t state_bytes = 0;        // what tree, ACLs and sessions take in memory, roughly
+    std::uint64_t state_bytes_max = 0;    // that the smallest voter has memory for; 0: any
+    std::uint64_t watch_bytes = 0;        // what the watches take in memory, roughly
+    std::uint64_t work_done = 0;          // since the start; see work.hpp
     std::uint64_t digest = 0;
     /// Since the start: how often the digest was compared with the one that a ZooKeeper leader sends with a
     /// transaction.
@@ -126,12 +130,7 @@ struct ConnectionStatus {
 struct SessionsStatus {
     /// Sessions by the time (wall clock, in ms) at which they expire if their clients stay silent.
     std::map<std::int64_t, std::vector<SessionId>> by_expiry_ms;
-    std::map<SessionId, std::vector<std::string>> ephemerals;  // only sessions that have ephemerals
-};
-
-struct WatchesStatus {
-    std::size_t connections = 0;
-    std::map<std::string, std::vector<SessionId>> by_path;  // data watches only
+    std::size_t with_ephemerals = 0;  // how many sessions have some
 };
 
 /// Sampled whenever the counter of the zxid is a multiple of 128; the last 1024 are kept.

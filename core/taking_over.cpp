@@ -29,7 +29,8 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
     if (found == clients_.end()) return std::nullopt;
     const auto& client = found->second;
     const bool settled = client.phase == kNew || (client.phase == kOpen && !client.greeted_read_only);
-    if (!settled || client.queued() != 0 || client.login != Client::Login::kNone) return std::nullopt;
+    if (!settled || client.queued() != 0 || !client.events.empty() || client.login != Client::Login::kNone)
+        return std::nullopt;
     ClientImage image{.address = client.status.address,
                       .port = client.status.port,
                       .established_ms = static_cast<std::int64_t>(client.status.established),
@@ -40,11 +41,11 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
                       .keyed_password = client.keyed_password,
                       .identities = client.identities,
                       .watches = {}};
-    watches_.for_each_of(connection, 0, std::numeric_limits<std::size_t>::max(),
-                         [&](std::string_view path, const std::vector<znode::WatchKind>& kinds) {
-                             for (const auto kind : kinds)
-                                 image.watches.push_back({std::string(path), static_cast<std::int32_t>(kind)});
-                         });
+    watch_table_.for_each_of(connection, 0, std::numeric_limits<std::size_t>::max(),
+                             [&](std::string_view path, const std::vector<znode::WatchKind>& kinds) {
+                                 for (const auto kind : kinds)
+                                     image.watches.push_back({std::string(path), static_cast<std::int32_t>(kind)});
+                             });
     return image;
 }
 
@@ -65,7 +66,8 @@ void ClientSessions::on(const ClientTakenOver& taken, Outputs& out) {
     client.keyed_password = image.keyed_password;
     connections_[client.session] = client.id;
     for (const auto& watch : image.watches)
-        watches_.add({.path = watch.path, .connection = client.id, .kind = static_cast<znode::WatchKind>(watch.kind)});
+        watch_table_.add(
+            {.path = watch.path, .connection = client.id, .kind = static_cast<znode::WatchKind>(watch.kind)});
 }
 
 }  // namespace zabd::core

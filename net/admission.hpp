@@ -1,4 +1,4 @@
-// Limits on the number of client connections: per address and in total.
+// Limits on the number of client connections: per address, in total, and by the file descriptors that they take.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +12,7 @@ public:
     struct Limits {
         std::size_t per_address_max = 0;  // 0: none
         std::size_t total_max = 0;        // 0: none
+        std::size_t descriptors_max = 0;  // 0: none
     };
     explicit Admission(const Limits& limits) : limits_(limits) {}
 
@@ -19,14 +20,24 @@ public:
     [[nodiscard]] bool enter(const std::string& address);
     /// Counts a connection that was let in before, whatever the limits are now.
     void enter_again(const std::string& address);
-    /// The total limit is reached.
-    [[nodiscard]] bool full() const { return limits_.total_max != 0 && total_ >= limits_.total_max; }
+    /// The total limit is reached, or that of descriptors.
+    [[nodiscard]] bool full() const {
+        return (limits_.total_max != 0 && total_ >= limits_.total_max) || !has_descriptor();
+    }
+    /// A TLS handshake takes a second descriptor. False, and not counted: none is left.
+    [[nodiscard]] bool enter_handshake() { return has_descriptor() && ++handshakes_ != 0; }
+    void leave_handshake() { --handshakes_; }
     /// Call once for every successful enter() and every enter_again(), when that connection is closed.
     void leave(const std::string& address);
     [[nodiscard]] std::size_t total() const { return total_; }
 
 private:
+    [[nodiscard]] bool has_descriptor() const {
+        return limits_.descriptors_max == 0 || total_ + handshakes_ < limits_.descriptors_max;
+    }
+
     Limits limits_;
+    std::size_t handshakes_ = 0;
     std::size_t total_ = 0;
     std::unordered_map<std::string, std::size_t> by_address_;
 };

@@ -1,3 +1,4 @@
+#include "base/big_endian.hpp"
 #include "net/connections.hpp"
 #include "tls/first_byte.hpp"
 
@@ -58,7 +59,7 @@ bool Connection::on_ready(std::uint32_t events) {
 }
 
 bool Connection::on_readable() {
-    if (!wants_input()) return watch(EPOLLIN, false), false;
+    if (!wants_input() || !has_frame_room()) return watch(EPOLLIN, false), false;
     if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
     if (socket_.tls() == nullptr) return true;
     error_code failure;
@@ -85,6 +86,11 @@ bool Connection::begins_with_tls() {
 }
 
 void Connection::begin_tls() {
+    if (!server_.admission.enter_handshake()) {
+        ++server_.rejected;
+        server_.events.on_refused({.reason = Refusal::Reason::kFull, .address = address_});
+        return close_now();
+    }
     shaking_hands_ = true;
     server_.options.tls->accept(
         socket_.descriptor(), {.timeout = server_.options.first_frame_timeout, .hosts = {address_}},
@@ -95,8 +101,8 @@ void Connection::begin_tls() {
 }
 
 void Connection::on_handshake(tls::Handshake handshake) {
-    shaking_hands_ = false;
     if (state_ == State::kClosed) return;
+    end_handshake();
     if (!handshake.stream) {
         const auto refusal = handshake.error;
         if (!refusal.empty())
@@ -109,6 +115,29 @@ void Connection::on_handshake(tls::Handshake handshake) {
     socket_.encrypt(std::move(handshake.stream));
     wait_for_input();
 }
+
+void Connection::end_handshake() {
+    if (std::exchange(shaking_hands_, false)) server_.admission.leave_handshake();
+}
+
+bool Connection::has_frame_room() {
+    const auto begun = splitter_.unfinished();
+    if (state_ != State::kOpen || room_bytes_ != 0 || begun.size() < wire::kFramePrefixBytes) return true;
+    const std::size_t bytes = load_big_endian<std::uint32_t>(begun.data());
+    if (bytes <= FrameRoom::kFreeBytes) return true;
+    awaits_room_ = true;
+    server_.frame_room.ask({id_, bytes});
+    server_.grant_frame_room();
+    return !awaits_room_;
+}
+
+void Connection::take_frame_room(std::size_t bytes) {
+    room_bytes_ = bytes;
+    awaits_room_ = false;
+    wait_for_input();
+}
+
+void Connection::return_frame_room() { server_.frame_room.give_back(std::exchange(room_bytes_, 0)); }
 
 void Connection::handle_input(std::string_view bytes) {
     server_.schedule_turn();
@@ -123,6 +152,7 @@ void Connection::handle_start(std::string_view bytes) {
     if (const auto argument_bytes = server_.events.word_argument_bytes(word)) {
         if (start_.size() < kWordBytes + *argument_bytes) return;
         input_ = Input::kDone;
+        deadline_ = kNever;  // its answer may take long
         return server_.events.on_word(id_, word, std::string_view(start_).substr(kWordBytes, *argument_bytes));
     }
     input_ = Input::kFrames;
@@ -136,6 +166,7 @@ void Connection::handle_frames(std::string_view bytes) {
         if (count % kFramesPerHint == 0 && !splitter_.ahead().empty())
             server_.events.on_frames_ahead(splitter_.ahead());
         began_here = had_frame_ = true;
+        if (room_bytes_ != 0) return_frame_room();
         server_.events.on_frame(id_, *frame);
         if (state_ != State::kOpen) return;
     }
@@ -155,7 +186,6 @@ void Connection::refuse(std::size_t frame_bytes) {
 }
 
 void Connection::append(std::string_view bytes) {
-    if (outbox_.size() > server_.options.write_bytes_max) return close_now();
     if (!outbox_.owns_buffer() && !server_.spare_buffers.empty()) {
         outbox_.adopt(std::move(server_.spare_buffers.back()));
         server_.spare_buffers.pop_back();
@@ -182,11 +212,11 @@ void Connection::write() {
         if (state_ == State::kClosing) (void)socket_.finish_sending(), close_now();
         return;
     }
-    if (socket_.watches(EPOLLOUT)) return watch_progress();
+    if (socket_.watches(EPOLLOUT)) return;
     while (!outbox_.empty()) {
         error_code error;
         const auto size = socket_.write_some(outbox_.waiting(), error);
-        if (error == asio::error::would_block) return wait_for_writable();
+        if (error == asio::error::would_block) return watch(EPOLLOUT, true);
         if (error) return close_now();
         on_written(size);
     }
@@ -198,18 +228,17 @@ void Connection::write() {
 void Connection::on_written(std::size_t bytes) {
     outbox_.consume(bytes);
     server_.queued_total -= bytes;
-    write_deadline_ = kNever;
+    stalled_since_ = kNever;
+    sent_bytes_ += bytes;
+    if (awaits_sent_) await_sent();
     if (state_ == State::kClosing) deadline_ = server_.after(server_.options.close_timeout);
 }
 
-void Connection::watch_progress() {
-    const bool too_much = outbox_.size() > server_.options.write_bytes_high;
-    if (too_much && write_deadline_ == kNever) write_deadline_ = server_.after(server_.options.write_grace);
-}
-
-void Connection::wait_for_writable() {
-    watch_progress();
-    watch(EPOLLOUT, true);
+void Connection::await_sent() {
+    awaits_sent_ = sent_bytes_ == 0;
+    if (awaits_sent_) return;
+    server_.sent.emplace_back(id_, std::exchange(sent_bytes_, 0));
+    server_.schedule_turn();
 }
 
 void Connection::return_buffer() {
@@ -257,6 +286,8 @@ void Connection::close_now() {
     socket_.close();
     server_.queued_total -= outbox_.size();
     outbox_ = {};
+    end_handshake();
+    return_frame_room();
     if (before != State::kLingering) server_.retire(id_);
     server_.forget(self);
 }
@@ -265,7 +296,31 @@ void Connection::close_if_overdue() {
     const bool kept_waiting = state_ == State::kOpen && had_frame_ && !wants_input();
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
     if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.expired;
-    if (server_.now > deadline_ || server_.now > write_deadline_) close_now();
+    if (has_stalled() || (server_.now > deadline_ && !outbox_.empty() && state_ == State::kClosing))
+        return close_unread();
+    if (state_ == State::kOpen && room_bytes_ != 0 && !kept_waiting && server_.frame_room.is_wanted())
+        deadline_ = std::min(deadline_, server_.after(server_.options.write_grace / 5));
+    if (server_.now <= deadline_) return;
+    if (state_ == State::kOpen && room_bytes_ != 0)
+        server_.events.on_refused(
+            {.reason = Refusal::Reason::kSlowFrame, .address = address_, .frame_bytes = room_bytes_});
+    close_now();
+}
+
+/// The kernel reports a socket as writable only when much of its buffer is free. So a slow reader would look like one
+/// that does not read, unless we try.
+bool Connection::has_stalled() {
+    if (state_ == State::kClosed || !socket_.watches(EPOLLOUT) || !server_.writing) return false;
+    watch(EPOLLOUT, false);
+    write();
+    if (outbox_.size() <= server_.options.write_bytes_high) return false;
+    stalled_since_ = std::min(stalled_since_, server_.now);
+    return server_.now - stalled_since_ > server_.options.write_grace / (server_.buffers_full ? 5 : 1);
+}
+
+void Connection::close_unread() {
+    server_.unread.emplace_back(address_, outbox_.size());
+    close_now();
 }
 
 void Connection::abandon() {

@@ -5,7 +5,6 @@
 
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -19,7 +18,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::milliseconds;
 
-constexpr std::size_t kDescriptorsReserved = 64;  // for the log, the checkpoint, the admin endpoint and peers
 constexpr int kSocketsPerTurnMax = 128;
 constexpr milliseconds kSweepMin{5};
 constexpr milliseconds kSweepMax{250};
@@ -30,21 +28,14 @@ constexpr std::size_t kSlotsMax = std::size_t{1} << kSlotBits;
 std::size_t slot_of(ConnectionId id) { return static_cast<std::uint64_t>(id) & (kSlotsMax - 1); }
 ConnectionId id_of(std::uint64_t serial, std::size_t slot) { return ConnectionId{serial << kSlotBits | slot}; }
 
-std::size_t connections_by_descriptors() {
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return kSlotsMax;
-    const auto descriptors = static_cast<std::size_t>(limit.rlim_cur);
-    return std::min(kSlotsMax, descriptors - std::min(kDescriptorsReserved, descriptors / 2));
-}
-
 Admission::Limits limits_of(const ServerOptions& options) {
-    const auto possible = connections_by_descriptors();
-    const auto wanted = options.connections_max == 0 ? possible : options.connections_max;
-    return {.per_address_max = options.connections_per_address_max, .total_max = std::min(wanted, possible)};
+    return {.per_address_max = options.connections_per_address_max,
+            .total_max = options.connections_max == 0 ? kSlotsMax : std::min(options.connections_max, kSlotsMax),
+            .descriptors_max = options.descriptors_max};
 }
 
 milliseconds sweep_interval(const ServerOptions& options) {
-    const auto shortest = std::min({options.first_frame_timeout, options.frame_timeout, options.write_grace,
+    const auto shortest = std::min({options.first_frame_timeout, options.frame_timeout, options.write_grace / 5,
                                     options.close_timeout, options.linger_timeout});
     return std::clamp(shortest / 4, kSweepMin, kSweepMax);
 }
@@ -147,8 +138,10 @@ void Connections::schedule_turn() {
 void Connections::turn() {
     if (abandoned) return;
     turn_scheduled = false;
+    report_output();
     for (const auto id : std::exchange(retired, {})) events.on_closed(id);
     events.on_turn_end();
+    grant_frame_room();
     flush();
     if (done && open_count == 0 && lingering.empty() && retired.empty()) std::exchange(done, {})();
 }
@@ -166,6 +159,7 @@ void Connections::flush() {
     write_together(writable);
     flushing.clear();
     close_largest_above_total();
+    if (buffers_full != wants_buffers_full()) schedule_turn();
 }
 
 /// If a socket does not take all its bytes, write() tries again and handles the reason.
@@ -183,11 +177,26 @@ void Connections::write_together(const Batched& connections) {
 
 void Connections::close_largest_above_total() {
     while (queued_total > options.write_bytes_total_max) {
-        const auto connections = all();
-        const auto largest = std::max_element(connections.begin(), connections.end(),
-                                              [](auto& a, auto& b) { return a->queued_bytes() < b->queued_bytes(); });
-        (*largest)->close_now();
+        const auto largest = std::ranges::max(all(), {}, &Connection::queued_bytes);
+        if (queued_total - largest->queued_bytes() <= options.write_bytes_total_max / 2) break;
+        largest->close_unread();
     }
+}
+
+void Connections::grant_frame_room() {
+    while (frame_room.is_wanted()) {
+        const auto share = frame_room.grant(events.frame_bytes_held());
+        if (!share) return;
+        auto* connection = find(share->connection);
+        connection ? connection->take_frame_room(share->bytes) : frame_room.give_back(share->bytes);
+    }
+}
+
+void Connections::report_output() {
+    for (const auto& [address, bytes] : std::exchange(unread, {}))
+        events.on_refused({.reason = Refusal::Reason::kNotReading, .address = address, .frame_bytes = bytes});
+    for (const auto& [id, bytes] : std::exchange(sent, {})) events.on_sent(id, bytes);
+    if (const bool full = wants_buffers_full(); std::exchange(buffers_full, full) != full) events.on_buffers_full(full);
 }
 
 void Connections::retire(ConnectionId id) {
@@ -217,6 +226,7 @@ void Connections::start_sweeping() {
 void Connections::sweep() {
     now = ConnectionClock::now();
     for (const auto& connection : all()) connection->close_if_overdue();
+    grant_frame_room();
     if (open_count != 0 || !lingering.empty()) start_sweeping();
 }
 
@@ -305,6 +315,10 @@ void ClientServer::send(ConnectionId id, std::string_view bytes) {
     if (const auto connection = connections_->find(id)) connection->append(bytes);
 }
 
+void ClientServer::await_sent(ConnectionId id) {
+    if (const auto connection = connections_->find(id)) connection->await_sent();
+}
+
 void ClientServer::close_after_send(ConnectionId id) {
     if (const auto connection = connections_->find(id)) connection->begin_close();
 }
@@ -357,6 +371,11 @@ ConnectionId ClientServer::adopt(ConnectionImage image, const std::string& addre
 }
 
 void ClientServer::shut_down(std::function<void()> done) { connections_->shut_down(std::move(done)); }
+
+bool ClientServer::is_open(ConnectionId id) const {
+    const auto connection = connections_->find(id);
+    return connection != nullptr && connection->is_open();
+}
 
 std::size_t ClientServer::queued_bytes(ConnectionId id) const {
     const auto connection = connections_->find(id);

@@ -9,11 +9,13 @@
 // Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for
 //           linger_timeout: closing with unread input would cause a reset, and the peer could lose the last reply. A
 //           FIN of the peer starts the same sequence.
-// Bounds    A frame has at most frame_bytes_max bytes. If a peer does not read its replies: above write_bytes_pause
-//           queued bytes the server stops reading from it. It closes the connection if more than write_bytes_high are
-//           queued and the peer accepts no byte for write_grace, or if more than write_bytes_max are queued when
-//           another frame is sent. So a single reply of any size always gets through. If all connections together have
-//           more than write_bytes_total_max queued, those with the longest queues are closed.
+// Bounds    A frame has at most frame_bytes_max bytes. The owner bounds what it sends: await_sent() tells it how fast a
+//           peer reads, and on_buffers_full() when half of write_bytes_total_max is queued for all together.
+// Uploads   Large frames share read_bytes_total_max while they arrive (frame_room.hpp). While another one waits for
+//           room, they must be complete within a fifth of write_grace.
+// Unread    A connection is closed if more than write_bytes_high are queued and its peer accepts no byte for
+//           write_grace, or for a fifth of that while the buffers are full. Beyond write_bytes_total_max, those with
+//           the longest queues are closed, but never the last one: a single reply of any size gets through.
 // Deadlines A connection is closed if its first frame is not complete after first_frame_timeout, or if any later frame
 //           takes longer than frame_timeout from its first byte. Deadlines are checked a few times per second, so a
 //           close may come that much later.
@@ -59,6 +61,8 @@ struct Refusal {
         kHttp,         // its first bytes are an HTTP request
         kNoFrame,      // the frame length is negative: no client sends that
         kHandshake,    // TLS: `detail` says what failed
+        kSlowFrame,    // a large frame has not arrived in time
+        kNotReading,   // `frame_bytes` were queued for it
     } reason;
     std::string_view address;
     std::size_t frame_bytes = 0;  // the length in the frame's prefix, if a frame is the reason
@@ -83,6 +87,11 @@ public:
     virtual void on_word(ConnectionId connection, Word word, std::string_view argument) = 0;
     /// May be called as often as clients connect. For a connection over a limit this is the only event.
     virtual void on_refused(const Refusal& /*refusal*/) {}
+    /// Answers await_sent(): the socket has taken so many bytes since the last such call.
+    virtual void on_sent(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
+    /// Of frames that the owner has got and still keeps. They count against read_bytes_total_max.
+    [[nodiscard]] virtual std::size_t frame_bytes_held() const { return 0; }
+    virtual void on_buffers_full(bool /*full*/) {}
     /// Called once for every on_open. The id is invalid from now on.
     virtual void on_closed(ConnectionId connection) = 0;
     /// Length of the word's argument in bytes. nullopt: this is no word, so the four bytes are a frame length.
@@ -106,15 +115,15 @@ struct ConnectionImage {
 
 struct ServerOptions {
     std::size_t frame_bytes_max = 1048575;
-    std::size_t write_bytes_pause = 1 << 20;
-    std::size_t write_bytes_high = 4 << 20;
-    std::size_t write_bytes_max = 64 << 20;
+    std::size_t read_bytes_total_max = 256 << 20;
+    std::size_t write_bytes_high = 256 << 10;
     std::size_t write_bytes_total_max = 512 << 20;
     std::size_t connections_per_address_max = 60;  // 0: no limit
-    std::size_t connections_max = 0;               // 0: as many as the limit on file descriptors allows, less a reserve
+    std::size_t connections_max = 0;               // 0: no limit
+    std::size_t descriptors_max = 0;  // a connection takes one, and two during a TLS handshake. 0: no limit
     std::chrono::milliseconds first_frame_timeout{10'000};
     std::chrono::milliseconds frame_timeout{30'000};
-    std::chrono::milliseconds write_grace{1'000};
+    std::chrono::milliseconds write_grace{10'000};
     std::chrono::milliseconds close_timeout{5'000};   // while closing: how long the peer may accept no byte
     std::chrono::milliseconds linger_timeout{1'000};  // after our FIN: how long to wait for the peer's
     int backlog = -1;                                 // of the listening socket; below 0: the system's maximum
@@ -147,6 +156,9 @@ public:
     /// Queues complete frames with their length prefixes, or the answer to a four-letter word. They are written in
     /// order at the end of the turn. A connection that no longer exists is ignored.
     void send(ConnectionId connection, std::string_view bytes);
+    /// on_sent follows as soon as the socket has taken bytes that were not reported yet, unless the connection is
+    /// closed.
+    void await_sent(ConnectionId connection);
     /// Delivers no more frames, sends all queued bytes, then closes; on_closed follows.
     void close_after_send(ConnectionId connection);
     /// False: stops reading from the connection, so the peer is slowed down by TCP flow control. Frames that were
@@ -177,6 +189,8 @@ public:
     /// the last one is closed.
     void shut_down(std::function<void()> done);
 
+    /// It exists, and is not being closed.
+    [[nodiscard]] bool is_open(ConnectionId connection) const;
     /// Bytes queued for this connection.
     [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const;
     [[nodiscard]] bool uses_io_uring() const;

@@ -4,6 +4,7 @@
 #include "net/admission.hpp"
 #include "net/client_socket.hpp"
 #include "net/connection.hpp"
+#include "net/frame_room.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
 #include "net/socket_batch.hpp"
@@ -55,6 +56,12 @@ public:
     void flush();
     void write_together(const Batched& connections);
     void close_largest_above_total();
+    void report_output();
+    void grant_frame_room();
+    /// From half of the limit up, and then down to a quarter.
+    [[nodiscard]] bool wants_buffers_full() const {
+        return queued_total > options.write_bytes_total_max / (buffers_full ? 4 : 2);
+    }
     /// The connection's id is invalid from now on; on_closed follows in the next turn.
     void retire(ConnectionId id);
     void forget(const std::shared_ptr<Connection>& connection);
@@ -82,11 +89,15 @@ public:
     std::uint64_t serial_last = 0;
     std::unordered_set<std::shared_ptr<Connection>> lingering;  // retired, but the socket is still open
     std::vector<ConnectionId> retired;                          // on_closed is still to be called
+    std::vector<std::pair<ConnectionId, std::size_t>> sent;     // on_sent is still to be called
+    std::vector<std::pair<std::string, std::size_t>> unread;    // on_refused is still to be called: address and bytes
     std::vector<ConnectionId> dirty;                            // connections with queued bytes, or to be closed
     std::vector<ConnectionId> flushing;                         // `dirty` during a flush
     std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
     std::array<char, SocketBatch::kTransfersMax * (32 << 10)> read_buffer;  // the reads of a batch share it
+    FrameRoom frame_room{options.read_bytes_total_max};
     std::size_t queued_total = 0;
+    bool buffers_full = false;  // as the owner was last told
     std::size_t open_count = 0;
     std::uint64_t rejected = 0;
     std::uint64_t expired = 0;  // closed because the first frame did not come in time
@@ -129,6 +140,8 @@ public:
     /// Its id has left Connections::dirty.
     void mark_clean() { dirty_ = false; }
     void write();
+    void await_sent();
+    void take_frame_room(std::size_t bytes);
     void set_reading(bool reading);
     /// The server reads and writes again.
     void resume();
@@ -136,6 +149,7 @@ public:
     /// Closes after the queued bytes are sent, without waiting for the peer's FIN.
     void close_soon();
     void close_now();
+    void close_unread();
     void close_if_overdue();
     void abandon();
     [[nodiscard]] std::optional<ConnectionImage> take_image();
@@ -145,6 +159,7 @@ public:
     [[nodiscard]] ConnectionId id() const { return id_; }
     [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
     [[nodiscard]] const std::string& address() const { return address_; }
+    [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
     [[nodiscard]] std::size_t queued_bytes() const { return outbox_.size(); }
 
 private:
@@ -152,9 +167,8 @@ private:
     enum class Input { kStart, kFrames, kDone };  // kStart: the first four bytes, or a word's argument, are incomplete
 
     [[nodiscard]] bool wants_input() const {
-        return state_ == State::kLingering ||
-               (state_ == State::kOpen && input_ != Input::kDone && !shaking_hands_ && !paused_ &&
-                outbox_.size() <= server_.options.write_bytes_pause && server_.accepting);
+        return state_ == State::kLingering || (state_ == State::kOpen && input_ != Input::kDone && !shaking_hands_ &&
+                                               !paused_ && !awaits_room_ && server_.accepting);
     }
     void watch(std::uint32_t event, bool on);
     [[nodiscard]] bool on_readable();
@@ -164,8 +178,11 @@ private:
     void handle_start(std::string_view bytes);
     void handle_frames(std::string_view bytes);
     void refuse(std::size_t frame_bytes);
-    void wait_for_writable();
-    void watch_progress();
+    void end_handshake();
+    /// False: it has asked for some.
+    [[nodiscard]] bool has_frame_room();
+    void return_frame_room();
+    [[nodiscard]] bool has_stalled();
     void mark_dirty();
     void return_buffer();
     void linger();
@@ -188,8 +205,11 @@ private:
     Outbox outbox_;
     /// Open: for the current frame. Closing: for the next byte sent. Lingering: for the peer's FIN.
     ConnectionClock::time_point deadline_;
-    ConnectionClock::time_point write_deadline_ =
-        kNever;  // while more than write_bytes_high are queued: for the next byte sent
+    ConnectionClock::time_point stalled_since_ = kNever;  // the socket has taken no byte since that sweep
+    std::size_t sent_bytes_ = 0;                          // not reported yet
+    bool awaits_sent_ = false;
+    std::size_t room_bytes_ = 0;  // taken for the current frame
+    bool awaits_room_ = false;
 };
 
 }  // namespace zabd::net

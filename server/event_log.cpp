@@ -1,6 +1,7 @@
 #include "server/event_log.hpp"
 
 #include "base/text.hpp"
+#include "server/config/derived_options.hpp"
 #include "server/refused_clients.hpp"
 
 #include <spdlog/spdlog.h>
@@ -24,6 +25,7 @@ void log_event(const core::Event& event) {
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
         case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
+        case kCompacted: return spdlog::info("the tree has shrunk, and its free memory goes back to the system");
         case kSlowRequest:
             return spdlog::warn("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
         case kRole:
@@ -43,6 +45,19 @@ void EventLog::write(const core::Event& event, Zxid applied) {
                         [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
     if (const auto refusal = refusal_of(event))
         recurring_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
+}
+
+void EventLog::write(const core::LimitHit& hit) {
+    ++limit_hits_.at(static_cast<std::size_t>(hit.limit));
+    // Without a detail, watch_memory closes the connection. That is no repeat of a refused watch.
+    const auto key = std::string(name_of(hit.limit)) + (hit.detail.empty() ? " " : " of ") + hit.address;
+    recurring_.warn(Recurring::kClientLimit, key, [&] { return text_of(hit); });
+}
+
+void EventLog::write(const net::Refusal& refusal, const Config& config) {
+    if (refusal.reason == net::Refusal::Reason::kNotReading)
+        ++limit_hits_.at(static_cast<std::size_t>(Limit::kNotReading));
+    recurring_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config)); });
 }
 
 bool EventLog::may_log_slow_request() {

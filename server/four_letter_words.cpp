@@ -226,9 +226,7 @@ std::string dirs_text(const ServerFigures& figures) {
     return fmt::format("datadir_size: {}\nlogdir_size: {}\n", figures.checkpoint_bytes, figures.log_bytes);
 }
 
-std::string dump_text(const core::SessionsStatus& sessions, const std::vector<core::ConnectionStatus>& connections,
-                      milliseconds sessionless_timeout) {
-    const auto connection_sets = by_expiry(sessions, connections, sessionless_timeout);
+std::string dump_begin_text(const core::SessionsStatus& sessions) {
     Text text;
     text.add("SessionTracker dump:\nSession Sets ({})/({}):\n", sessions.by_expiry_ms.size(),
              item_count(sessions.by_expiry_ms));
@@ -236,11 +234,13 @@ std::string dump_text(const core::SessionsStatus& sessions, const std::vector<co
         text.add("{} expire at {}:\n", ids.size(), utc(at_ms));
         for (const auto id : ids) text.add("\t{}\n", hex(id));
     }
-    text.add("ephemeral nodes dump:\nSessions with Ephemerals ({}):\n", sessions.ephemerals.size());
-    for (const auto& [id, paths] : sessions.ephemerals) {
-        text.add("{}:\n", hex(id));
-        for (const auto& path : paths) text.add("\t{}\n", path);
-    }
+    return text.add("ephemeral nodes dump:\nSessions with Ephemerals ({}):\n", sessions.with_ephemerals).release();
+}
+
+std::string dump_end_text(const core::SessionsStatus& sessions, const std::vector<core::ConnectionStatus>& connections,
+                          milliseconds sessionless_timeout) {
+    const auto connection_sets = by_expiry(sessions, connections, sessionless_timeout);
+    Text text;
     text.add("Connections dump:\nConnections Sets ({})/({}):\n", connection_sets.size(), connections.size());
     for (const auto& [at_ms, group] : connection_sets) {
         text.add("{} expire at {}:\n", group.size(), utc(at_ms));
@@ -249,31 +249,28 @@ std::string dump_text(const core::SessionsStatus& sessions, const std::vector<co
     return text.release();
 }
 
-std::string wchs_text(const core::WatchesStatus& watches) {
-    return fmt::format("{} connections watching {} paths\nTotal watches:{}\n", watches.connections,
-                       watches.by_path.size(), item_count(watches.by_path));
+std::string wchs_text(const znode::Watches::DataCounts& watches) {
+    return fmt::format("{} connections watching {} paths\nTotal watches:{}\n", watches.connections, watches.paths,
+                       watches.watches);
 }
 
-std::string wchc_text(const core::WatchesStatus& watches) {
-    std::map<SessionId, std::vector<std::string_view>> by_session;
-    for (const auto& [path, ids] : watches.by_path) {
-        for (const auto id : ids) by_session[id].push_back(path);
-    }
+std::string by_session_text(const core::SessionPaths& slice, std::string_view heading_end, SessionId& last) {
     Text text;
-    for (const auto& [id, paths] : by_session) {
-        text.add("{}\n", hex(id));
-        for (const auto path : paths) text.add("\t{}\n", path);
+    for (const auto& [session, path] : slice) {
+        if (std::exchange(last, session) != session) text.add("{}{}\n", hex(session), heading_end);
+        text.add("\t{}\n", path);
     }
-    return text.add("\n").release();
+    return text.release();
 }
 
-std::string wchp_text(const core::WatchesStatus& watches) {
+std::string by_path_text(const core::SessionPaths& slice) {
     Text text;
-    for (const auto& [path, ids] : watches.by_path) {
-        text.add("{}\n", path);
-        for (const auto id : ids) text.add("\t{}\n", hex(id));
+    for (std::size_t i = 0; i < slice.size(); ++i) {
+        const auto& [session, path] = slice[i];
+        if (i == 0 || path != slice[i - 1].second) text.add("{}\n", path);
+        text.add("\t{}\n", hex(session));
     }
-    return text.add("\n").release();
+    return text.release();
 }
 
 std::string hash_text(const std::vector<core::DigestSample>& samples) {

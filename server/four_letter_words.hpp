@@ -6,10 +6,13 @@
 // Units     times in ms, dates in UTC.
 #pragma once
 
+#include "base/limit.hpp"
+#include "core/inspect.hpp"
 #include "core/status.hpp"
 #include "server/config/config.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -61,6 +64,8 @@ struct ArchiveFigures {
     std::uint64_t gaps = 0;
 };
 
+using LimitHits = std::array<std::uint64_t, kLimitNames.size()>;  // by Limit
+
 /// Figures of the process and its storage. Those of the replicated state are in core::Status.
 struct ServerFigures {
     std::uint64_t words_received = 0;  // since start or srst
@@ -86,7 +91,10 @@ struct ServerFigures {
     CheckFigures checks{};
     Recovery recovery{};
     ProposalSizes proposals{};
-    milliseconds time_in_role{0};  // since this server became leader, follower, ...
+    milliseconds time_in_role{0};           // since this server became leader, follower, ...
+    LimitHits limit_hits{};                 // since start
+    std::uint64_t memory_bytes_max = 0;     // of the process
+    std::uint64_t longest_turn_cpu_us = 0;  // since start or srst; see turn_meter.hpp
     std::uint64_t descriptors_open = 0;
     std::uint64_t descriptors_max = 0;
     std::uint64_t server_log_lines_dropped = 0;                             // since start
@@ -113,13 +121,19 @@ struct Environment {
 [[nodiscard]] std::string conf_text(const Config& config, const ServerFigures& figures);
 [[nodiscard]] std::string envi_text(const Environment& environment);
 [[nodiscard]] std::string dirs_text(const ServerFigures& figures);
+/// dump has three parts: this, the ephemerals as by_session_text(), and dump_end_text().
+[[nodiscard]] std::string dump_begin_text(const core::SessionsStatus& sessions);
 /// `sessionless_timeout`: how long a connection may stay open without a session.
-[[nodiscard]] std::string dump_text(const core::SessionsStatus& sessions,
-                                    const std::vector<core::ConnectionStatus>& connections,
-                                    milliseconds sessionless_timeout);
-[[nodiscard]] std::string wchs_text(const core::WatchesStatus& watches);
-[[nodiscard]] std::string wchc_text(const core::WatchesStatus& watches);
-[[nodiscard]] std::string wchp_text(const core::WatchesStatus& watches);
+[[nodiscard]] std::string dump_end_text(const core::SessionsStatus& sessions,
+                                        const std::vector<core::ConnectionStatus>& connections,
+                                        milliseconds sessionless_timeout);
+[[nodiscard]] std::string wchs_text(const znode::Watches::DataCounts& watches);
+/// A slice of wchc, or of dump, whose headings end with a colon. `last`: the session of the previous slice's last
+/// entry, and then of this one's.
+[[nodiscard]] std::string by_session_text(const core::SessionPaths& slice, std::string_view heading_end,
+                                          SessionId& last);
+/// A slice of wchp.
+[[nodiscard]] std::string by_path_text(const core::SessionPaths& slice);
 [[nodiscard]] std::string hash_text(const std::vector<core::DigestSample>& samples);
 
 }  // namespace zabd::server

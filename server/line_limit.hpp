@@ -29,6 +29,9 @@ enum class Recurring : std::uint8_t {
     kClientAuthentication,
     kClientLogin,  // by SASL
     kClientLoginLimit,
+    kClientNotReading,
+    kClientLimit,  // base/limit.hpp
+    kOverMemory,   // the process takes more than its limit
     kReconfigRefused,
     kClientPortMove,  // the port that a reconfig has named cannot be opened
     kOwnName,         // does not lead to this machine yet

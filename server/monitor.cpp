@@ -243,7 +243,12 @@ std::vector<Figure> monitor_figures(const core::Status& status, const ServerFigu
         .add("cnt_fsynctime", figures.syncs)
         .add("sum_fsynctime", figures.sync_us_sum / kMicrosPerMilli)
         .add("zabd_io_uring", figures.io_uring ? 1 : 0)
-        .add("zabd_server_log_lines_dropped", figures.server_log_lines_dropped);
+        .add("zabd_server_log_lines_dropped", figures.server_log_lines_dropped)
+        .add("zabd_longest_turn_cpu_us", figures.longest_turn_cpu_us)
+        .add("zabd_tree_memory_bytes", status.state_bytes)
+        .add("zabd_tree_memory_max_bytes", status.state_bytes_max);
+    for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit)
+        out.add(fmt::format("zabd_limit_hits_{}", kLimitNames.at(limit)), figures.limit_hits.at(limit));
     add_counters(out, status.counters, figures);
     for (const auto& summary : monitor_summaries(status, figures)) out.add(summary);
     if (in_ensemble(status)) add_ensemble(out, status, figures, voters);

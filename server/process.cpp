@@ -1,5 +1,7 @@
 #include "server/process.hpp"
 
+#include "base/assert.hpp"
+
 #ifdef ZABD_MIMALLOC
 #include <mimalloc.h>
 #endif
@@ -9,22 +11,97 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
+#include <limits>
+#include <new>
+#include <string>
 
 namespace zabd::server {
 namespace {
 
 constexpr std::uint64_t kMegabyte = 1 << 20;
 
+constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
+
+struct Resident {
+    std::uint64_t all = 0;
+    std::uint64_t of_files = 0;
+};
+
+Resident resident() {
+    std::uint64_t program_pages = 0;
+    Resident pages;
+    std::ifstream{"/proc/self/statm"} >> program_pages >> pages.all >> pages.of_files;
+    const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    return {pages.all * page_bytes, pages.of_files * page_bytes};
+}
+
+std::uint64_t soft_limit(int resource) {
+    rlimit limit{};
+    return ::getrlimit(resource, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY ? kNoLimit : limit.rlim_cur;
+}
+
+/// Of the cgroup and all above it. A container sees its own at the top, whatever the path says.
+std::uint64_t lowest_in(const std::filesystem::path& top, std::filesystem::path group, const char* file) {
+    for (auto lowest = kNoLimit;; group = group.parent_path()) {
+        if (std::uint64_t bytes = 0; std::ifstream(top / group.relative_path() / file) >> bytes)  // or "max"
+            lowest = std::min(lowest, bytes);
+        if (!group.has_relative_path()) return lowest;
+    }
+}
+
+std::uint64_t cgroup_limit() {
+    constexpr std::string_view kVersion1 = ":memory:", kVersion2 = "0::";
+    auto lowest = kNoLimit;
+    std::ifstream groups("/proc/self/cgroup");
+    for (std::string line; std::getline(groups, line);) {
+        if (line.starts_with(kVersion2))
+            lowest = std::min(lowest, lowest_in("/sys/fs/cgroup", line.substr(kVersion2.size()), "memory.max"));
+        if (const auto at = line.find(kVersion1); at != std::string::npos)
+            lowest = std::min(lowest, lowest_in("/sys/fs/cgroup/memory", line.substr(at + kVersion1.size()),
+                                                "memory.limit_in_bytes"));
+    }
+    return lowest;
+}
+
 }  // namespace
 
-std::uint64_t resident_bytes() {
-    std::uint64_t program_pages = 0;
-    std::uint64_t resident_pages = 0;
-    std::ifstream{"/proc/self/statm"} >> program_pages >> resident_pages;
-    return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+std::uint64_t resident_bytes() { return resident().all; }
+
+std::uint64_t private_bytes() {
+    const auto bytes = resident();
+    return bytes.all - bytes.of_files;
 }
+
+MemoryLimit memory_limit() {
+    MemoryLimit lowest{kNoLimit / 2, "none"};
+    const auto consider = [&](std::uint64_t bytes, const char* source) {
+        if (bytes < lowest.bytes) lowest = {bytes, source};
+    };
+    if (struct sysinfo machine{}; ::sysinfo(&machine) == 0)
+        consider(std::uint64_t{machine.totalram} * machine.mem_unit, "machine");
+    consider(cgroup_limit(), "cgroup");
+    // These count addresses. Each thread's stack and heap take some that it never uses, and the checkpoint is mapped.
+    const auto usable = [](std::uint64_t limit) {
+        return std::max(limit - std::min(limit, 512 * kMegabyte), limit / 4);
+    };
+    if (const auto data = soft_limit(RLIMIT_DATA); data != kNoLimit) consider(usable(data), "ulimit -d");
+    if (const auto space = soft_limit(RLIMIT_AS); space != kNoLimit) consider(usable(space) / 4, "ulimit -v");
+    return lowest;
+}
+
+void explain_failed_allocations() {
+    std::set_new_handler(out_of_memory);
+#ifdef ZABD_MIMALLOC
+    // Its operator new aborts without a word, and without asking that handler.
+    mi_register_error([](int error, void*) { error == ENOMEM ? out_of_memory() : void(); }, nullptr);
+#endif
+}
+
+std::size_t descriptor_limit() { return std::min<std::uint64_t>(soft_limit(RLIMIT_NOFILE), std::uint64_t{1} << 30); }
 
 void raise_descriptor_limit() {
     rlimit limit{};

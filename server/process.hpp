@@ -1,14 +1,22 @@
 // Facts about this process and this machine, from the operating system.
 #pragma once
 
+#include "server/config/budgets.hpp"
 #include "server/four_letter_words.hpp"
 
 namespace zabd::server {
 
 /// Raises the limit of open file descriptors to the hard limit.
 void raise_descriptor_limit();
+[[nodiscard]] std::size_t descriptor_limit();
+/// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
+[[nodiscard]] MemoryLimit memory_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
+/// The same without pages of files, which the kernel takes back when it needs them.
+[[nodiscard]] std::uint64_t private_bytes();
+/// From now on, an allocation that fails ends the process with a line that says so.
+void explain_failed_allocations();
 /// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.
 void count_descriptors(ServerFigures& figures);
 [[nodiscard]] Environment environment();

@@ -15,6 +15,7 @@ void QueryQueue::ask(Query query) {
 }
 
 void QueryQueue::run_next() {
+    if (!may_run_()) return boost::asio::post(io_, [this] { run_next(); });
     Query query;
     {
         const std::lock_guard lock(mutex_);

@@ -19,4 +19,6 @@ namespace zabd::server {
 /// `applied`: the last transaction in this server's tree. `member`: this server belongs to an ensemble.
 [[nodiscard]] std::string refusal_text(const core::Event& event, Zxid applied, bool member);
 
+[[nodiscard]] std::string text_of(const core::LimitHit& hit);
+
 }  // namespace zabd::server

@@ -8,13 +8,14 @@
 #include "server/damage.hpp"
 #include "server/data_access.hpp"
 #include "server/event_log.hpp"
+#include "server/listings.hpp"
 #include "server/members_shell.hpp"
+#include "server/memory_watch.hpp"
 #include "server/monitor.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
 #include "server/query_queue.hpp"
 #include "server/recurring_log.hpp"
-#include "server/refused_clients.hpp"
 #include "server/reload_signals.hpp"
 #include "server/role_query.hpp"
 #include "server/security_shell.hpp"
@@ -23,6 +24,7 @@
 #include "server/stage_sampler.hpp"
 #include "server/storage_shell.hpp"
 #include "server/takeover/shell.hpp"
+#include "server/turn_meter.hpp"
 #include "server/upkeep_shell.hpp"
 #include "server/word_answers.hpp"
 #include "wire/frame.hpp"
@@ -51,15 +53,11 @@ constexpr milliseconds kTickMax{100};  // the core gets the time at least this o
 /// How long a stop waits until the requests in flight are durable and answered.
 constexpr milliseconds kDrainMax{10'000};
 constexpr milliseconds kMemberDrainMax{1'000};      // the same in an ensemble, where the other members continue
-constexpr std::size_t kBytesPerBatchMax = 1 << 20;  // of replies; more are carried out before the turn ends
-constexpr std::size_t kBytesReservedMax = 4 << 20;  // capacity for replies that is kept between batches
+constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
 
-template <class Clock>
-milliseconds since_epoch() {
-    return std::chrono::duration_cast<milliseconds>(Clock::now().time_since_epoch());
+WallTime wall_now() {
+    return WallTime{std::chrono::duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count()};
 }
-
-WallTime wall_now() { return WallTime{since_epoch<system_clock>().count()}; }
 
 }  // namespace
 
@@ -108,7 +106,10 @@ private:
     void on_frames_ahead(std::string_view bytes) override { core_->expect(bytes); }
     void on_frame(ConnectionId connection, std::string_view frame) override;
     void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
-    void on_refused(const net::Refusal& refusal) override;
+    void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal, config_); }
+    void on_sent(ConnectionId connection, std::size_t bytes) override { give(core::SentToClient{connection, bytes}); }
+    [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->write_bytes(); }
+    void on_buffers_full(bool full) override { give(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;
     [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override;
     void on_turn_end() override { settle(); }
@@ -120,6 +121,7 @@ private:
 
     void begin_batch();
     void carry_out_batch();
+    void go_on_soon();
     void send_now();
     void update_time();
     template <class Output>
@@ -127,6 +129,8 @@ private:
     void carry_out(core::SendToClient& output) { server_->send(output.connection, bytes_of(output)); }
     void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
     void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
+    void carry_out(core::AwaitSent& output) { server_->await_sent(output.connection); }
+    void carry_out(core::LimitHit& output) { event_log_.write(output); }
     void carry_out(core::CheckSaslToken& output) {
         if (core_->is_connected(output.connection)) security_.carry_out(output);  // it may have just closed
     }
@@ -169,15 +173,19 @@ private:
     std::optional<core::Core> core_;
     core::Outputs outputs_;
     bool batch_open_ = false;  // the core has the time of this batch
+    bool goes_on_ = false;     // a GoOn is posted
     Context context_{*this};
-    QueryQueue queries_{io_, [this](Queries::Query& query) { run_query(query); }};
+    QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
     WordAnswers words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
     StageSampler stages_;
+    TurnMeter turns_;
+    MemoryWatch memory_{config_};
     RecurringLog recurring_;
     EventLog event_log_{recurring_, config_.ensemble.has_value()};
     SecurityShell security_{io_, config_, *this, recurring_};
     std::optional<net::ClientServer> server_;
+    std::optional<Listings> listings_;
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
     MembersShell members_{config_, recurring_};
@@ -210,8 +218,12 @@ private:
 
 Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     auto options = net_options(config_);
+    options.descriptors_max = descriptor_budget(config_, descriptor_limit()).clients;
+    options.read_bytes_total_max = memory_.budget().in_flight;
+    options.write_bytes_total_max = memory_.budget().send_buffers;
     options.tls = security_.client_tls();
     server_.emplace(io_, options, *this);
+    listings_.emplace(io_, *core_, *server_);
     take_over_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_->step(input, outputs_); };
     if (auto opened = taken.handover.listening.valid() ? take_over_->inherit(std::move(taken), step)
@@ -278,6 +290,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         records = 0;
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
+        share_memory(memory_.budget(), options);
         options.repairs = config_.backup.repairs;
         options.repaired_at = last_repair->at;
         hard_state = recovered.hard_state;
@@ -294,11 +307,13 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
                  status.nodes, status.sessions, records, storage_.torn_bytes());
+    memory_.log_limit();
     return {};
 }
 
 void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
+    links.incoming_max = descriptor_budget(config_, descriptor_limit()).strangers;
     if (config_.reconfig_enabled) {
         config_.set_members(core_->members().committed());
         links.admits_guests = true;
@@ -323,6 +338,7 @@ void Runtime::Impl::start_ticking() {
         update_time();
         service_manager_.alive();
         storage_.on_tick();
+        memory_.check(recurring_);
         warn_of_own_name();
         move_client_port();
         recurring_.log_counts();
@@ -335,7 +351,9 @@ void Runtime::Impl::start_ticking() {
 void Runtime::Impl::begin_batch() {
     if (std::exchange(batch_open_, true)) return;
     stages_.on_batch_begin();
-    core_->step(core::TimeIs{{Instant{since_epoch<steady_clock>()}, wall_now()}}, outputs_);
+    const auto now = steady_clock::now();
+    turns_.on_batch_begin(now);
+    core_->step(core::TimeIs{{instant_of(now), wall_now()}}, outputs_);
 }
 
 void Runtime::Impl::give(const core::Input& input) {
@@ -347,7 +365,6 @@ void Runtime::Impl::give(const core::Input& input) {
     } else {
         core_->step(input, outputs_);
     }
-    if (outputs_.bytes.size() > kBytesPerBatchMax) carry_out_batch();
 }
 
 void Runtime::Impl::settle() {
@@ -369,6 +386,17 @@ void Runtime::Impl::carry_out_batch() {
     batch_open_ = false;
     if (draining_) asio::post(io_, [this] { close_once_drained(); });
     take_over_->on_batch_end();
+    if (core_->has_work()) go_on_soon();
+}
+
+/// Sockets, timers and the disk's reports are served before a handler that is posted now.
+void Runtime::Impl::go_on_soon() {
+    if (std::exchange(goes_on_, true)) return;
+    asio::post(io_, [this] {
+        goes_on_ = false;
+        give(core::GoOn{});
+        settle();
+    });
 }
 
 /// For times with at most one request in flight: waiting for more output to send together would gain nothing. Clients
@@ -395,6 +423,7 @@ void Runtime::Impl::carry_out(core::Event& output) {
     if (observer_) observer_->on_event(output, wall_now());
     if (output.kind == core::Event::Kind::kUnserved)
         service_manager_.status("clients are not served: " + output.detail);
+    if (output.kind == core::Event::Kind::kCompacted) release_free_memory();
     if (output.kind != core::Event::Kind::kRole) return;
     service_manager_.status(output.detail);
     stages_.cancel();
@@ -444,11 +473,6 @@ void Runtime::Impl::on_frame(ConnectionId connection, std::string_view frame) {
     stages_.before_frame();
     core_->step(core::ClientFrame{connection, frame}, outputs_);
     stages_.after_frame(outputs_, first);
-    if (outputs_.bytes.size() > kBytesPerBatchMax) carry_out_batch();
-}
-
-void Runtime::Impl::on_refused(const net::Refusal& refusal) {
-    recurring_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config_)); });
 }
 
 void Runtime::Impl::on_closed(ConnectionId connection) {
@@ -468,8 +492,12 @@ void Runtime::Impl::on_word(ConnectionId connection, net::Word word, std::string
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
     carry_out_batch();  // so that the answer covers everything before it
-    server_->send(connection, words_.answer(connection, word, argument));
-    server_->close_after_send(connection);
+    if (auto listing = words_.listing(word)) {
+        listings_->add(connection, std::move(listing));
+    } else {
+        server_->send(connection, words_.answer(connection, word, argument));
+        server_->close_after_send(connection);
+    }
     ++words_sent_;
 }
 
@@ -477,6 +505,7 @@ void Runtime::Impl::reset_statistics(bool connections_only) {
     give(core::ResetStatistics{connections_only});
     if (connections_only) return;
     words_received_ = words_sent_ = 0;
+    turns_.reset();
     proposals_ = {};
 }
 
@@ -490,6 +519,9 @@ ServerFigures Runtime::Impl::figures() const {
     figures.connections_expired = server_->expired_count();
     figures.io_uring = server_->uses_io_uring();
     figures.proposals = proposals_;
+    figures.limit_hits = event_log_.limit_hits();
+    figures.memory_bytes_max = memory_.limit_bytes();
+    figures.longest_turn_cpu_us = turns_.longest_us();
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
     upkeep_->add_figures(figures);
@@ -543,8 +575,7 @@ void Runtime::Impl::drain() {
 
 void Runtime::Impl::close_once_drained() {
     if (!draining_ || closing_) return;
-    const auto status = core_->status();
-    const bool in_flight = status.serving && status.outstanding != 0;
+    const bool in_flight = core_->status().serving && core_->unfinished() == core::Unfinished::kRequests;
     if (in_flight && steady_clock::now() < drain_deadline_) return;
     closing_ = true;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
@@ -557,9 +588,11 @@ void Runtime::Impl::finish() {
     role_door_.reset();
     data_.stop();
     storage_.stop_log();
+    for (; core_->has_work(); settle()) give(core::GoOn{});
     give(core::FlushImages{});
     settle();
     succession_ = take_over_->finish();
+    listings_.reset();
     server_.reset();
     storage_.stop_checkpoint();
     queries_.close();

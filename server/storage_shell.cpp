@@ -1,6 +1,7 @@
 #include "server/storage_shell.hpp"
 
 #include "base/assert.hpp"
+#include "server/config/budgets.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/damage.hpp"
 #include "server/process.hpp"
@@ -99,7 +100,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
          .segment_bytes = config_.log_segment_bytes,
          .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
          .pacing = config_.log_pacing,
-         .checkpoint = config_.checkpoint,
+         .checkpoint = memory_budget(config_, memory_limit()).checkpoint,
          .quarantine = config_.ensemble.has_value(),
          .votes_alone = alone},
         {.state = std::move(state),

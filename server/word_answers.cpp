@@ -25,6 +25,11 @@ ServerFigures with_descriptors(ServerFigures figures) {
 WordAnswers::WordAnswers(const Config& config, const QueryContext& server, ResetStatistics reset)
     : config_(config), server_(server), reset_(std::move(reset)), trace_mask_(kTraceMask) {}
 
+Listing WordAnswers::listing(std::string_view word) const {
+    const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().status());
+    return answered ? listing_for(word, config_) : Listing();
+}
+
 std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
     const auto& core = server_.core();
     if (!word_enabled(word, config_.words)) return not_enabled_text(word);
@@ -40,11 +45,7 @@ std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::
     if (word == "cons") return cons_text(core.inspect().connections(), asker);
     if (word == "envi") return envi_text(environment());
     if (word == "dirs") return dirs_text(server_.figures());
-    if (word == "dump")
-        return dump_text(core.inspect().sessions(), core.inspect().connections(), config_.first_frame_timeout);
-    if (word == "wchs") return wchs_text(core.inspect().watches());
-    if (word == "wchc") return wchc_text(core.inspect().watches());
-    if (word == "wchp") return wchp_text(core.inspect().watches());
+    if (word == "wchs") return wchs_text(core.inspect().watch_counts());
     if (word == "hash") return hash_text(core.inspect().digests());
     if (word == "gtmk") return std::to_string(trace_mask_);
     if (word == "stmk") return std::to_string(trace_mask_ = mask_of(argument));

@@ -1,6 +1,7 @@
 // Which four-letter word gets which answer. The texts themselves: four_letter_words.hpp.
 #pragma once
 
+#include "server/listings.hpp"
 #include "server/queries.hpp"
 
 #include <cstdint>
@@ -16,6 +17,8 @@ public:
     /// All outlive this.
     WordAnswers(const Config& config, const QueryContext& server, ResetStatistics reset);
 
+    /// If this is not empty, it is the answer, and answer() must not be called.
+    [[nodiscard]] Listing listing(std::string_view word) const;
     /// `asker` marks its own connection in lists.
     [[nodiscard]] std::string answer(ConnectionId asker, std::string_view word, std::string_view argument);
 

@@ -11,7 +11,7 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 }  // namespace
 
 std::string report_trailer(const MemberReport& report) {
-    const auto bytes = encoded(report);
+    const auto bytes = encoded(report) + encoded(report.memory);
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -19,8 +19,13 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     if (frame.size() < kReportEndBytes || !frame.ends_with(kReportMark)) return std::nullopt;
     const auto end = frame.size() - kReportEndBytes;
     const auto length = load_big_endian<std::uint32_t>(frame.data() + end);
-    auto report = length <= end ? decoded<MemberReport>(frame.substr(end - length, length)) : std::nullopt;
-    if (report) frame = frame.substr(0, end - length);
+    if (length > end) return std::nullopt;
+    Decoder in(frame.substr(end - length, length));
+    MemberReport report;
+    decode(in, report);
+    if (in.failed()) return std::nullopt;
+    decode(in, report.memory);  // zeros if it is missing
+    frame = frame.substr(0, end - length);
     return report;
 }
 

@@ -19,6 +19,16 @@ struct Standing {
     static void fields(auto& self, auto&& visit) { visit(self.ensemble, self.epoch, self.zxid); }
 };
 
+/// The largest state that servers have memory for, in bytes. 0: any.
+struct MemoryShares {
+    std::int64_t own = 0;
+    std::int64_t smallest_voter = 0;  // that the sender knows of, and its share
+    std::int64_t smallest = 0;
+
+    static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
+    friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
+};
+
 struct MemberReport {
     Standing receiver{};  // as it last reported itself
     Standing sender{};    // applied; empty while it does not serve
@@ -27,6 +37,7 @@ struct MemberReport {
     std::int64_t sample_digest = 0;
     bool confirmed = false;  // a majority has the sender's digest
     bool damaged = false;    // the sender's files are
+    MemoryShares memory{};   // after the fields, where 0.2.0 does not read
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

@@ -72,6 +72,11 @@ struct LogShort {
     bool is_short = false;
 };
 
+/// The core has not applied all that was delivered yet: deliver no more for now. `held` = false: go on.
+struct HoldDeliveries {
+    bool held = false;
+};
+
 /// The disk has no room left for the log or the checkpoint, beyond what is reserved. Or it has again.
 struct DiskFull {
     bool full = true;
@@ -157,14 +162,15 @@ struct DigestSample {
 struct OwnData {
     std::vector<DigestSample> digests;  // ascending; the last one is of the present
     bool damaged = false;               // its files are
+    wire::MemoryShares memory{};
 };
 inline constexpr Millis kReviewRound{500};
 
 using Input =
     std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable, LogTruncated,
-                 LogReportsDelayed, LogShort, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened, DialFailed,
-                 LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed, SnapshotProgress,
-                 SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
+                 LogReportsDelayed, LogShort, HoldDeliveries, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened,
+                 DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed,
+                 SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
@@ -186,7 +192,7 @@ struct ReadLog {
 struct SaveHardState {
     HardState state;
 };
-/// Apply this transaction now: it is committed, and durable in our log. In zxid order, without gaps.
+/// Apply this transaction: it is committed, and durable in our log. In zxid order, without gaps.
 struct Deliver {
     Zxid zxid;
     Bytes txn;

@@ -136,7 +136,8 @@ void Learner::check_link() {
 /// Reports of the log may be delayed for a checkpoint that gets nowhere, so what is delivered counts too.
 void Learner::check_disk(Instant now, Millis limit) {
     const auto delivered = replica_.delivered();
-    if (std::exchange(delivered_, delivered) != delivered || delivered == replica_.committed() || !up_to_date())
+    if (std::exchange(delivered_, delivered) != delivered || delivered == replica_.committed() || !up_to_date() ||
+        replica_.deliveries_held())
         delivered_lived_ = replica_.lived();
     if (replica_.stalled(now) > limit || replica_.lived() - delivered_lived_ > limit)
         fail(std::string(replica_.disk_full() ? "our disk is full, and" : "our disk") +

@@ -18,6 +18,8 @@ void MemberReview::on_report(ServerId from, const wire::MemberReport& report) {
     }
     peer.report = report;
     peer.age_rounds = 0;
+    if (const auto& memory = report.memory; memory.smallest != 0)
+        hearsay_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
 }
 
 void MemberReview::next_round(Own own) {
@@ -58,7 +60,7 @@ bool MemberReview::is_majority(bool (*counts)(const Peer&), std::size_t own_vote
 }
 
 wire::MemberReport MemberReview::report_for(ServerId receiver) const {
-    wire::MemberReport report{.sender = own_.standing, .damaged = own_.damaged};
+    wire::MemberReport report{.sender = own_.standing, .damaged = own_.damaged, .memory = own_.memory};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
     const auto& sample = own_.digests[own_.digests.size() - std::min<std::size_t>(own_.digests.size(), 2)];
@@ -67,6 +69,13 @@ wire::MemberReport MemberReview::report_for(ServerId receiver) const {
     report.sample_digest = static_cast<std::int64_t>(sample.digest);
     report.confirmed = is_majority([](const Peer& peer) { return peer.agrees == true; }, own_.voters.count(self_));
     return report;
+}
+
+std::uint64_t MemberReview::state_bytes_max_of(ServerId server) const {
+    if (const auto peer = peers_.find(server); peer != peers_.end())
+        return static_cast<std::uint64_t>(peer->second.report.memory.own);
+    const auto said = hearsay_.find(server);
+    return said == hearsay_.end() ? 0 : said->second;
 }
 
 std::size_t MemberReview::count(bool agreeing) const {

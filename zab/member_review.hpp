@@ -32,6 +32,7 @@ public:
         std::vector<DigestSample> digests{};  // ascending; the last one is of the present
         bool damaged = false;
         std::set<ServerId> voters{};  // empty: a majority may be no quorum, so nothing is repaired
+        wire::MemoryShares memory{};
     };
 
     explicit MemberReview(ServerId self) : self_(self) {}
@@ -44,6 +45,9 @@ public:
     [[nodiscard]] std::size_t count(bool agreeing) const;
     /// The latter, each with that zxid.
     [[nodiscard]] std::map<ServerId, Zxid> differing() const;
+    /// What the server has last said of its memory, however long ago: it must be able to come back. If this
+    /// process has never heard it: what others say of it. 0: nothing.
+    [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
     /// This member is damaged or the odd one, and a majority without it is well.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 
@@ -63,6 +67,7 @@ private:
     ServerId self_;
     Own own_;
     std::map<ServerId, Peer> peers_;
+    std::map<ServerId, std::uint64_t> hearsay_;  // memory shares
     int rounds_to_repair_ = kPatienceRounds;
 };
 

@@ -57,6 +57,7 @@ struct Participant::Impl {
     void on(const LogTruncated& truncated, Outputs& out);
     void on(const LogReportsDelayed&, Outputs&) { replica.note_disk_alive(now); }
     void on(const LogShort& log, Outputs&) { replica.on(log); }
+    void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_disk(out); }
     void on(const DiskFull& disk, Outputs&) { replica.on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);

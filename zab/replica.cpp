@@ -112,7 +112,7 @@ void Replica::commit(Zxid up_to, Outputs& out) {
 
 void Replica::deliver(Outputs& out) {
     const auto bound = std::min(committed_, durable_);
-    while (delivered_ < bound && reading_ == 0 && rewrites_pending_ == 0 && !saving_members()) {
+    while (delivered_ < bound && reading_ == 0 && rewrites_pending_ == 0 && !saving_members() && !deliveries_held_) {
         if (const auto* record = history_.next(delivered_)) {
             history_.expect_next(delivered_);
             deliver(*record, out);

@@ -88,9 +88,11 @@ public:
     void on(const LogShort& log) { log_short_ = log.is_short; }
     [[nodiscard]] bool log_short() const { return log_short_; }
     void on(const DiskFull& disk) { disk_full_ = disk.full; }
+    void on(const HoldDeliveries& hold) { deliveries_held_ = hold.held; }
+    [[nodiscard]] bool deliveries_held() const { return deliveries_held_; }
     /// The disk works, but the shell delays its reports.
     void note_disk_alive(Instant now) { progress_at_ = now; }
-    /// Delivers all records that are committed and durable.
+    /// Delivers all records that are committed and durable, unless deliveries are held.
     void deliver(Outputs& out);
 
     void on(Instant now, const LogDurable& durable);
@@ -127,6 +129,7 @@ private:
     Instant progress_at_{};     // when the disk last finished a write, or got one after having none
     bool log_short_ = false;
     bool disk_full_ = false;
+    bool deliveries_held_ = false;
     Epoch epoch_noted_ = 0;
     wire::RecordedEpochs recorded_;
     std::uint64_t tag_last_ = 0;

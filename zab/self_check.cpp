@@ -53,7 +53,7 @@ void SelfCheck::on(Instant now, const OwnData& own, bool serving, Outputs& out) 
         start_.reset();  // before the others hear how far it has come since
         review_.next_round(reviewed(own));
     } else {
-        review_.next_round({});
+        review_.next_round({.memory = own.memory});
     }
     for (const auto& [server, zxid] : review_.differing())
         if (!before.contains(server))
@@ -76,7 +76,7 @@ MemberReview::Own SelfCheck::reviewed(const OwnData& own) const {
     const auto& membership = members.committed().membership;
     const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
     return {standing_at(own.digests.back().zxid), own.digests, own.damaged,
-            plain ? membership.voters() : std::set<ServerId>()};
+            plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }
 
 void SelfCheck::distrust(DistrustData verdict, Outputs& out) {

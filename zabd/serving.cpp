@@ -203,6 +203,7 @@ int fail(const Error& error, int code) {
 
 int serve(const Config& config, const ServingOptions& options, Leftovers& leftovers) {
     raise_descriptor_limit();
+    explain_failed_allocations();
     return Life(config, options, leftovers).live();
 }
 

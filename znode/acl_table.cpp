@@ -16,6 +16,13 @@ const wire::AclList& open_list() {
 
 }  // namespace
 
+std::uint64_t AclTable::memory_bytes_of(const wire::AclList& list) {
+    constexpr std::uint64_t kListBytes = 192;  // its places in the two tables
+    auto bytes = kListBytes;
+    for (const auto& entry : list) bytes += sizeof entry + 2 * (entry.id.scheme.size() + entry.id.id.size() + 12);
+    return bytes;
+}
+
 AclId AclTable::intern(const wire::AclList& list) {
     if (list == open_list()) return AclId::kOpen;
     scratch_.clear();
@@ -30,6 +37,7 @@ AclId AclTable::intern(const wire::AclList& list) {
     const AclId id{last_id_};
     id_of_encoded_.emplace(scratch_, id);
     entries_.emplace(id, Entry{list, 1});
+    memory_bytes_ += memory_bytes_of(list);
     new_.push_back(id);
     return id;
 }
@@ -65,6 +73,7 @@ void AclTable::release_unused(std::vector<AclImage>& images) {
         const auto found = entries_.find(id);
         if (found == entries_.end() || found->second.users > 0) continue;
         id_of_encoded_.erase(wire::encoded(found->second.list));
+        memory_bytes_ -= memory_bytes_of(found->second.list);
         entries_.erase(found);
         images.push_back({id, std::nullopt});
     }
@@ -88,6 +97,7 @@ bool AclTable::restore(AclId id, std::string_view encoded_list) {
     auto list = wire::decoded<wire::AclList>(encoded_list);
     if (!list || contains(id) || *list == open_list()) return false;
     if (!id_of_encoded_.emplace(wire::encoded(*list), id).second) return false;
+    memory_bytes_ += memory_bytes_of(*list);
     entries_.emplace(id, Entry{std::move(*list), 0});
     unused_.push_back(id);
     last_id_ = std::max(last_id_, static_cast<std::uint32_t>(id));

@@ -43,6 +43,9 @@ public:
 
     /// Without kOpen.
     [[nodiscard]] std::size_t size() const { return entries_.size(); }
+    /// What the lists take in memory, roughly.
+    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+    [[nodiscard]] static std::uint64_t memory_bytes_of(const wire::AclList& list);
 
 private:
     struct Entry {
@@ -57,6 +60,7 @@ private:
     std::vector<AclId> unused_;  // had no user at some time since release_unused(); may have one again
     std::string scratch_;        // for the encoded list during a lookup, to save an allocation
     std::uint32_t last_id_ = 0;
+    std::uint64_t memory_bytes_ = 0;
 };
 
 }  // namespace zabd::znode

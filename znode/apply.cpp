@@ -28,7 +28,7 @@ struct CreateNode {
     std::int64_t owner = kPersistentOwner;
 };
 
-/// A closeSession without a list, as ZooKeeper wrote it before 3.6.
+/// A closeSession without a list: of a session with many ephemerals, or from ZooKeeper before 3.6.
 struct CloseWithoutList {};
 
 using Operation = std::variant<CreateNode, wire::DeleteTxn, wire::SetDataTxn, wire::SetAclTxn, wire::CheckTxn,
@@ -154,6 +154,17 @@ public:
         }
     }
 
+    /// Of the session that ends.
+    void remove_ephemerals(const auto& paths) {
+        for (std::size_t first = 0; first < paths.size(); first += Prefetch::kPathsMax) {
+            const auto end = std::min(first + Prefetch::kPathsMax, paths.size());
+            Prefetch nodes(tree_);
+            for (auto i = first; i < end; ++i) nodes.add(paths[i]);
+            nodes.run();
+            for (auto i = first; i < end; ++i) remove_ephemeral(paths[i]);
+        }
+    }
+
     void finish() { state_.acls.append_new(changes_.acls); }
 
 private:
@@ -167,7 +178,9 @@ private:
     void on(const CloseWithoutList&, OperationResult&);
     void on(const wire::ErrorTxn& txn, OperationResult& result) { result.error = txn.error; }
 
-    void remove(std::string_view path);  // with its events
+    void remove(std::string_view path);  // this and the next two with events
+    void remove(const Node& node, std::string_view path);
+    void remove_ephemeral(std::string_view path);
     void remove_node(const Node& node, std::string_view path);
     [[nodiscard]] bool make_room(std::string_view path);
     void remove_if_exists(std::string_view path);
@@ -216,9 +229,20 @@ void Step::on(const CreateNode& create, OperationResult& result) {
 void Step::remove(std::string_view path) {
     const Node* node = tree_.find(path);
     ZABD_ASSERT(node);
-    trigger(EventType::kNodeDeleted, path, node->acl);
-    trigger(EventType::kNodeChildrenChanged, parent_path(path), tree_.at(node->parent).acl);
-    remove_node(*node, path);
+    remove(*node, path);
+}
+
+void Step::remove_ephemeral(std::string_view path) {
+    const Node* node = tree_.find(path);
+    ZABD_ASSERT(node);
+    ZABD_ASSERT(node->owner() == static_cast<std::int64_t>(header_.session));
+    remove(*node, path);
+}
+
+void Step::remove(const Node& node, std::string_view path) {
+    trigger(EventType::kNodeDeleted, path, node.acl);
+    trigger(EventType::kNodeChildrenChanged, parent_path(path), tree_.at(node.parent).acl);
+    remove_node(node, path);
 }
 
 void Step::remove_node(const Node& node, std::string_view path) {
@@ -267,17 +291,12 @@ void Step::on(const wire::CloseSessionTxn& txn, OperationResult&) {
         return;
     }
     ZABD_ASSERT(tree_.ephemeral_count_of(header_.session) == txn.ephemerals.size());
-    for (const auto path : txn.ephemerals) {
-        const Node* node = tree_.find(path);
-        ZABD_ASSERT(node);
-        ZABD_ASSERT(node->owner() == static_cast<std::int64_t>(header_.session));
-        remove(path);
-    }
+    remove_ephemerals(txn.ephemerals);
 }
 
 void Step::on(const CloseWithoutList&, OperationResult&) {
     changes_.paths = tree_.ephemerals_of(header_.session);
-    for (const auto& path : changes_.paths) remove(path);
+    remove_ephemerals(changes_.paths);
 }
 
 // --- On a fuzzy tree -------------------------------------------------------------------------------------------------
@@ -420,6 +439,30 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
     Step step(header, state, changes, fit);
     step.perform(header.type, *operation);
     step.finish();
+    return true;
+}
+
+SessionEnd::SessionEnd(const wire::TxnHeader& header, std::string_view body, const State& state) : header_(header) {
+    ZABD_ASSERT(header.type == OpCode::kCloseSession);
+    if (body.empty()) return;
+    const auto count = listed_.emplace(body).get_int();
+    ZABD_ASSERT(std::cmp_equal(count, state.tree.ephemeral_count_of(header.session)));
+}
+
+bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_max) {
+    changes.clear();
+    const auto left = state.tree.ephemeral_count_of(header_.session);
+    if (listed_) {
+        while (changes.paths.size() < std::min(left, nodes_max))
+            changes.paths.emplace_back(listed_->get_counted().value_or(""));
+    } else {
+        changes.paths = state.tree.ephemerals_of(header_.session, nodes_max);
+    }
+    Step step(header_, state, changes, Fit::kExact);
+    step.remove_ephemerals(changes.paths);
+    step.finish();
+    if (left > nodes_max) return false;
+    changes.results.emplace_back().type = header_.type;
     return true;
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/state_images.hpp"
 #include "wire/error_codes.hpp"
+#include "wire/jute.hpp"
 #include "wire/opcodes.hpp"
 #include "wire/requests.hpp"
 #include "wire/stat.hpp"
@@ -21,6 +22,7 @@
 #include "znode/tree.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,6 +68,7 @@ struct State {
 
     /// The whole state, as images in order of ids: the start of a checkpoint. The caller adds zxid and sessions.
     [[nodiscard]] StateImages images() const;
+    [[nodiscard]] std::uint64_t memory_bytes() const { return tree.memory_bytes() + acls.memory_bytes(); }
     /// O(n), for tests and the simulator.
     void check_invariants() const;
 };
@@ -93,5 +96,21 @@ enum class Fit : std::uint8_t {
 /// Applies one transaction. Clears `changes` first. False: the bytes do not decode, and nothing has changed.
 [[nodiscard]] bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes,
                          Fit fit = Fit::kExact);
+
+/// Applies the end of a session in slices, to a tree that fits exactly. All slices together have the effect of apply().
+/// Between two of them the tree holds half a transaction, which nobody may see.
+class SessionEnd {
+public:
+    /// The transaction must decode, and `body` must outlive the object.
+    SessionEnd(const wire::TxnHeader& header, std::string_view body, const State& state);
+
+    /// Removes up to `nodes_max` ephemerals. Clears `changes` first. True: this was the last slice.
+    bool apply_slice(State& state, Changes& changes, std::size_t nodes_max);
+    [[nodiscard]] const wire::TxnHeader& header() const { return header_; }
+
+private:
+    wire::TxnHeader header_;
+    std::optional<wire::Decoder> listed_;  // the paths that are left, if the transaction has a list
+};
 
 }  // namespace zabd::znode

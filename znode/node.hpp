@@ -81,6 +81,7 @@ public:
 
 private:
     friend class ChangedNodes;
+    friend class Compaction;
     friend class Tree;
 
     void add_details(const NodeDetails& details) {

@@ -40,6 +40,8 @@ public:
         return {chars, load_big_endian<std::uint32_t>(inline_ + sizeof chars)};
     }
 
+    [[nodiscard]] std::size_t heap_bytes() const { return size_ == kOnHeap ? view().size() : 0; }
+
     /// Whether `path` has this name from `at` on. The name must fit there.
     [[nodiscard]] bool is_in(std::string_view path, std::size_t at) const {
         constexpr auto kWord = sizeof(std::uint64_t);

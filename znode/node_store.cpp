@@ -68,15 +68,17 @@ Slot NodeStore::add(const HashedPath& path, Slot parent, std::string_view name) 
     node.node_name = NodeName(name);
     node.parent = parent;
     index_.add(path.hash, slot);
+    for (Slot above = parent; above != kNoSlot; above = at(above).parent) ++descendants_[above];
     return slot;
 }
 
 void NodeStore::remove(const HashedPath& path, Slot slot) {
     index_.remove(path.hash, slot);
     Node& node = at(slot);
+    for (Slot above = node.parent; above != kNoSlot; above = at(above).parent) --descendants_[above];
     std::destroy_at(&node);
     std::construct_at(&node);
-    node.next_sibling = std::exchange(first_free_, slot);
+    if (slot < unlinked_from_) node.next_sibling = std::exchange(first_free_, slot);
 }
 
 bool NodeStore::has_path(const Node& node, std::string_view path) const {
@@ -93,6 +95,7 @@ bool NodeStore::has_path(const Node& node, std::string_view path) const {
 Slot NodeStore::allocate_slot() {
     if (first_free_ != kNoSlot) return std::exchange(first_free_, std::exchange(at(first_free_).next_sibling, kNoSlot));
     ZABD_ASSERT(nodes_.size() != kNoSlot);
+    descendants_.grow();
     return static_cast<Slot>(nodes_.grow());
 }
 

@@ -1,6 +1,7 @@
-// The tree's memory: nodes that never move, found by path through a hash index (path_index.hpp).
+// The tree's memory: nodes in slots, found by path through a hash index (path_index.hpp).
 //
 // Slots     free slots are reused first, so a tree that shrinks and grows does not need more and more memory.
+//           Only compaction.hpp gives slots back, and moves nodes for that.
 // Paths     are not stored. A node with the right hash is verified by comparing names up to the root, so a hash
 //           collision only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
 #pragma once
@@ -34,6 +35,9 @@ public:
     [[nodiscard]] Node& at(Slot slot) { return nodes_[slot]; }
     [[nodiscard]] const Node& at(Slot slot) const { return nodes_[slot]; }
 
+    /// How many nodes are below the one in this slot. The store keeps the count as nodes come and go.
+    [[nodiscard]] std::uint32_t descendants(Slot slot) const { return descendants_[slot]; }
+
     /// kNoSlot if there is no such node.
     [[nodiscard]] Slot find(const HashedPath& path) const;
     /// Adds a node with only name and parent set. `path` is the parent's path and `name`. kNoSlot if the node exists.
@@ -55,12 +59,17 @@ public:
     [[nodiscard]] std::size_t size() const { return index_.size(); }
 
 private:
+    friend class Compaction;
+
     [[nodiscard]] bool has_path(const Node& node, std::string_view path) const;
     Slot allocate_slot();
 
     StableArray<Node> nodes_;
+    StableArray<std::uint32_t> descendants_;  // by slot; a node has no room for it
     PathIndex index_;
     Slot first_free_ = kNoSlot;  // linked by next_sibling
+    /// During a compaction: free slots from here on are not linked, because it fills or removes them.
+    Slot unlinked_from_ = kNoSlot;
 };
 
 }  // namespace zabd::znode

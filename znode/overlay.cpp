@@ -53,7 +53,7 @@ const wire::AclList& Overlay::acl_of(const PendingNode& node) const {
 }
 
 void Overlay::begin(Zxid zxid) {
-    ZABD_ASSERT(undo_.empty() && accounted_.empty());
+    ZABD_ASSERT(undo_.empty());
     ZABD_ASSERT(in_flight_.empty() || in_flight_.back().first < zxid);
     zxid_open_ = zxid;
 }
@@ -128,7 +128,6 @@ void Overlay::prefetch_entry(Slot slot) const {
 void Overlay::commit() {
     for (const auto& undo : undo_) in_flight_.push_back({zxid_open_, undo.slot});
     undo_.clear();
-    accounted_.clear();
 }
 
 void Overlay::rollback() {
@@ -142,9 +141,11 @@ void Overlay::rollback() {
             erase(slot);
         }
     }
-    for (auto it = accounted_.rbegin(); it != accounted_.rend(); ++it) add_ephemeral_bytes(it->first, -it->second);
     undo_.clear();
-    accounted_.clear();
+    while (!accounted_.empty() && accounted_.back().zxid == zxid_open_) {
+        const auto undone = accounted_.pop_back();
+        accounted_sums_.add(undone.session, -undone.change);
+    }
 }
 
 void Overlay::applied(Zxid zxid) {
@@ -154,13 +155,18 @@ void Overlay::applied(Zxid zxid) {
         if (entries_[slot].change.zxid == changed_by) erase(slot);
         if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
+    while (!accounted_.empty() && accounted_.front().zxid <= zxid) {
+        const auto in_tree = accounted_.pop_front();
+        accounted_sums_.add(in_tree.session, -in_tree.change);
+    }
 }
 
 void Overlay::clear() {
     ZABD_ASSERT(undo_.empty());
     in_flight_.clear();
     ephemerals_.clear();
-    ephemeral_bytes_.clear();
+    accounted_.clear();
+    accounted_sums_ = {};
     entries_ = {};
     free_.clear();
     index_ = {};
@@ -176,29 +182,15 @@ std::vector<std::string> Overlay::ephemerals_of(SessionId session) const {
     return paths;
 }
 
-std::size_t Overlay::ephemeral_bytes_of(SessionId session) {
-    if (const auto found = ephemeral_bytes_.find(session); found != ephemeral_bytes_.end())
-        return static_cast<std::size_t>(found->second);
-    std::size_t bytes = 0;
-    for (const auto& path : ephemerals_of(session)) bytes += path.size();
-    if (bytes > 0) ephemeral_bytes_.emplace(session, static_cast<std::int64_t>(bytes));
-    return bytes;
+EphemeralUsage Overlay::ephemeral_usage_of(SessionId session) const {
+    auto usage = state_.tree.ephemerals().usages().of(session);
+    return usage += accounted_sums_.of(session);
 }
 
 void Overlay::account(const PendingNode& node, std::string_view path, int sign) {
     if (!ephemeral(node)) return;
-    const auto session = static_cast<SessionId>(node.owner);
-    const auto bytes = sign * static_cast<std::int64_t>(path.size());
-    accounted_.emplace_back(session, bytes);
-    add_ephemeral_bytes(session, bytes);
-}
-
-void Overlay::add_ephemeral_bytes(SessionId session, std::int64_t bytes) {
-    const auto found = ephemeral_bytes_.find(session);
-    if (found == ephemeral_bytes_.end()) return;  // not counted yet: ephemeral_bytes_of() will walk the paths
-    found->second += bytes;
-    ZABD_ASSERT(found->second >= 0);
-    if (found->second == 0) ephemeral_bytes_.erase(found);
+    accounted_.push_back({zxid_open_, static_cast<SessionId>(node.owner), {sign, sign * std::ssize(path)}});
+    accounted_sums_.add(accounted_.back().session, accounted_.back().change);
 }
 
 void Overlay::index(const Entry& entry) {

@@ -5,7 +5,7 @@
 // Undo      the changes of one transaction see each other, and are kept or undone together. So a multi that fails
 //           halfway leaves no trace, not even in sequence counters.
 // Paths     are whole; the root is "/".
-// Memory    grows with the proposals in flight, and by one number for each session that has created an ephemeral.
+// Memory    grows with the proposals in flight.
 #pragma once
 
 #include "base/ids.hpp"
@@ -14,8 +14,6 @@
 #include "znode/apply.hpp"
 #include "znode/node_store.hpp"
 #include "znode/path_index.hpp"
-
-#include <boost/unordered/unordered_flat_map.hpp>
 
 #include <cstdint>
 #include <memory>
@@ -75,8 +73,8 @@ public:
 
     /// Ephemerals that the session will own, sorted by path.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session) const;
-    /// Total bytes of these paths. Only the first call for a session walks them.
-    [[nodiscard]] std::size_t ephemeral_bytes_of(SessionId session);
+    /// How many they are, and the bytes of their paths. O(1).
+    [[nodiscard]] EphemeralUsage ephemeral_usage_of(SessionId session) const;
 
 private:
     struct Change {
@@ -94,11 +92,16 @@ private:
         std::optional<Change> before;  // nullopt: the entry was new, and the node came from the tree
     };
 
+    struct Accounted {
+        Zxid zxid;
+        SessionId session{};
+        EphemeralUsage change;
+    };
+
     [[nodiscard]] Slot slot_of(const HashedPath& path) const;
     Slot add(const HashedPath& path, PendingNode node);
     void put(const HashedPath& path, PendingNode node);
     void account(const PendingNode& node, std::string_view path, int sign);
-    void add_ephemeral_bytes(SessionId session, std::int64_t bytes);
     void index(const Entry& entry);
     void unindex(const Entry& entry);
     void erase(Slot slot);
@@ -111,13 +114,12 @@ private:
     Ring<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()
     /// Entries that are existing ephemerals, by session and path.
     std::set<std::pair<SessionId, std::string_view>> ephemerals_;
-    /// For ephemeral_bytes_of(): sessions that it was called for, while their sum is not 0.
-    boost::unordered_flat_map<SessionId, std::int64_t> ephemeral_bytes_;
+    Ring<Accounted> accounted_;  // ephemerals that proposals create or delete, oldest first
+    EphemeralUsages accounted_sums_;
 
     // Of the transaction that has begun and not ended.
     Zxid zxid_open_;
     std::vector<Undo> undo_;
-    std::vector<std::pair<SessionId, std::int64_t>> accounted_;
 };
 
 }  // namespace zabd::znode

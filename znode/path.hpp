@@ -13,6 +13,9 @@ inline constexpr std::string_view kSystemPath = "/zookeeper";
 inline constexpr std::string_view kQuotaPath = "/zookeeper/quota";
 inline constexpr std::string_view kConfigPath = "/zookeeper/config";
 
+/// Holds the limits of tenants that were set at run time (limit_rules.hpp). It exists only if somebody has created it.
+inline constexpr std::string_view kLimitsPath = "/zookeeper/zabd_limits";
+
 /// ZooKeeper's full rules: absolute; no empty, "." or ".." component; no trailing slash; no control, surrogate,
 /// private-use or special character; no character above U+FFFF; well-formed UTF-8.
 [[nodiscard]] bool valid_path(std::string_view path);
@@ -20,7 +23,7 @@ inline constexpr std::string_view kConfigPath = "/zookeeper/config";
 /// The first check of create and delete: there is a slash somewhere, and no NUL.
 [[nodiscard]] bool has_slash_and_no_nul(std::string_view path);
 
-/// Is it one of the four paths above?
+/// Is it one of the four paths that cannot be deleted?
 [[nodiscard]] bool special_path(std::string_view path);
 
 /// The part before the last slash, or "/" for a child of the root. The path must contain a slash.

@@ -67,14 +67,29 @@ void PathIndex::split_one_bucket() {
     if (buckets_.size() == 2 * (low_mask_ + 1)) low_mask_ = 2 * low_mask_ + 1;
     zabd::prefetch(&buckets_[buckets_.size() & low_mask_]);
 
+    empty_into_moving(from);
+    for (const auto& entry : moving_) put(buckets_[bucket_of(entry.hash)], entry);
+}
+
+/// Undoes the last split.
+bool PathIndex::shrink() {
+    const bool sparse = size_ * 10 * 3 / 2 < buckets_.size() * kEntriesPerTenBuckets;
+    if (!sparse || buckets_.size() == kBucketsMin) return false;
+    empty_into_moving(buckets_[buckets_.size() - 1]);
+    if (buckets_.size() == low_mask_ + 1) low_mask_ /= 2;
+    buckets_.shrink();
+    for (const auto& entry : moving_) put(buckets_[bucket_of(entry.hash)], entry);
+    return true;
+}
+
+void PathIndex::empty_into_moving(Bucket& home_bucket) {
     moving_.clear();
-    while (from.count != 0) moving_.push_back(from.pop());
-    for (auto i = std::exchange(from.overflow, kNone); i != kNone;) {
+    while (home_bucket.count != 0) moving_.push_back(home_bucket.pop());
+    for (auto i = std::exchange(home_bucket.overflow, kNone); i != kNone;) {
         auto& bucket = overflows_[i];
         while (bucket.count != 0) moving_.push_back(bucket.pop());
         i = std::exchange(bucket.overflow, std::exchange(free_overflow_, i));
     }
-    for (const auto& entry : moving_) put(buckets_[bucket_of(entry.hash)], entry);
 }
 
 }  // namespace zabd::znode

@@ -42,6 +42,8 @@ public:
     void reserve(std::size_t entries);
     /// The entry must exist.
     void remove(std::uint32_t hash, Slot slot);
+    /// Gives up one bucket if there are far more than the entries need. False: there are not.
+    bool shrink();
     /// find(hash) will be called soon.
     void prefetch(std::uint32_t hash) const { zabd::prefetch(&buckets_[bucket_of(hash)]); }
 
@@ -91,13 +93,14 @@ private:
     void put(Bucket& home_bucket, Entry entry);
     std::uint32_t allocate_overflow();
     void split_one_bucket();
+    void empty_into_moving(Bucket& home_bucket);
 
     StableArray<Bucket> buckets_;
     StableArray<Bucket> overflows_;
     std::uint32_t free_overflow_ = kNone;     // linked by Bucket::overflow
     std::size_t low_mask_ = kBucketsMin - 1;  // buckets below (buckets_.size() & low_mask_) have been split
     std::size_t size_ = 0;
-    std::vector<Entry> moving_;  // scratch of split_one_bucket()
+    std::vector<Entry> moving_;  // entries on their way to other buckets
 };
 
 }  // namespace zabd::znode

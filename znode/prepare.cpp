@@ -155,6 +155,7 @@ public:
     }
     void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
     [[nodiscard]] bool may(std::int32_t permission, const PendingNode& node);
+    [[nodiscard]] Prepared& prepared() { return prepared_; }
 
 private:
     ErrorCode prepare(OpCode op, Creation& creation, std::string& body);
@@ -168,7 +169,11 @@ private:
     [[nodiscard]] ErrorCode check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
                                         const Creation& creation);
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
-    [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta) const;
+    [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
+    /// False: there is no room for so many bytes more.
+    [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
+    [[nodiscard]] bool may_change(std::string_view path);
+    void hit(Limit limit, std::string_view path) { prepared_.limit = limit, prepared_.path = path; }
     [[nodiscard]] bool ttl_over(const PendingNode& node) const;
     [[nodiscard]] std::int64_t time_ms() const { return static_cast<std::int64_t>(context_.time); }
 
@@ -176,6 +181,7 @@ private:
     Overlay& overlay_;
     const PrepareOptions& options_;
     const WriteContext& context_;
+    Prepared prepared_;
 
     /// Results for long lists, by list and permission: a multi may need the same one thousands of times.
     struct Verdict {
@@ -206,13 +212,18 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     const HashedPath parent_at(parent_path(request.path));
     auto parent = overlay_.find(parent_at);
     if (!parent) return ErrorCode::kNoNode;
-    if (!may(wire::kCreate, *parent)) return ErrorCode::kNoAuth;
+    if (!may(wire::kCreate, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
     std::string numbered;
     if (sequential(request.mode)) {
         numbered.append(request.path).append(sequence_suffix(parent->creations));
         path = HashedPath(numbered);
     }
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
+
+    const auto data_bytes = request.data.value_or("").size();
+    const auto node_bytes = kNodeBytes + sizeof(NodeDetails) + kOwnedNodeBytes + base_name(path.path).size();
+    if (!grow(path.path, node_bytes + heap_bytes(data_bytes) + (open(*acl) ? 0 : AclTable::memory_bytes_of(*acl))))
+        return ErrorCode::kSystemError;
 
     PendingNode node;
     if (!open(*acl)) node.acl_in_flight = std::make_shared<const AclList>(*acl);
@@ -227,7 +238,7 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     }
     node.exists = true;
     node.owner = owner_of(op, creation);
-    node.data_bytes = static_cast<std::int64_t>(request.data.value_or("").size());
+    node.data_bytes = static_cast<std::int64_t>(data_bytes);
     node.mtime_ms = time_ms();
     overlay_.create(path, std::move(node), parent_at, std::move(*parent));
     return ErrorCode::kOk;
@@ -239,10 +250,11 @@ ErrorCode Checker::check_place(OpCode op, const PendingNode& parent, const Hashe
     if (kind_of(parent.owner) == Kind::kEphemeral) return ErrorCode::kNoChildrenForEphemerals;
     const auto bytes = static_cast<std::int64_t>(creation.node.data.value_or("").size());
     if (over_quota(path.path, {.count = 1, .bytes = bytes})) return ErrorCode::kQuotaExceeded;
-    const bool too_many =
-        makes_ephemeral(op, creation.node.mode) &&
-        overlay_.ephemeral_bytes_of(context_.session) + path.path.size() > options_.ephemeral_bytes_per_session_max;
-    return too_many ? ErrorCode::kSystemError : ErrorCode::kOk;
+    if (!makes_ephemeral(op, creation.node.mode)) return ErrorCode::kOk;
+    const auto path_bytes = overlay_.ephemeral_usage_of(context_.session).path_bytes + std::ssize(path.path);
+    if (std::cmp_less_equal(path_bytes, options_.ephemeral_bytes_per_session_max)) return ErrorCode::kOk;
+    hit(Limit::kEphemeralPaths, path.path);
+    return ErrorCode::kSystemError;
 }
 
 ErrorCode Checker::prepare(OpCode op, const wire::VersionedRequest& request, std::string& body) {
@@ -253,7 +265,7 @@ ErrorCode Checker::prepare_delete(const wire::VersionedRequest& request, std::st
     if (!has_slash_and_no_nul(request.path) || special_path(request.path)) return ErrorCode::kBadArguments;
     const auto parent = overlay_.find(parent_path(request.path));
     if (!parent) return ErrorCode::kNoNode;
-    if (!may(wire::kDelete, *parent)) return ErrorCode::kNoAuth;
+    if (!may(wire::kDelete, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
@@ -278,10 +290,12 @@ ErrorCode Checker::prepare(OpCode, const wire::SetDataRequest& request, std::str
     const HashedPath path(request.path);
     auto node = overlay_.find(path);
     if (!node) return ErrorCode::kNoNode;
-    if (!may(wire::kWrite, *node)) return ErrorCode::kNoAuth;
+    if (!may(wire::kWrite, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     const auto bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     if (over_quota(request.path, {.bytes = bytes - node->data_bytes})) return ErrorCode::kQuotaExceeded;
     if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
+    if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
+        return ErrorCode::kSystemError;
     node->version = successor(node->version);
     node->data_bytes = bytes;
     node->mtime_ms = time_ms();
@@ -296,8 +310,9 @@ ErrorCode Checker::prepare(OpCode, const wire::SetAclRequest& request, std::stri
     if (!acl) return ErrorCode::kInvalidAcl;
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
-    if (!may(wire::kAdmin, *node)) return ErrorCode::kNoAuth;
+    if (!may(wire::kAdmin, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     if (!version_matches(request.version, node->aversion)) return ErrorCode::kBadVersion;
+    if (!open(*acl) && !grow(request.path, AclTable::memory_bytes_of(*acl))) return ErrorCode::kSystemError;
     node->aversion = successor(node->aversion);
     put(wire::SetAclTxn{request.path, *acl, node->aversion}, body);
     node->acl_in_flight = std::make_shared<const AclList>(std::move(*acl));
@@ -336,8 +351,27 @@ bool Checker::may(std::int32_t permission, const PendingNode& node) {
     return verdict->second.allowed;
 }
 
-bool Checker::over_quota(std::string_view path, QuotaDelta delta) const {
-    return options_.enforce_quota && exceeds_hard_quota(state_.tree, state_.quotas, path, delta);
+/// The limits bind other clients, so only who may change the members may change them. /zookeeper is open to all.
+bool Checker::may_change(std::string_view path) {
+    if (path != kLimitsPath) return true;
+    const auto members = overlay_.find(kConfigPath);
+    return members && may(wire::kWrite, *members);
+}
+
+/// A hard quota that is not enforced counts as a soft one.
+bool Checker::over_quota(std::string_view path, QuotaDelta delta) {
+    const auto excess = quota_excess(state_.tree, state_.quotas, path, delta);
+    const bool refused = excess == QuotaExcess::kHard && options_.enforce_quota;
+    if (excess != QuotaExcess::kNone) hit(refused ? Limit::kHardQuota : Limit::kSoftQuota, path);
+    return refused;
+}
+
+/// The operator may need a limit for a tenant just when that has filled the memory.
+bool Checker::grow(std::string_view path, std::uint64_t bytes) {
+    if (prepared_.growth_bytes + bytes > context_.room_bytes && path != kLimitsPath)
+        return hit(Limit::kMemory, path), false;
+    prepared_.growth_bytes += bytes;
+    return true;
 }
 
 bool Checker::ttl_over(const PendingNode& node) const { return time_ms() - node.mtime_ms > ttl_of(node.owner); }
@@ -382,6 +416,7 @@ ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, s
         const auto body = txn.size();
         if (const auto error = checker.run((*operations)[i], txn); error != ErrorCode::kOk) {
             overlay.rollback();
+            checker.prepared().growth_bytes = 0;
             txn.resize(begin);
             put_failed_multi(operations->size(), i, error, txn);
             return ErrorCode::kOk;
@@ -395,18 +430,24 @@ ErrorCode put_multi(Checker& checker, Overlay& overlay, std::size_t bytes_max, s
 
 }  // namespace
 
-void Preparer::prepare(OpCode op, std::string_view body, const WriteContext& context, std::string& txn) {
+Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext& context, std::string& txn) {
     const auto begin = txn.size();
     put_header(op, context, txn);
     overlay_.begin(context.zxid);
     Checker checker(state_, overlay_, options_, context);
     auto error = op == OpCode::kMulti ? put_multi(checker, overlay_, options_.txn_bytes_max, body, txn)
                                       : put_operation(checker, op, body, txn);
-    if (txn.size() - begin > options_.txn_bytes_max) error = ErrorCode::kMarshallingError;
-    if (error == ErrorCode::kOk) return overlay_.commit();
+    auto& prepared = checker.prepared();
+    if (txn.size() - begin > options_.txn_bytes_max) {
+        error = ErrorCode::kMarshallingError;
+        prepared = {.limit = Limit::kTransactionBytes};
+    }
+    if (error == ErrorCode::kOk) return overlay_.commit(), std::move(prepared);
     overlay_.rollback();
     txn.resize(begin);
     prepare_error(error, context, txn);
+    prepared.growth_bytes = 0;
+    return std::move(prepared);
 }
 
 void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {
@@ -445,6 +486,26 @@ void Preparer::prepare_close_session(const WriteContext& context, std::string& t
     overlay_.commit();
     put_header(OpCode::kCloseSession, context, txn);
     put(wire::CloseSessionTxn{{paths.begin(), paths.end()}}, txn);
+}
+
+void Preparer::prepare_unlisted_close(const WriteContext& context, std::string& txn) {
+    put_header(OpCode::kCloseSession, context, txn);
+}
+
+std::vector<std::string_view> ephemerals_asked_for(OpCode op, std::string_view body) {
+    std::vector<RequestedOperation> operations;
+    if (op == OpCode::kMulti) {
+        operations = decode_multi(body).value_or(operations);
+    } else {
+        wire::Decoder in(body);
+        if (auto operation = next_operation(op, in); !in.failed()) operations.push_back(std::move(operation));
+    }
+    std::vector<std::string_view> paths;
+    for (const auto& operation : operations) {
+        const auto* creation = std::get_if<Creation>(&operation.request);
+        if (creation && makes_ephemeral(operation.op, creation->node.mode)) paths.push_back(creation->node.path);
+    }
+    return paths;
 }
 
 bool zookeeper_can_parse(OpCode op, std::string_view body) {

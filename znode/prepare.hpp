@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/limit.hpp"
 #include "base/time.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/opcodes.hpp"
@@ -15,8 +16,11 @@
 #include "znode/overlay.hpp"
 
 #include <cstdint>
+#include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::znode {
 
@@ -40,6 +44,14 @@ struct WriteContext {
     Zxid zxid;
     WallTime time{};
     Identities identities;
+    /// By so many bytes of memory the state may grow. An operation that needs more fails with SystemError.
+    std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
+};
+
+struct Prepared {
+    std::uint64_t growth_bytes = 0;  // of the state's memory, at most, when the transaction is applied
+    std::optional<Limit> limit{};    // that the request has run into. Only kSoftQuota does not make it fail
+    std::string path{};              // of the operation that did, if one did
 };
 
 class Preparer {
@@ -48,7 +60,7 @@ public:
 
     /// Appends the transaction for a create*, delete, setData, setACL, multi or deleteContainer to `txn`.
     /// deleteContainer is for the reaper only, with a PathRequest as body; the core refuses it from clients.
-    void prepare(wire::OpCode op, std::string_view body, const WriteContext& context, std::string& txn);
+    Prepared prepare(wire::OpCode op, std::string_view body, const WriteContext& context, std::string& txn);
 
     /// Sets /zookeeper/config to the new members, if its ACL lets the client write.
     void prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn);
@@ -59,6 +71,9 @@ public:
     /// Begin of a session, and its end, which deletes all its ephemerals.
     void prepare_create_session(std::int32_t timeout_ms, const WriteContext& context, std::string& txn);
     void prepare_close_session(const WriteContext& context, std::string& txn);
+    /// The same without a list of the ephemerals, in O(1). The overlay does not learn that they go, so nothing else may
+    /// be prepared until this transaction is applied.
+    static void prepare_unlisted_close(const WriteContext& context, std::string& txn);
 
     /// The state now includes the transaction.
     void applied(Zxid zxid) { overlay_.applied(zxid); }
@@ -71,6 +86,9 @@ private:
     Overlay overlay_;
     PrepareOptions options_;
 };
+
+/// The paths, as the client wrote them, at which this write would create ephemerals. None if it is malformed.
+[[nodiscard]] std::vector<std::string_view> ephemerals_asked_for(wire::OpCode op, std::string_view body);
 
 /// Whether ZooKeeper 3.9 can parse this write. If its leader cannot, it proposes the last zxid again, and never commits
 /// anything after that.

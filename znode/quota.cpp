@@ -125,18 +125,19 @@ void Quotas::check_invariants(const Tree& tree) const {
     ZABD_ASSERT(recounted.usage_of_ == usage_of_);
 }
 
-bool exceeds_hard_quota(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta) {
+QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta) {
     const auto quota_path = quotas.covering(path);
-    if (!quota_path) return false;
+    if (!quota_path) return QuotaExcess::kNone;
     const Node* limits = tree.find(limits_path(*quota_path));
-    if (!limits) return false;
+    if (!limits) return QuotaExcess::kNone;
     const auto limit = parse_quota(limits->data.view());
     const auto usage = quotas.usage(tree, *quota_path);
-    const bool count_exceeded =
-        delta.count != 0 && limit.count_hard >= 0 && usage.count + delta.count > limit.count_hard;
-    const bool bytes_exceeded =
-        delta.bytes != 0 && limit.bytes_hard >= 0 && usage.bytes + delta.bytes > limit.bytes_hard;
-    return count_exceeded || bytes_exceeded;
+    const auto exceeds = [&](std::int64_t count_max, std::int64_t bytes_max) {
+        return (delta.count != 0 && count_max >= 0 && usage.count + delta.count > count_max) ||
+               (delta.bytes != 0 && bytes_max >= 0 && usage.bytes + delta.bytes > bytes_max);
+    };
+    if (exceeds(limit.count_hard, limit.bytes_hard)) return QuotaExcess::kHard;
+    return exceeds(limit.count, limit.bytes) ? QuotaExcess::kSoft : QuotaExcess::kNone;
 }
 
 QuotaDelta usage_of(const Tree& tree, std::string_view path) {

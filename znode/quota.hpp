@@ -77,8 +77,9 @@ private:
     std::map<std::string, QuotaDelta, std::less<>> usage_of_;
 };
 
-/// Would `delta` at `path` exceed a hard limit? Proposals in flight are not counted.
-[[nodiscard]] bool exceeds_hard_quota(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta);
+/// Which limit `delta` at `path` would exceed. Proposals in flight are not counted.
+enum class QuotaExcess : std::uint8_t { kNone, kSoft, kHard };
+[[nodiscard]] QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta);
 
 /// Count and bytes at and below `path`. Walks the tree.
 [[nodiscard]] QuotaDelta usage_of(const Tree& tree, std::string_view path);

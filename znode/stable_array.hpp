@@ -1,4 +1,4 @@
-// An array that grows at its end and never moves an element.
+// An array that grows and shrinks at its end and never moves an element.
 //
 // Memory    A small array takes what it uses. A large one lies in huge pages, as it is read at random places.
 #pragma once
@@ -37,6 +37,11 @@ public:
         const auto last = size_++;
         std::construct_at(place_of(last));
         return last;
+    }
+    /// Removes the last element. A page that has become empty goes back to the system.
+    void shrink() {
+        std::destroy_at(place_of(size_ - 1));
+        if (--size_ % kPerPage == 0) pages_.pop_back();
     }
 
 private:

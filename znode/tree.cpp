@@ -28,6 +28,12 @@ std::optional<std::pair<SessionId, NodeId>> ephemeral_key(const Node& node) {
     return std::pair(static_cast<SessionId>(node.owner()), node.id);
 }
 
+std::uint64_t memory_bytes_of(const Node& node) {
+    return kNodeBytes + (node.plain() ? 0 : sizeof(NodeDetails)) +
+           (node.owner() == kPersistentOwner ? 0 : kOwnedNodeBytes) + heap_bytes(node.node_name.heap_bytes()) +
+           heap_bytes(node.data.size());
+}
+
 constexpr NodeId kLastId{~std::uint64_t{0}};
 
 std::int32_t one_more(std::int32_t count) {
@@ -118,37 +124,36 @@ void Tree::for_each_in_subtree(const Node& top, const std::function<void(const N
 }
 
 std::size_t Tree::descendant_count(const Node& node) const {
-    std::size_t count = 0;
-    for_each_in_subtree(node, [&](const Node&) { ++count; });
-    return count - 1;
+    return node.first_child() == kNoSlot ? 0 : store_.descendants(at(node.first_child()).parent);
+}
+
+void Tree::count_ephemerals_in(const SubtreeCounts::Tops& tops) {
+    if (!ephemerals_.subtrees().choose(tops)) return;
+    std::string path;
+    for (const auto& [key, slot] : ephemerals_.slots()) {
+        write_path(at(slot), path);
+        ephemerals_.subtrees().add(path);
+    }
 }
 
 std::vector<std::string> Tree::ephemerals_of(SessionId session, std::size_t max) const {
     std::vector<std::string> paths;
-    auto entry = ephemerals_.lower_bound({session, NodeId::kNone});
-    for (; entry != ephemerals_.end() && entry->first.first == session && paths.size() < max; ++entry) {
+    const auto& slots = ephemerals_.slots();
+    auto entry = slots.lower_bound({session, NodeId::kNone});
+    for (; entry != slots.end() && entry->first.first == session && paths.size() < max; ++entry) {
         paths.push_back(path_of(at(entry->second)));
     }
     return paths;
 }
 
 std::size_t Tree::ephemeral_count_of(SessionId session) const {
-    std::size_t count = 0;
-    auto entry = ephemerals_.lower_bound({session, NodeId::kNone});
-    for (; entry != ephemerals_.end() && entry->first.first == session; ++entry) ++count;
-    return count;
+    return static_cast<std::size_t>(ephemerals_.usages().of(session).count);
 }
 
 void Tree::for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const {
-    const std::pair<SessionId, NodeId>* last = nullptr;
-    for (const auto& [key, slot] : ephemerals_) {
-        if (!last || last->first != key.first) visit(key.first);
-        last = &key;
-    }
-}
-
-void Tree::for_each_reapable(const std::function<void(const Node&)>& visit) const {
-    for (const auto& [id, slot] : reapables_) visit(at(slot));
+    const auto& slots = ephemerals_.slots();
+    for (auto entry = slots.begin(); entry != slots.end(); entry = slots.upper_bound({entry->first.first, kLastId}))
+        visit(entry->first.first);
 }
 
 NodeRecord Tree::record_of(const Node& node) const {
@@ -213,6 +218,7 @@ void Tree::remove(std::string_view path, Zxid zxid) {
     Node& parent = store_.at(node.parent);
     const auto above = parent_path(path);
     update(parent, above, [&](NodeDetails& details) { details.pzxid = std::max(details.pzxid, zxid); });
+    digest_ -= digest_of(node, path);
     uncount(node, path);
     unlink(slot, details_of(parent, above));
     store_.remove(hashed, slot);
@@ -231,8 +237,10 @@ const Node& Tree::set_data(const DataChange& change) {
     details.mzxid = change.zxid;
     details.mtime_ms = change.time_ms;
     bytes_ -= node.data.size();
+    memory_bytes_ -= heap_bytes(node.data.size());
     node.data.assign(change.data);
     bytes_ += node.data.size();
+    memory_bytes_ += heap_bytes(node.data.size());
     set_digest(details, compute_digest(node, change.path));
     return node;
 }
@@ -260,6 +268,7 @@ NodeDetails& Tree::details_of(Node& node, std::string_view path) {
     if (node.plain()) {
         node.add_details(node.details());
         node.details_->digest = compute_digest(node, path);
+        memory_bytes_ += sizeof(NodeDetails);
     }
     return *node.details_;
 }
@@ -289,9 +298,7 @@ Slot Tree::add(const HashedPath& path, Slot parent, NewNode&& values) {
     if (parent != kNoSlot) link(slot, details_of(store_.at(parent), parent_path(path.path)));
 
     digest_ += values.details.digest;
-    bytes_ += path.path.size() + node.data.size();
-    if (reapable(node)) reapables_.emplace(node.id, slot);
-    if (const auto key = ephemeral_key(node)) ephemerals_.emplace(*key, slot);
+    count(slot, path.path);
     return slot;
 }
 
@@ -316,12 +323,20 @@ void Tree::unlink(Slot slot, NodeDetails& of_parent) {
     if (next != kNoSlot) store_.at(next).previous_sibling = node.previous_sibling;
 }
 
+void Tree::count(Slot slot, std::string_view path) {
+    const Node& node = at(slot);
+    bytes_ += path.size() + node.data.size();
+    memory_bytes_ += memory_bytes_of(node);
+    if (reapable(node)) reapables_.emplace(node.id, slot);
+    if (const auto key = ephemeral_key(node)) ephemerals_.add(*key, slot, path);
+}
+
 void Tree::uncount(const Node& node, std::string_view path) {
-    digest_ -= digest_of(node, path);
     ZABD_ASSERT(bytes_ >= path.size() + node.data.size());
     bytes_ -= path.size() + node.data.size();
+    memory_bytes_ -= memory_bytes_of(node);
     if (reapable(node)) reapables_.erase(node.id);
-    if (const auto key = ephemeral_key(node)) ephemerals_.erase(*key);
+    if (const auto key = ephemeral_key(node)) ephemerals_.remove(*key, path);
 }
 
 template <class Change>
@@ -399,8 +414,10 @@ void Tree::restore_next_id(NodeId next) {
 void Tree::check_invariants() const {
     std::uint64_t digest = 0;
     std::uint64_t bytes = 0;
+    std::uint64_t memory_bytes = 0;
     std::size_t nodes = 0;
     std::size_t ephemerals = 0;
+    EphemeralUsages usages;
     std::size_t reapables = 0;
     const Node* root = find(kRootPath);
     ZABD_ASSERT(root);
@@ -413,7 +430,8 @@ void Tree::check_invariants() const {
         if (const auto key = ephemeral_key(node)) {
             ++ephemerals;
             ZABD_ASSERT(node.first_child() == kNoSlot);
-            ZABD_ASSERT(&at(ephemerals_.at(*key)) == &node);
+            ZABD_ASSERT(&at(ephemerals_.slots().at(*key)) == &node);
+            usages.add(key->first, {1, std::ssize(path)});
         }
         if (reapable(node)) {
             ++reapables;
@@ -422,9 +440,13 @@ void Tree::check_invariants() const {
         ++nodes;
         digest += digest_of(node, path);
         bytes += path.size() + node.data.size();
+        memory_bytes += memory_bytes_of(node);
     });
     ZABD_ASSERT(nodes == store_.size());
-    ZABD_ASSERT(ephemerals == ephemerals_.size());
+    ZABD_ASSERT(ephemerals == ephemeral_count());
+    ZABD_ASSERT(usages.sessions() == ephemerals_.usages().sessions());
+    for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(usages.of(owner) == ephemerals_.usages().of(owner)); });
+    ZABD_ASSERT(memory_bytes == memory_bytes_);
     ZABD_ASSERT(reapables == reapables_.size());
     ZABD_ASSERT(digest == digest_);
     ZABD_ASSERT(bytes == bytes_);
@@ -432,15 +454,18 @@ void Tree::check_invariants() const {
 
 void Tree::check_children(const Node& parent) const {
     std::uint32_t count = 0;
+    std::size_t descendants = 0;
     const Node* previous = nullptr;
     for_each_child(parent, [&](const Node& child) {
         ++count;
+        descendants += 1 + descendant_count(child);
         ZABD_ASSERT(&at(child.parent) == &parent);
         ZABD_ASSERT(child.id > (previous ? previous->id : parent.id));
         ZABD_ASSERT(!previous || &at(child.previous_sibling) == previous);
         previous = &child;
     });
     ZABD_ASSERT(count == parent.child_count());
+    ZABD_ASSERT(descendants == descendant_count(parent));
     ZABD_ASSERT(!previous || &at(at(parent.first_child()).previous_sibling) == previous);
 }
 

@@ -10,6 +10,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
+#include "znode/ephemerals.hpp"
 #include "znode/node.hpp"
 #include "znode/node_store.hpp"
 
@@ -25,6 +26,16 @@
 
 namespace zabd::znode {
 
+/// What a node takes in memory besides name and data: its slot and its place in the index. And what it takes more if it
+/// is not persistent.
+inline constexpr std::size_t kNodeBytes = sizeof(Node) + 20;
+inline constexpr std::size_t kOwnedNodeBytes = 64;
+
+/// What so many bytes of a name or of data take on the heap, on average.
+[[nodiscard]] constexpr std::uint64_t heap_bytes(std::uint64_t bytes) {
+    return bytes == 0 ? 0 : 16 + bytes + bytes / 8;
+}
+
 class Tree {
 public:
     /// A new tree: /, /zookeeper, /zookeeper/quota, /zookeeper/config.
@@ -33,7 +44,8 @@ public:
     /// Without any node, for restore().
     static Tree empty();
 
-    /// "" and "/" are the root. nullptr: no such node. The pointer is valid until the node is removed.
+    /// "" and "/" are the root. nullptr: no such node. The pointer is valid until the node is removed, or
+    /// moved by a compaction.
     [[nodiscard]] const Node* find(const HashedPath& path) const;
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { store_.prefetch(path); }
@@ -47,17 +59,22 @@ public:
     /// All nodes in the order of their memory, which is much faster.
     void for_each_node(auto visit) const { store_.for_each(visit); }
     [[nodiscard]] std::size_t descendant_count(const Node& node) const;
+    [[nodiscard]] const Ephemerals& ephemerals() const { return ephemerals_; }
+    /// From now on ephemerals().subtrees() counts in these. Looks at all ephemerals if one of them is new.
+    void count_ephemerals_in(const SubtreeCounts::Tops& tops);
     /// Paths of the session's ephemerals, in order of creation: at most the first `max`.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX) const;
     void for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const;
     /// Containers and TTL nodes, in order of creation. For the reaper.
-    void for_each_reapable(const std::function<void(const Node&)>& visit) const;
+    [[nodiscard]] const std::map<NodeId, Slot>& reapables() const { return reapables_; }
 
     [[nodiscard]] std::size_t node_count() const { return store_.size(); }
-    [[nodiscard]] std::size_t ephemeral_count() const { return ephemerals_.size(); }
+    [[nodiscard]] std::size_t ephemeral_count() const { return ephemerals_.slots().size(); }
     [[nodiscard]] std::size_t ephemeral_count_of(SessionId session) const;
     /// Bytes of all paths and data; the root's path is "/".
     [[nodiscard]] std::uint64_t approximate_bytes() const { return bytes_; }
+    /// What the nodes take in memory, within about a fifth, without slots that are free.
+    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
     [[nodiscard]] std::uint64_t digest() const { return digest_; }
     [[nodiscard]] NodeId next_id() const { return next_id_; }
 
@@ -104,6 +121,8 @@ public:
     void check_invariants() const;
 
 private:
+    friend class Compaction;
+
     Tree() = default;
 
     [[nodiscard]] Slot slot_of(const HashedPath& path) const { return store_.find(path); }
@@ -111,7 +130,7 @@ private:
     void write_path(const Node& node, std::string& path) const;
     [[nodiscard]] Node& existing(std::string_view path);
     /// The node is not plain afterwards.
-    static NodeDetails& details_of(Node& node, std::string_view path);
+    NodeDetails& details_of(Node& node, std::string_view path);
     void set_digest(NodeDetails& details, std::uint32_t digest);
 
     struct NewNode {
@@ -124,6 +143,8 @@ private:
     /// Adds a node as its parent's last child, and to the totals: digest, bytes, ephemerals, reapables. kNoSlot if the
     /// node exists.
     Slot add(const HashedPath& path, Slot parent, NewNode&& values);
+    /// In and out of ephemerals_, reapables_, and the counts of bytes.
+    void count(Slot slot, std::string_view path);
     void uncount(const Node& node, std::string_view path);
     void link(Slot slot, NodeDetails& of_parent);
     void unlink(Slot slot, NodeDetails& of_parent);
@@ -134,10 +155,11 @@ private:
     void check_children(const Node& parent) const;
 
     NodeStore store_;
-    std::map<std::pair<SessionId, NodeId>, Slot> ephemerals_;
+    Ephemerals ephemerals_;
     std::map<NodeId, Slot> reapables_;  // containers and TTL nodes
     std::uint64_t digest_ = 0;
     std::uint64_t bytes_ = 0;
+    std::uint64_t memory_bytes_ = 0;
     NodeId next_id_ = NodeId::kRoot;
 
     // For restore(): the id in each slot, ascending, and the last parent, which the next node often has too.

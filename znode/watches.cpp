@@ -1,8 +1,10 @@
 #include "znode/watches.hpp"
 
 #include "base/assert.hpp"
+#include "znode/node_store.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace zabd::znode {
 
@@ -21,17 +23,16 @@ constexpr std::uint8_t kDataTable = kData | kPersistent | kRecursive;
 constexpr std::uint8_t kChildTable = kChild | kPersistent;
 constexpr std::uint8_t kAll = kDataTable | kChildTable;
 
-/// In how many of the two tables a watcher with these kinds is.
-std::size_t tables_with(std::uint8_t kinds) {
-    return static_cast<std::size_t>((kinds & kDataTable) != 0) + static_cast<std::size_t>((kinds & kChildTable) != 0);
-}
+// In memory, with spare capacity and the allocator's share.
+constexpr std::size_t kWatchedPathBytes = 120;
+constexpr std::size_t kWatcherBytes = 32;
 
-std::uint8_t kinds_fired_by(EventType type) {
+std::uint8_t kinds_fired_once_by(EventType type) {
     switch (type) {
         case EventType::kNodeCreated:
-        case EventType::kNodeDataChanged: return kDataTable;
-        case EventType::kNodeDeleted: return kAll;
-        case EventType::kNodeChildrenChanged: return kChildTable;
+        case EventType::kNodeDataChanged: return kData;
+        case EventType::kNodeDeleted: return kData | kChild;
+        case EventType::kNodeChildrenChanged: return kChild;
     }
     return 0;
 }
@@ -54,154 +55,210 @@ auto position(auto& watchers, ConnectionId connection) {
 
 }  // namespace
 
+bool Watches::Path::any(Kinds kinds) const {
+    for (std::size_t kind = 0; kind < by_kind.size(); ++kind)
+        if ((kinds >> kind & 1) != 0 && by_kind[kind] != 0) return true;
+    return false;
+}
+
+Slot Watches::slot_of(std::string_view path) const {
+    return index_.find(hash_of_path(path), [&](Slot slot) { return paths_[slot].text == path; });
+}
+
 void Watches::add(const Watch& watch) {
-    auto found = by_path_.find(watch.path);
-    if (found == by_path_.end()) found = by_path_.try_emplace(std::string(watch.path)).first;
-    auto& watchers = found->second;
-    auto at = position(watchers, watch.connection);
-    if (at == watchers.end() || at->connection != watch.connection) {
-        auto& paths = paths_of_[watch.connection];
-        at = watchers.insert(at, {watch.connection, static_cast<std::uint32_t>(paths.size()), 0});
-        paths.push_back(&*found);
+    auto slot = slot_of(watch.path);
+    if (slot == kNoSlot) slot = add_path(watch.path);
+    auto& path = paths_[slot];
+    auto at = position(path.watchers, watch.connection);
+    if (at == path.watchers.end() || at->connection != watch.connection) {
+        at = path.watchers.insert(at, {.connection = watch.connection});
+        ++path.gone;
     }
-    change_kinds(*found, *at, at->kinds | bit(watch.kind));
+    change_kinds(slot, *at, at->kinds | bit(watch.kind));
 }
 
-void Watches::fire(EventType type, std::string_view path, std::vector<ConnectionId>& notified) {
-    notified.clear();
-    if (by_path_.empty()) return;
-    const auto firing = kinds_fired_by(type);
-    if (const auto found = by_path_.find(path); found != by_path_.end()) {
-        fire_at(*found, firing, firing & (kData | kChild), notified);
-        if (found->second.empty()) by_path_.erase(found);
-    }
-    if (type == EventType::kNodeChildrenChanged) return;
-    const auto exact = notified.size();
-    fire_above(path, notified);
-    if (notified.size() == exact) return;
-    std::sort(notified.begin(), notified.end());
-    notified.erase(std::unique(notified.begin(), notified.end()), notified.end());
+Slot Watches::add_path(std::string_view path) {
+    const auto slot = first_free_ == kNoSlot ? static_cast<Slot>(paths_.grow())
+                                             : std::exchange(first_free_, paths_[first_free_].next_free);
+    paths_[slot].text = path;
+    index_.add(hash_of_path(path), slot);
+    memory_bytes_ += kWatchedPathBytes + path.size();
+    return slot;
 }
 
-void Watches::fire_at(Entry& entry, Kinds firing, Kinds fire_once, std::vector<ConnectionId>& notified) {
-    auto& watchers = entry.second;
-    for (auto& watcher : watchers) {
-        if ((watcher.kinds & firing) == 0) continue;
-        notified.push_back(watcher.connection);
-        change_kinds(entry, watcher, watcher.kinds & static_cast<Kinds>(~fire_once));
-        if (watcher.kinds == 0) remove_from_connection(entry, watcher);
-    }
-    std::erase_if(watchers, [](const Watcher& watcher) { return watcher.kinds == 0; });
-}
+// --- events ----------------------------------------------------------------------------------------------------------
 
-void Watches::fire_above(std::string_view path, std::vector<ConnectionId>& notified) const {
+void Watches::fire(EventType type, std::string_view path, Fired& fired) {
+    fired.once.clear();
+    fired.audiences.clear();
+    if (empty()) return;
+    const bool recursive = type != EventType::kNodeChildrenChanged;
+    if (const auto slot = slot_of(path); slot != kNoSlot) {
+        add_audience(slot, WatchKind::kPersistent, fired);
+        if (recursive) add_audience(slot, WatchKind::kPersistentRecursive, fired);
+        fire_once(slot, kinds_fired_once_by(type), fired.once);
+    }
+    if (!recursive) return;
     for (const auto& [length, watchers] : recursive_lengths_) {
         if (length >= path.size()) return;
         const bool ancestor = length == 1 || (length > 1 && path[length] == '/');
-        if (!ancestor) continue;
-        const auto found = by_path_.find(path.substr(0, length));
-        if (found == by_path_.end()) continue;
-        for (const auto& watcher : found->second)
-            if (watcher.kinds & kRecursive) notified.push_back(watcher.connection);
+        const auto slot = ancestor ? slot_of(path.substr(0, length)) : kNoSlot;
+        if (slot != kNoSlot) add_audience(slot, WatchKind::kPersistentRecursive, fired);
     }
 }
 
+void Watches::fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified) {
+    if (!paths_[slot].any(firing)) return;
+    for (auto& watcher : paths_[slot].watchers) {
+        if ((watcher.kinds & firing) == 0) continue;
+        notified.push_back(watcher.connection);
+        change_kinds(slot, watcher, watcher.kinds & static_cast<Kinds>(~firing));
+    }
+    sweep(slot);
+}
+
+void Watches::add_audience(Slot slot, WatchKind kind, Fired& fired) const {
+    if (paths_[slot].any(bit(kind))) fired.audiences.push_back(Audience{std::uint64_t{slot} << 8 | bit(kind)});
+}
+
+void Watches::for_each_in(Audience audience, const std::function<void(ConnectionId)>& visit) const {
+    const auto kinds = static_cast<Kinds>(audience);
+    for (const auto& watcher : paths_[std::to_underlying(audience) >> 8].watchers)
+        if ((watcher.kinds & kinds) != 0) visit(watcher.connection);
+}
+
+// --- removing --------------------------------------------------------------------------------------------------------
+
 bool Watches::has(std::string_view path, ConnectionId connection, WatcherType type) const {
-    return (kinds_of(path, connection) & znode::kinds_of(type)) != 0;
+    const auto slot = slot_of(path);
+    if (slot == kNoSlot) return false;
+    const auto& watchers = paths_[slot].watchers;
+    const auto at = position(watchers, connection);
+    return at != watchers.end() && at->connection == connection && (at->kinds & kinds_of(type)) != 0;
 }
 
 bool Watches::remove(std::string_view path, ConnectionId connection, WatcherType type) {
-    const auto found = by_path_.find(path);
-    if (found == by_path_.end()) return false;
-    auto& watchers = found->second;
-    const auto at = position(watchers, connection);
-    if (at == watchers.end() || at->connection != connection) return false;
-    const auto removed = at->kinds & znode::kinds_of(type);
-    if (removed == 0) return false;
-    change_kinds(*found, *at, static_cast<Kinds>(at->kinds & ~removed));
-    if (at->kinds != 0) return true;
-    remove_from_connection(*found, *at);
-    watchers.erase(at);
-    if (watchers.empty()) by_path_.erase(found);
+    if (!has(path, connection, type)) return false;
+    const auto slot = slot_of(path);
+    auto& watcher = *position(paths_[slot].watchers, connection);
+    change_kinds(slot, watcher, watcher.kinds & static_cast<Kinds>(~kinds_of(type)));
+    sweep(slot);
     return true;
 }
 
-void Watches::remove_connection(ConnectionId connection) {
-    const auto own = paths_of_.extract(connection);
-    if (own.empty()) return;
-    for (auto* entry : own.mapped()) {
-        auto& watchers = entry->second;
-        const auto at = position(watchers, connection);
-        ZABD_ASSERT(at != watchers.end() && at->connection == connection);
-        change_kinds(*entry, *at, 0);
-        watchers.erase(at);
-        if (watchers.empty()) by_path_.erase(by_path_.find(entry->first));
+std::size_t Watches::remove_some(ConnectionId connection, std::size_t paths_max) {
+    const auto count = std::min(count_of(connection), paths_max);
+    for (auto left = count; left != 0; --left) {
+        const auto slot = owners_.at(connection).paths.back();
+        change_kinds(slot, *position(paths_[slot].watchers, connection), 0);
+        sweep(slot);
+    }
+    return count;
+}
+
+void Watches::sweep(Slot slot) {
+    auto& path = paths_[slot];
+    if (2 * std::size_t{path.gone} <= path.watchers.size()) return;
+    std::erase_if(path.watchers, [](const Watcher& watcher) { return watcher.kinds == 0; });
+    path.gone = 0;
+    if (!path.watchers.empty()) return;
+    index_.remove(hash_of_path(path.text), slot);
+    memory_bytes_ -= kWatchedPathBytes + path.text.size();
+    std::string().swap(path.text);
+    path.watchers = std::vector<Watcher>();
+    path.next_free = std::exchange(first_free_, slot);
+}
+
+// --- counts ----------------------------------------------------------------------------------------------------------
+
+/// All changes of a watcher's kinds are made here, so that its owner's list and the counts stay correct.
+void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
+    const auto before = std::exchange(watcher.kinds, kinds);
+    if (before == kinds) return;
+    auto& path = paths_[slot];
+    auto& owner = owners_[watcher.connection];
+    count_kinds(path, owner, before, kinds);
+    if (before == 0) {
+        watcher.place = static_cast<std::uint32_t>(owner.paths.size());
+        owner.paths.push_back(slot);
+        --path.gone;
+        subtrees_.add(path.text);
+        memory_bytes_ += kWatcherBytes;
+    } else if (kinds == 0) {  // the owner's last path moves into the place
+        ZABD_ASSERT(owner.paths.at(watcher.place) == slot);
+        const auto last = owner.paths[watcher.place] = owner.paths.back();
+        owner.paths.pop_back();
+        if (last != slot) position(paths_[last].watchers, watcher.connection)->place = watcher.place;
+        if (owner.paths.empty()) owners_.erase(watcher.connection);
+        ++path.gone;
+        subtrees_.remove(path.text);
+        memory_bytes_ -= kWatcherBytes;
     }
 }
 
-std::size_t Watches::count_of(ConnectionId connection) const {
-    const auto found = paths_of_.find(connection);
-    return found == paths_of_.end() ? 0 : found->second.size();
+void Watches::count_kinds(Path& path, Owner& owner, Kinds before, Kinds after) {
+    const auto follow = [](auto& count, bool was, bool is) { count = count + (is ? 1 : 0) - (was ? 1 : 0); };
+    const auto follow_kinds = [&](auto& count, Kinds kinds) {
+        follow(count, (before & kinds) != 0, (after & kinds) != 0);
+    };
+    const bool path_was_in = path.any(kDataTable);
+    const bool owner_was_in = owner.data_watches != 0;
+    for (std::size_t kind = 0; kind < path.by_kind.size(); ++kind)
+        follow_kinds(path.by_kind[kind], static_cast<Kinds>(1U << kind));
+    follow_kinds(count_, kDataTable);
+    follow_kinds(count_, kChildTable);
+    follow_kinds(owner.data_watches, kDataTable);
+    follow_kinds(data_counts_.watches, kDataTable);
+    follow(data_counts_.paths, path_was_in, path.any(kDataTable));
+    follow(data_counts_.connections, owner_was_in, owner.data_watches != 0);
+
+    const auto changed = before ^ after;
+    if ((changed & (kPersistent | kRecursive)) != 0) ++revision_;
+    if ((changed & kRecursive) == 0) return;
+    const auto length = recursive_lengths_.try_emplace(path.text.size()).first;
+    follow_kinds(length->second, kRecursive);
+    if (length->second == 0) recursive_lengths_.erase(length);
 }
+
+std::size_t Watches::count_of(ConnectionId connection) const {
+    const auto found = owners_.find(connection);
+    return found == owners_.end() ? 0 : found->second.paths.size();
+}
+
+void Watches::count_in(const SubtreeCounts::Tops& tops) {
+    if (!subtrees_.choose(tops)) return;
+    for (const auto& [connection, owner] : owners_)
+        for (const auto slot : owner.paths) subtrees_.add(paths_[slot].text);
+}
+
+// --- listing ---------------------------------------------------------------------------------------------------------
 
 void Watches::for_each_of(ConnectionId connection, std::size_t from, std::size_t max,
                           const std::function<void(std::string_view, const std::vector<WatchKind>&)>& visit) const {
     using enum WatchKind;
-    const auto found = paths_of_.find(connection);
-    if (found == paths_of_.end()) return;
-    const auto& entries = found->second;
-    for (auto i = from; i < entries.size() && i - from < max; ++i) {
-        const auto watcher = position(entries[i]->second, connection);
+    const auto found = owners_.find(connection);
+    if (found == owners_.end()) return;
+    const auto& slots = found->second.paths;
+    for (auto i = from; i < slots.size() && i - from < max; ++i) {
+        const auto& path = paths_[slots[i]];
+        const auto watcher = position(path.watchers, connection);
         std::vector<WatchKind> kinds;
         for (const auto kind : {kData, kChild, kPersistent, kPersistentRecursive})
             if ((watcher->kinds & bit(kind)) != 0) kinds.push_back(kind);
-        visit(entries[i]->first, kinds);
+        visit(path.text, kinds);
     }
 }
 
-void Watches::for_each_data_watch(const std::function<void(std::string_view, ConnectionId)>& visit) const {
-    std::vector<const Entry*> sorted;
-    for (const auto& entry : by_path_) sorted.push_back(&entry);
-    std::sort(sorted.begin(), sorted.end(), [](auto* left, auto* right) { return left->first < right->first; });
-    for (const auto* entry : sorted)
-        for (const auto& watcher : entry->second)
-            if (watcher.kinds & kDataTable) visit(entry->first, watcher.connection);
-}
-
-Watches::Kinds Watches::kinds_of(std::string_view path, ConnectionId connection) const {
-    const auto found = by_path_.find(path);
-    if (found == by_path_.end()) return 0;
-    const auto at = position(found->second, connection);
-    return at != found->second.end() && at->connection == connection ? at->kinds : Kinds{0};
-}
-
-/// All changes of a watcher's kinds are made here, so that the counts stay correct.
-void Watches::change_kinds(const Entry& entry, Watcher& watcher, Kinds kinds) {
-    ZABD_ASSERT(count_ >= tables_with(watcher.kinds));
-    count_ = count_ + tables_with(kinds) - tables_with(watcher.kinds);
-    const auto length = entry.first.size();
-    if (kinds & ~watcher.kinds & kRecursive) ++recursive_lengths_[length];
-    if (watcher.kinds & ~kinds & kRecursive) {
-        const auto found = recursive_lengths_.find(length);
-        ZABD_ASSERT(found != recursive_lengths_.end());
-        if (--found->second == 0) recursive_lengths_.erase(found);
+std::size_t Watches::for_each_data_watch(std::size_t from, std::size_t max,
+                                         const std::function<void(std::string_view, ConnectionId)>& visit) const {
+    for (std::size_t looked_at = 0; from < paths_.size(); ++from) {
+        if (looked_at >= max) return from;
+        const auto& path = paths_[from];
+        looked_at += 1 + path.watchers.size();
+        for (const auto& watcher : path.watchers)
+            if ((watcher.kinds & kDataTable) != 0) visit(path.text, watcher.connection);
     }
-    watcher.kinds = kinds;
-}
-
-/// Removes the path from the connection's list. The last path of the list moves into its place.
-void Watches::remove_from_connection(const Entry& entry, const Watcher& watcher) {
-    const auto found = paths_of_.find(watcher.connection);
-    ZABD_ASSERT(found != paths_of_.end());
-    auto& paths = found->second;
-    ZABD_ASSERT(paths.at(watcher.place) == &entry);
-    auto* last = paths.back();
-    paths.pop_back();
-    if (last != &entry) {
-        paths[watcher.place] = last;
-        position(last->second, watcher.connection)->place = watcher.place;
-    }
-    if (paths.empty()) paths_of_.erase(found);
+    return 0;
 }
 
 }  // namespace zabd::znode

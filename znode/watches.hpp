@@ -3,15 +3,20 @@
 // Kinds     standard watches are in one of two tables, data (getData, exists) or child (getChildren), and fire once.
 //           Persistent watches are in both tables. Persistent recursive watches see the path and all below it, but
 //           never kNodeChildrenChanged. One path can have watches of several kinds.
-// Order     for each event, connections come in ascending order: the same history gives the same output.
-// Bounds    a connection's watches are removed with it. The caller limits their number.
-// Cost      an event costs one step for each watcher of its path, and one lookup for each different length of a
-//           recursively watched path. The ancestors of a deep path are not all looked up.
+// Order     the watchers of a path are in ascending order of connections: the same history gives the same output.
+// Bounds    the caller limits the number of watches, and removes those of a connection that has gone.
+// Cost      an event costs one lookup for each different length of a recursively watched path, not one for each
+//           ancestor, and one step for each watcher of its path if any of their watches fires once. Persistent watchers
+//           cost nothing here: they are reported as an Audience. The table grows by one bucket at a time.
 #pragma once
 
 #include "base/ids.hpp"
 #include "wire/requests.hpp"
+#include "znode/path_index.hpp"
+#include "znode/stable_array.hpp"
+#include "znode/subtree_counts.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,7 +24,6 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 namespace zabd::znode {
@@ -36,49 +40,90 @@ public:
     /// Adding the same watch again has no effect.
     void add(const Watch& watch);
 
-    /// Finds the connections to notify, each once, and removes the standard watches that fire. Clears `notified` first.
-    void fire(wire::EventType type, std::string_view path, std::vector<ConnectionId>& notified);
+    /// The connections that have a persistent watch of one kind on one path. Valid while revision() stays the same.
+    enum class Audience : std::uint64_t {};
+    /// Who is to be told of an event. A connection may be there more than once.
+    struct Fired {
+        std::vector<ConnectionId> once;  // their standard watches are removed
+        std::vector<Audience> audiences;
+    };
+    /// Clears `fired` first.
+    void fire(wire::EventType type, std::string_view path, Fired& fired);
+    void for_each_in(Audience audience, const std::function<void(ConnectionId)>& visit) const;
+    /// Changes whenever a persistent watch comes or goes.
+    [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
     /// Does the connection have a watch of this type on exactly this path? kData and kChildren mean standard watches.
     [[nodiscard]] bool has(std::string_view path, ConnectionId connection, wire::WatcherType type) const;
     /// False if there was none.
     bool remove(std::string_view path, ConnectionId connection, wire::WatcherType type);
-    void remove_connection(ConnectionId connection);
+    /// Removes the connection's watches of up to `paths_max` paths, and returns how many these were.
+    std::size_t remove_some(ConnectionId connection, std::size_t paths_max);
 
+    [[nodiscard]] bool empty() const { return owners_.empty(); }
     [[nodiscard]] std::size_t count() const { return count_; }          // pairs of path and connection, in both tables
     [[nodiscard]] std::size_t count_of(ConnectionId connection) const;  // paths that the connection watches
+    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }  // roughly
+    /// Of the data table, which is all that the four-letter words show.
+    struct DataCounts {
+        std::size_t connections = 0;
+        std::size_t paths = 0;
+        std::size_t watches = 0;
+    };
+    [[nodiscard]] const DataCounts& data_counts() const { return data_counts_; }
+    /// From now on subtrees() counts pairs of path and connection in these. Looks at all watches if one of them is new.
+    void count_in(const SubtreeCounts::Tops& tops);
+    [[nodiscard]] const SubtreeCounts& subtrees() const { return subtrees_; }
+
     /// At most `max` of the connection's watched paths, beginning with number `from`. The order has no meaning.
     void for_each_of(ConnectionId connection, std::size_t from, std::size_t max,
                      const std::function<void(std::string_view path, const std::vector<WatchKind>&)>& visit) const;
-    /// The data table, sorted by path, for the four-letter words wchs, wchc and wchp.
-    void for_each_data_watch(const std::function<void(std::string_view path, ConnectionId)>& visit) const;
+    /// The data table path by path, from place `from` on, until about `max` watchers and places are looked at. Returns
+    /// the place of the next path; 0: there is none. A path keeps its place for as long as it is watched.
+    std::size_t for_each_data_watch(std::size_t from, std::size_t max,
+                                    const std::function<void(std::string_view path, ConnectionId)>& visit) const;
 
 private:
     using Kinds = std::uint8_t;  // bit set of WatchKind
 
     struct Watcher {
         ConnectionId connection = ConnectionId::kNone;
-        std::uint32_t place = 0;  // index of the path in paths_of_[connection]
-        Kinds kinds = 0;
+        std::uint32_t place = 0;  // index of the path in Owner::paths
+        Kinds kinds = 0;          // 0: it has gone. Erasing it at once would move all after it
     };
-    struct PathHash {
-        using is_transparent = void;
-        std::size_t operator()(std::string_view path) const { return std::hash<std::string_view>{}(path); }
+    struct Path {
+        std::string text;
+        std::vector<Watcher> watchers;           // empty: the slot is free
+        std::array<std::uint32_t, 4> by_kind{};  // how many watchers have each WatchKind
+        std::uint32_t gone = 0;                  // how many have none
+        Slot next_free = kNoSlot;
+
+        [[nodiscard]] bool any(Kinds kinds) const;
     };
-    /// Watchers in ascending order of connections, at least one. An entry does not move until it is erased.
-    using Paths = std::unordered_map<std::string, std::vector<Watcher>, PathHash, std::equal_to<>>;
-    using Entry = Paths::value_type;
+    struct Owner {
+        std::vector<Slot> paths;
+        std::size_t data_watches = 0;
+    };
 
-    [[nodiscard]] Kinds kinds_of(std::string_view path, ConnectionId connection) const;
-    void fire_at(Entry& entry, Kinds firing, Kinds fire_once, std::vector<ConnectionId>& notified);
-    void fire_above(std::string_view path, std::vector<ConnectionId>& notified) const;
-    void change_kinds(const Entry& entry, Watcher& watcher, Kinds kinds);
-    void remove_from_connection(const Entry& entry, const Watcher& watcher);
+    [[nodiscard]] Slot slot_of(std::string_view path) const;
+    Slot add_path(std::string_view path);
+    void fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified);
+    void add_audience(Slot slot, WatchKind kind, Fired& fired) const;
+    void change_kinds(Slot slot, Watcher& watcher, Kinds kinds);
+    void count_kinds(Path& path, Owner& owner, Kinds before, Kinds after);
+    /// After watchers have gone. References to the path and to its watchers are invalid then.
+    void sweep(Slot slot);
 
-    Paths by_path_;
-    std::unordered_map<ConnectionId, std::vector<Entry*>> paths_of_;
+    StableArray<Path> paths_;
+    PathIndex index_;  // of paths_
+    Slot first_free_ = kNoSlot;
+    std::unordered_map<ConnectionId, Owner> owners_;
     std::map<std::size_t, std::size_t> recursive_lengths_;  // length of recursively watched paths -> number of watchers
     std::size_t count_ = 0;
+    DataCounts data_counts_;
+    SubtreeCounts subtrees_;
+    std::uint64_t memory_bytes_ = 0;
+    std::uint64_t revision_ = 0;
 };
 
 }  // namespace zabd::znode

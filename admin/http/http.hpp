@@ -79,6 +79,8 @@ struct HttpOptions {
     /// bytes keep coming. May be empty.
     std::function<std::size_t(const HttpRequest&)> file_bytes_max;
     std::size_t connections_max = 256;
+    /// Further connections are closed at once. One takes two descriptors during its TLS handshake.
+    std::size_t descriptors_max = 640;
     /// For the TLS handshake, and again from there to the last byte of the body.
     std::chrono::milliseconds request_timeout{10'000};
     std::chrono::milliseconds write_timeout{30'000};  // how long the client may accept no byte

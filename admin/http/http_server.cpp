@@ -29,7 +29,9 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
               std::make_shared<HttpShared>(HttpShared{.options = std::move(options), .handler = std::move(handler)})) {}
 
     void handle_connection(const Accepted& accepted) {
-        if (shared->sessions.size() + shaking_hands >= shared->options.connections_max + kRefusedMax)
+        const auto descriptors = shared->sessions.size() + 2 * shaking_hands + (tls ? 2 : 1);
+        if (shared->sessions.size() + shaking_hands >= shared->options.connections_max + kRefusedMax ||
+            descriptors > shared->options.descriptors_max)
             return static_cast<void>(::close(accepted.descriptor));
         if (!tls) return serve(accepted);
         ++shaking_hands;

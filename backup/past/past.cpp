@@ -129,6 +129,9 @@ private:
         if (!passed_ && header.zxid > target_) keep_moment();
         std::vector<Touch> touches;
         if (done() || !add_touches(header.type, transaction.body, touches)) return false;
+        const bool unlisted = header.type == wire::OpCode::kCloseSession && transaction.body.empty();
+        const auto ephemerals = unlisted ? tree.ephemerals_of(header.session) : std::vector<std::string>();
+        for (const auto& path : ephemerals) touches.push_back({"delete", path});
         std::erase_if(touches, [this](const Touch& touch) { return !is_needed(touch.path); });
         for (const auto& [operation, path] : touches) {
             if (operation == "delete") note_counter(path);

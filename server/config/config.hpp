@@ -14,6 +14,7 @@
 #include "server/config/server_list.hpp"
 #include "storage/checkpoint/writer.hpp"
 #include "tls/options.hpp"
+#include "znode/limit_rules.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -150,6 +151,8 @@ struct Config {
     milliseconds session_timeout_max{40'000};
     std::size_t outstanding_max = 1000;  // requests in flight at which the server pauses reading from clients
     std::size_t event_history_bytes_max = 8 << 20;  // watch events kept for clients that reconnect; 0: none
+    std::uint64_t memory_bytes_max = 0;             // of the process; 0: as the system limits it
+    znode::LimitRules limit_rules;                  // of tenants
     bool ttl_nodes = false;
     bool reconfig_enabled = false;
     bool enforce_quota = false;

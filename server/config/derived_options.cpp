@@ -65,8 +65,17 @@ core::Options core_options(const Config& config, WallTime start) {
     options.audit = config.audit.enabled;
     options.slow_request = config.slow_request;
     options.counter_max = config.epoch_counter_max;
+    options.limit_rules = config.limit_rules;
     if (config.ensemble) join_ensemble(*config.ensemble, options);
     return options;
+}
+
+void share_memory(const MemoryBudget& budget, core::Options& options) {
+    options.state_bytes_max = budget.state;
+    options.watch_bytes_reserved = budget.watches;
+    options.event_bytes_max = budget.events;
+    options.in_flight_bytes_max = budget.in_flight;
+    options.window_bytes_max = budget.window;
 }
 
 net::ServerOptions net_options(const Config& config) {

@@ -3,6 +3,7 @@
 
 #include "core/options.hpp"
 #include "net/connection.hpp"
+#include "server/config/budgets.hpp"
 #include "server/config/config.hpp"
 #include "tls/endpoint.hpp"
 
@@ -10,6 +11,7 @@ namespace zabd::server {
 
 /// `start`: wall-clock time at which the server started.
 [[nodiscard]] core::Options core_options(const Config& config, WallTime start);
+void share_memory(const MemoryBudget& budget, core::Options& options);
 [[nodiscard]] net::ServerOptions net_options(const Config& config);
 [[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config);
 [[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls);

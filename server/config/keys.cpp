@@ -133,6 +133,8 @@ constexpr ConfigKey kKeys[] = {
     {"maxSessionTimeout", set_session_timeout_max},
     {"globalOutstandingLimit", set_outstanding},
     {"zabd.eventHistoryMiB", set_event_history},
+    {"zabd.memoryMaxMiB", set_memory_max},
+    {"zabd.limit.*", add_limit_rule},
     {"extendedTypesEnabled", set_flag<&Config::ttl_nodes>},
     {"reconfigEnabled", set_reconfig},
     {"enforceQuota", set_flag<&Config::enforce_quota>},

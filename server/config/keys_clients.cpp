@@ -144,6 +144,22 @@ KeyOutcome set_event_history(ConfigDraft& draft, std::string_view value) {
     });
 }
 
+KeyOutcome set_memory_max(ConfigDraft& draft, std::string_view value) {
+    if (value == "0") return draft.config.memory_bytes_max = 0, accepted();
+    return with_number(value, {.min = 64, .unit = " of MiB"}, [&](std::int64_t mebibytes) {
+        draft.config.memory_bytes_max = static_cast<std::uint64_t>(mebibytes) << 20;
+    });
+}
+
+KeyOutcome add_limit_rule(ConfigDraft& draft, std::string_view value) {
+    auto& rules = draft.config.limit_rules;
+    if (!znode::is_rule_name(draft.suffix)) return error("needs a name of letters, digits, '-' and '_'");
+    auto rule = znode::parse_limit_rule(value);
+    if (!rule) return error("is no rule: " + rule.error().where);
+    rules.insert_or_assign(std::string(draft.suffix), std::move(*rule));
+    return rules.size() > znode::kLimitRulesMax ? error("is one rule too many") : accepted();
+}
+
 KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.config.reconfig_enabled = yes, accepted(); });
 }

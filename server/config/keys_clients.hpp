@@ -28,6 +28,8 @@ KeyOutcome set_session_timeout_min(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_session_timeout_max(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_outstanding(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_event_history(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_memory_max(ConfigDraft& draft, std::string_view value);
+KeyOutcome add_limit_rule(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value);
 KeyOutcome refuse_local_sessions(ConfigDraft& draft, std::string_view value);
 KeyOutcome check_local_sessions_upgrading(ConfigDraft& draft, std::string_view value);

@@ -11,6 +11,8 @@ namespace zabd::server::takeover {
 
 using std::chrono::steady_clock;
 
+constexpr milliseconds kSlowClientsPatience{200};  // all other clients wait meanwhile
+
 Departure::Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server)
     : successor_(std::move(successor)),
       config_(config),
@@ -27,8 +29,12 @@ Departure::State Departure::advance(Zxid checkpointed, const std::string& object
             return steady_clock::now() < deadline_ ? State::kWaiting : refuse("its checkpoint is not written in time");
         if (listening_ = server_.pause(); !listening_.valid()) return refuse("it has no descriptor left");
         deadline_ = steady_clock::now() + step_timeout(config_);
+        slow_clients_until_ = steady_clock::now() + kSlowClientsPatience;
     }
-    if (core_.outstanding() == 0) return State::kQuiet;
+    const auto unfinished = core_.unfinished();
+    if (unfinished == core::Unfinished::kNothing) return State::kQuiet;
+    if (unfinished == core::Unfinished::kSlowClients && steady_clock::now() >= slow_clients_until_)
+        return State::kQuiet;
     return steady_clock::now() < deadline_ ? State::kWaiting : refuse("requests stay in flight");
 }
 
@@ -46,11 +52,14 @@ Departure::State Departure::refuse(const std::string& why) {
 Succession Departure::collect() && {
     ZABD_ASSERT(listening_.valid());
     Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
-    for (const auto id : server_.connections()) {
+    const auto connections = server_.connections();
+    for (const auto id : connections) {
         auto client = core_.inspect().image_of(id);
         if (auto connection = client ? server_.take_image(id) : std::nullopt)
             handover.clients.push_back({std::move(*connection), std::move(*client)});
     }
+    if (const auto others = connections.size() - handover.clients.size(); others != 0)
+        spdlog::info("clients={} cannot be handed over, and have to connect again", others);
     return {std::move(successor_), std::move(handover)};
 }
 

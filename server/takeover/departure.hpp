@@ -1,7 +1,8 @@
 // The running server's steps in a take-over (protocol.hpp), up to the moment at which it closes its data.
 //
 // Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
-//           2. It reads no more requests, and answers those in flight.
+//           2. It reads no more requests, and answers those in flight. Clients for which requests or events
+//              still wait after a moment have to reconnect.
 //           After either step it can still refuse, and then serves as before.
 // Threads   the io thread only.
 #pragma once
@@ -32,6 +33,8 @@ public:
     /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
     /// has come. `objection`: why the server cannot be replaced now; empty: it can.
     State advance(Zxid checkpointed, const std::string& objection);
+    /// The second step has begun.
+    [[nodiscard]] bool has_paused() const { return listening_.valid(); }
     /// In place of all further calls: the server stops.
     void cancel() { successor_.refuse("it was told to stop"); }
     /// After kQuiet, when the log is closed. The ClientServer must then only be destroyed.
@@ -47,6 +50,7 @@ private:
     Zxid zxid_asked_;                                 // applied when the successor asked
     net::Descriptor listening_;                       // valid in the second step
     std::chrono::steady_clock::time_point deadline_;  // of the step
+    std::chrono::steady_clock::time_point slow_clients_until_;
 };
 
 }  // namespace zabd::server::takeover

@@ -117,7 +117,12 @@ void Shell::advance_departure() {
     if (!departure_ || ended_) return;
     const auto& storage = parts_.storage;
     const auto checkpointed = storage.checkpoint_damage().empty() ? storage.zxid_checkpointed() : kZxidUnknown;
+    const bool had_paused = departure_->has_paused();
     const auto state = departure_->advance(checkpointed, why_not_now());
+    if (state != Departure::State::kQuiet && departure_->has_paused() != had_paused) {
+        parts_.feed.give(core::HandingOver{!had_paused});
+        parts_.feed.settle();
+    }
     if (state == Departure::State::kRefused) departure_.reset();
     if (state == Departure::State::kQuiet) end({});
 }

@@ -21,7 +21,7 @@ from ensemble import Ensemble
 from heavy_clients import Broken, HeavyClients
 from quiet_client import QuietClient
 
-STEP_FIGURE = "zk_longest_turn_cpu_us"
+STEP_FIGURE = "zk_zabd_longest_turn_cpu_us"
 POLL_SECONDS = 0.05
 STATUS_SECONDS_MAX = 5      # for srvr, mntr and srst
 AFTERMATH_SECONDS = 1.0     # longer than zabd.silenceMs, so that an election which the row has caused is seen

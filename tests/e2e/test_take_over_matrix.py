@@ -296,7 +296,7 @@ def test_at_the_limit_of_open_files_one_of_the_two_keeps_all_clients(only_zabd, 
         with pytest.raises((wire.ConnectionClosed, ConnectionError)):
             while len(links) < 400:
                 links.append(stack.enter_context(wire.open_session(server, timeout_ms=40000)))
-        assert len(links) > 300
+        assert len(links) == 400 - 64 - 36      # the rest is kept for storage and for HTTP
         limited(server, soft if successor_may == 400 else 100, successor_may)
         if successor_may == 400:
             WAYS[way](server)

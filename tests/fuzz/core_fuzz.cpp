@@ -307,7 +307,7 @@ public:
         ZABD_ASSERT(status.sessions == 0);
         ZABD_ASSERT(status.ephemerals == 0);
         ZABD_ASSERT(status.outstanding == 0);
-        ZABD_ASSERT(core_->inspect().watches().connections == 0);
+        ZABD_ASSERT(core_->inspect().watch_counts().connections == 0);
         core_->check_invariants();
     }
 
@@ -396,7 +396,8 @@ private:
         core::Outputs out;
         core_->step(input, out);
         for (const auto& item : out.items) std::visit([&](const auto& output) { carry_out(output, out.bytes); }, item);
-        check_state();
+        for (const auto id : std::exchange(sent_, {})) step(core::SentToClient{id, SIZE_MAX});
+        core_->has_work() ? step(core::GoOn{}) : check_state();
     }
     /// The same history gives the same state.
     void check_state() {
@@ -438,7 +439,9 @@ private:
         checkpoint_.put(put.images);
     }
     void carry_out(const core::PauseClient& pause, std::string_view) { ZABD_ASSERT(find(pause.connection) != nullptr); }
+    void carry_out(const core::AwaitSent& await, std::string_view) { sent_.push_back(await.connection); }
     void carry_out(const core::Event&, std::string_view) {}
+    void carry_out(const core::LimitHit&, std::string_view) {}
     void carry_out(const core::SaveHardState& save, std::string_view) {
         hard_state_ = save.state;
         step(core::HardStateSaved{});
@@ -460,6 +463,7 @@ private:
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_
     HardState hard_state_;
+    std::vector<ConnectionId> sent_;  // whose AwaitSent is to be answered
     Checkpoint checkpoint_;
     std::map<Zxid, State> states_;  // by what had been applied
 };

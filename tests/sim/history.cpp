@@ -109,7 +109,7 @@ Outcome History::carry_out(const Record& record, Model& model) {
     if (header.type == OpCode::kCloseSession) {
         if (!model.sessions().contains(header.session))
             violated("I-SESS", fmt::format("session {:#x} was closed twice", number(header.session)));
-        return model.close_session(place);
+        return model.close_session(place, !body_of(record.txn).empty());
     }
     if (header.session == SessionId::kNone) {
         if (header.type != OpCode::kDeleteContainer) return {};

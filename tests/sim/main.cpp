@@ -38,8 +38,8 @@ std::string replay_line(const WorldOptions& options, bool restores) {
     for (const auto& [bug, name] : kBugs)
         if (options.planted.is(bug)) planted = fmt::format(" --planted {}", name);
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
-    return fmt::format("zabd-sim --seed {}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
-                       options.reconfigures ? " --reconfigure" : "", planted);
+    return fmt::format("zabd-sim --seed {}{}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
+                       options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "", planted);
 }
 
 void conclude(const World& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
@@ -144,13 +144,14 @@ int main(int argc, char** argv) {
         ->check(CLI::IsMember({1, 3, 5, 7}));
     app.add_flag("--restore", restores, "restore or recover further worlds from each")
         ->excludes(app.add_flag("--reconfigure", options.reconfigures, "change the members at random"));
+    app.add_flag("--crowded", options.crowded, "large sessions, fan-outs and listings, slow readers, and small steps");
     app.add_option("--planted", planted, "plant this bug");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
     if (!planted.empty() && options.planted.is(Bug::kNone)) return kUsage;
     options.faults = !no_faults;
-    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures || restores))
+    if (wants_floors && (no_faults || options.voters != 0 || options.reconfigures || options.crowded || restores))
         return kUsage;  // they are those of the usual mixture
 
     std::signal(SIGABRT, on_abort);

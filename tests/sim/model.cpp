@@ -85,11 +85,11 @@ void Model::open_session(SessionId session, std::int32_t timeout_ms) {
     ZABD_ASSERT(fresh);
 }
 
-Outcome Model::close_session(const Place& place) {
+Outcome Model::close_session(const Place& place, bool listed) {
     events_.clear();
     before_.clear();
     auto paths = ephemerals_of(place.session);
-    std::ranges::sort(paths);
+    if (listed) std::ranges::sort(paths);
     for (const auto& path : paths) remove_node(path, place);
     sessions_.erase(place.session);
     return {.error = ErrorCode::kOk, .body = {}, .events = std::move(events_)};

@@ -167,7 +167,8 @@ void Oracle::frame_out(ConnectionId id, std::string_view frame) {
     }
     if (header.zxid != kZxidUnknown) {
         advance_to(header.zxid);
-        if (zxid_ != header.zxid)
+        // Events may wait for their client's turn. A ping that passes them names the state before them.
+        if (zxid_ != header.zxid && !event && header.xid != wire::kXidPing)
             violated("I-MONO", fmt::format("a frame of zxid {:#x} behind {:#x}", header.zxid.value, zxid_.value));
     }
     for (const auto& [zxid, missed] : std::exchange(connection.missed, {})) event_out(id, connection, zxid, missed);

@@ -25,6 +25,7 @@ enum class Bug : std::uint8_t {
     kRepliesSwapped,
     kExpiredEarly,
     kPauseIgnored,
+    kStepsUnbounded,
     kWriteTwice,  // a request is handed to the core twice
 
     // of ensembles: the disk
@@ -99,6 +100,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kRepliesSwapped, "replies-swapped"},
     BugName{Bug::kExpiredEarly, "expired-early"},
     BugName{Bug::kPauseIgnored, "pause-ignored"},
+    BugName{Bug::kStepsUnbounded, "steps-unbounded"},
     BugName{Bug::kWriteTwice, "write-twice"},
     BugName{Bug::kHardStateNotDurable, "hard-state-not-durable"},
     BugName{Bug::kHardStateSavedLate, "hard-state-saved-late"},

@@ -16,9 +16,19 @@
 namespace zabd::sim {
 namespace {
 
+struct Case {
+    Bug bug;
+    std::uint64_t seeds_max;
+    std::vector<std::string> by;
+    std::string_view hazard{};  // the mistake of a coordination server that it is modelled on
+    std::size_t voters = 1;
+    bool reconfigures = false;
+    bool crowded = false;
+};
+
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
 /// which counts too, ends it.
-std::optional<std::string> found_by(Bug bug, std::uint64_t seed, std::size_t voters, bool reconfigures) {
+std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) {
     int ends[2];
     REQUIRE(::pipe(ends) == 0);
     const auto child = ::fork();
@@ -27,7 +37,9 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, std::size_t vot
         std::signal(SIGABRT, SIG_DFL);  // not Catch's
         (void)!std::freopen("/dev/null", "w", stderr);
         try {
-            World({.seed = seed, .planted = {bug}, .voters = voters, .reconfigures = reconfigures}).run();
+            WorldOptions options{.seed = seed, .planted = {bug}, .voters = c.voters, .reconfigures = c.reconfigures};
+            options.crowded = c.crowded;
+            World(options).run();
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
         }
@@ -49,24 +61,14 @@ std::string_view name_of(Bug bug) {
     return {};
 }
 
-struct Case {
-    Bug bug;
-    std::uint64_t seeds_max;
-    std::vector<std::string> by;
-    std::string_view hazard{};  // the mistake of a coordination server that it is modelled on
-    std::size_t voters = 1;
-    bool reconfigures = false;
-};
-
 /// A seed that fails without the bug too proves nothing.
 void expect_found(const Case& c) {
     const auto name = name_of(c.bug);
     CAPTURE(name, c.by);
     std::uint64_t seed = 0;
     const auto found = [&] {
-        const auto by = found_by(c.bug, seed, c.voters, c.reconfigures);
-        if (!by || std::ranges::find(c.by, *by) == c.by.end() || found_by(Bug::kNone, seed, c.voters, c.reconfigures))
-            return false;
+        const auto by = found_by(c.bug, seed, c);
+        if (!by || std::ranges::find(c.by, *by) == c.by.end() || found_by(Bug::kNone, seed, c)) return false;
         fmt::print("{:<26} {:<4} found by {:<10} at seed {}\n", name, c.hazard, *by, seed);
         return true;
     };
@@ -95,6 +97,7 @@ TEST_CASE("each planted bug is found", "[planted]") {
         {Bug::kExpiredEarly, 20, {"I-SESS"}},
         {Bug::kPauseIgnored, 200, {"I-BOUND"}},
         {Bug::kWriteTwice, 20, {"I-FIFO", "I-MODEL"}},
+        {.bug = Bug::kStepsUnbounded, .seeds_max = 20, .by = {"I-WORK"}, .crowded = true},
     }));
     expect_found(c);
 }

@@ -54,6 +54,7 @@ core::Options options_with_planted_bug(core::Options options, Planted planted) {
     const bool votes = membership.votes(options.server);
     if (planted.is(Bug::kElectedWaits)) options.silence = Millis(0);
     if (planted.is(Bug::kObserverPatient) && !votes) options.sync_limit = 1'000'000;
+    if (planted.is(Bug::kStepsUnbounded)) options.work_per_step *= 1000;
     if (planted.is(Bug::kSentWithoutEnd)) options.sends_max = 1'000'000;
     if (planted.is(Bug::kQuorumOfOne) && votes) {
         std::map<ServerId, std::int64_t> groups;

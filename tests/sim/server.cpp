@@ -149,6 +149,8 @@ void Server::tick() {
         input([this] {
             begin_batch();
             if (!progress_.report()) step(core::LogReportsDelayed{});
+            if (buffers_full_ || (options_.slow_readers && stage_.random.per_mille(100)))
+                step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
         });
     if (!up() || stage_.queue.now() < paused_until_) return;
     begin_jobs();
@@ -162,7 +164,7 @@ Start Server::start() {
     busy_ = {};
     segment_job_.reset();
     inputs_.clear();
-    wakes_ = deadlocked_ = draining_ = batch_open_ = false;
+    wakes_ = deadlocked_ = draining_ = batch_open_ = goes_on_ = buffers_full_ = false;
     busy_until_ = paused_until_ = slow_until_ = Time{0};
     images_meanwhile_.clear();
     hard_states_.clear();
@@ -309,7 +311,9 @@ void Server::stop(std::function<void()> on_stopped) {
 }
 
 void Server::stop_if_drained() {
-    if (std::ranges::any_of(busy_, std::identity{}) || !inputs_.empty() || core_->status().outstanding != 0) return;
+    if (std::ranges::any_of(busy_, std::identity{}) || !inputs_.empty() ||
+        core_->unfinished() != core::Unfinished::kNothing)
+        return;
     if (auto written = write_last_words(); !written) return die(written.error());
     stage_.trace.event("server {} has stopped", number(id()));
     go_down(false);
@@ -326,6 +330,7 @@ Result<void> Server::write_last_words() {
     }
     progress_.clear_checkpoint_behind();
     hear_of_log();
+    for (; core_->has_work(); finish_batch()) step(core::GoOn{});
     step(core::FlushImages{});
     finish_batch();
     return store_.checkpoint().write(now().monotonic);
@@ -357,6 +362,18 @@ void Server::finish_batch() {
     learn_disk_facts();
     oracle_.batch_end(*core_, disk_facts_, now(), std::exchange(frames_in_batch_, 0));
     begin_jobs();
+    if (up() && core_->has_work()) go_on_soon();
+}
+
+/// Now and then much happens between two slices.
+void Server::go_on_soon() {
+    if (std::exchange(goes_on_, true)) return;
+    after(stage_.random.mostly_short(Duration(10), milliseconds(2)), [this] {
+        input([this] {
+            goes_on_ = false;
+            step(core::GoOn{});
+        });
+    });
 }
 
 void Server::feed(ConnectionId id, std::string_view bytes) {
@@ -383,7 +400,23 @@ void Server::feed(ConnectionId id, std::string_view bytes) {
 void Server::carry_out(core::SendToClient& output) {
     const auto bytes = std::string_view(outputs_.bytes).substr(output.begin, output.size);
     for_each_frame(bytes, [&](std::string_view frame) { oracle_.frame_out(output.connection, frame); });
+    connections_.at(output.connection).sent_bytes += bytes.size();
     network_.send(*this, output.connection, bytes);
+}
+
+void Server::carry_out(core::AwaitSent& output) {
+    const auto id = output.connection;
+    oracle_.tell([&](Checker& checker) { checker.on_awaits_sent(id, true); });
+    const auto wait = options_.slow_readers ? stage_.random.mostly_short(Duration(10), milliseconds(20)) : Duration(0);
+    after(wait, [this, id] {
+        input([this, id] {
+            const auto found = connections_.find(id);
+            if (found == connections_.end() || found->second.closing) return;
+            begin_batch();
+            oracle_.tell([&](Checker& checker) { checker.on_awaits_sent(id, false); });
+            step(core::SentToClient{id, std::exchange(found->second.sent_bytes, 0)});
+        });
+    });
 }
 
 void Server::carry_out(core::CloseClient& output) {

@@ -51,6 +51,7 @@ struct ServerOptions {
     StoreOptions store;
     Duration sync_min{100};
     Duration sync_max{5000};
+    bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
 };
 
 enum class Start { kServing, kDied, kRefused };
@@ -129,7 +130,8 @@ private:
         wire::FrameSplitter splitter{1 << 20};
         bool paused = false;
         bool closing = false;
-        std::string held;  // received while paused
+        std::string held;            // received while paused
+        std::size_t sent_bytes = 0;  // that the core has not been told of
     };
     struct Peer {
         ServerId server{};
@@ -161,10 +163,13 @@ private:
     void step(const core::Input& input);
     void carry_out_all();
     void finish_batch();
+    void go_on_soon();
     void feed(ConnectionId id, std::string_view bytes);
     void carry_out(core::SendToClient& output);
     void carry_out(core::CloseClient& output);
     void carry_out(core::PauseClient& output);
+    void carry_out(core::AwaitSent& output);
+    void carry_out(const core::LimitHit&) {}
     void carry_out(core::AppendToLog& output);
     void carry_out(core::PutCheckpoint& output);
     void carry_out(core::TruncateLog& output);
@@ -250,6 +255,8 @@ private:
     std::unique_ptr<core::Core> core_;
     core::Outputs outputs_;
     bool batch_open_ = false;
+    bool goes_on_ = false;  // a GoOn is on its way
+    bool buffers_full_ = false;
     std::size_t frames_in_batch_ = 0;
     std::map<ConnectionId, Connection> connections_;
     std::uint64_t connection_last_ = 0;

@@ -24,6 +24,7 @@ ClientRequest request(OpCode op, const std::string& path, const Record& record) 
 }  // namespace
 
 ClientRequest Workload::next() {
+    if (mix_.bulk && random_.per_mille(30)) return bulk();
     const auto kind = random_.below(mix_.reads + mix_.writes + mix_.multis);
     if (kind < mix_.reads) return read();
     return kind < mix_.reads + mix_.writes ? write() : multi();
@@ -101,6 +102,21 @@ ClientRequest Workload::multi() {
     wire::Encoder out(multi.body);
     const auto count = random_.below(4);
     for (std::uint64_t n = 0; n <= count; ++n) put_operation(out);
+    wire::encode(out, wire::kMultiEnd);
+    return multi;
+}
+
+ClientRequest Workload::bulk() {
+    const std::string top(mix_.open_acls ? kTops[0] : "/");  // the model knows no events of /zookeeper/config
+    if (random_.coin())
+        return request(OpCode::kAddWatch, top, wire::AddWatchRequest{top, wire::AddWatchMode::kPersistentRecursive});
+    ClientRequest multi{.op = OpCode::kMulti, .path = "/", .body = {}};
+    wire::Encoder out(multi.body);
+    const auto prefix = std::string(random_.coin() ? "" : kTops[0]) + "/many-";
+    for (auto left = random_.between(2, 20); left != 0; --left) {
+        wire::encode(out, wire::MultiHeader{OpCode::kCreate, false, wire::ErrorCode::kSystemError});
+        wire::encode(out, wire::CreateRequest{prefix, "", acl(), CreateMode::kEphemeralSequential});
+    }
     wire::encode(out, wire::kMultiEnd);
     return multi;
 }

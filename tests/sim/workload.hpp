@@ -29,6 +29,7 @@ struct Mix {
     std::uint64_t locks = 0;      // requests in a thousand that are about the lock (locker.hpp)
     std::uint64_t data_bytes_max = 200;
     bool open_acls = false;  // all permit everything
+    bool bulk = false;       // now and then many ephemerals at once, and a watch of all that happens
 };
 
 class Workload {
@@ -49,6 +50,7 @@ private:
     ClientRequest read();
     ClientRequest write();
     ClientRequest multi();
+    ClientRequest bulk();
     ClientRequest create();
     [[nodiscard]] std::string path();
     [[nodiscard]] std::string data();

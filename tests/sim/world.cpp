@@ -68,6 +68,15 @@ ServerOptions drawn_server(Random& random) {
     return options;
 }
 
+void crowd(Random& random, ServerOptions& options) {
+    auto& core = options.core;
+    core.work_per_step = static_cast<std::uint64_t>(drawn(random, {1, 200, 2000}));
+    core.send_room_bytes = static_cast<std::size_t>(drawn(random, {64, 2000, 1 << 20}));
+    core.large_answer_bytes = static_cast<std::size_t>(drawn(random, {100, 2000}));
+    core.compaction_bytes_min = 1;
+    options.slow_readers = true;
+}
+
 /// 1: no ensemble.
 std::size_t drawn_voters(Random& random, bool reconfigures) {
     if (random.per_mille(250)) return 1;
@@ -103,6 +112,7 @@ World::World(const WorldOptions& options)
     for (ClientId id = 0; id < clients; ++id) {
         auto client_options = drawn_client(random, course_);
         client_options.mix.open_acls = options.reconfigures;
+        client_options.mix.bulk = options.crowded;
         client_options.pinned = ensemble() && random.per_mille(100);
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }
@@ -113,6 +123,7 @@ World::World(const WorldOptions& options)
 void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
+    if (options_.crowded) crowd(random, options);
     const auto observers = options_.reconfigures ? 2 + random.below(2) : voters == 1 ? 0 : random.below(3);
     std::set<ServerId> voting, observing;
     for (std::size_t n = 1; n <= voters + observers; ++n)

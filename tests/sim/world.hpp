@@ -32,8 +32,9 @@ struct WorldOptions {
     Planted planted{};
     bool trace = false;
     bool faults = true;
-    std::size_t voters = 0;          // 1, 3, 5 or 7; 0: chosen at random
-    bool reconfigures = false;       // an operator changes the members
+    std::size_t voters = 0;     // 1, 3, 5 or 7; 0: chosen at random
+    bool reconfigures = false;  // an operator changes the members
+    bool crowded = false;       // clients have large sessions, and servers so little work and room that all is large
     const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 

@@ -73,7 +73,8 @@ const std::map<std::string, Folder> kFolders{
                       "backup", "admin/http", "admin", "tls", "wire", "zab"}}},
     {"zabctl",
      {.pure = false,
-      .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "backup/past", "wire", "scaling"}}},
+      .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "backup/past", "wire", "scaling",
+                      "znode"}}},
 };
 
 const std::set<std::string> kStandardNotForPure{

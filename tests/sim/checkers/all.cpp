@@ -18,6 +18,7 @@
 #include "tests/sim/checkers/stuck.hpp"
 #include "tests/sim/checkers/synced.hpp"
 #include "tests/sim/checkers/watches.hpp"
+#include "tests/sim/checkers/work.hpp"
 
 namespace zabd::sim {
 
@@ -43,6 +44,7 @@ Checkers checkers_of_server(const core::Options& options, Random& random, const 
     checkers.push_back(std::make_unique<WatchesChecker>(history));
     checkers.push_back(std::make_unique<AnswersChecker>());
     checkers.push_back(std::make_unique<BoundsChecker>(options));
+    checkers.push_back(std::make_unique<WorkChecker>(options));
     checkers.push_back(std::make_unique<StuckChecker>(options));
     checkers.push_back(std::make_unique<FenceChecker>());
     checkers.push_back(std::make_unique<DurabilityChecker>());

@@ -125,6 +125,8 @@ public:
     virtual void on_reply(const Reply&, const Model&) {}
     virtual void on_event(ConnectionId, Zxid, const wire::WatcherEvent&, const Asked* /*next to be answered*/,
                           const Model&) {}
+    /// The core waits to hear that the connection's output has left, or no longer.
+    virtual void on_awaits_sent(ConnectionId, bool) {}
     virtual void on_closed(ConnectionId) {}
     virtual void on_batch_end(const BatchEnd&, const Model&) {}
     virtual void on_down(ServerId) {}

@@ -48,7 +48,7 @@ void WatchesChecker::on_committed(const Committed& committed, const Model&) {
     applied_ = committed.record.header.zxid;
     for (const auto& event : committed.outcome.events) {
         for (auto& [id, connection] : connections_)
-            if (fire(connection, event) && event.readable) connection.due.push_back({event.type, event.path});
+            if (fire(connection, event) && event.readable) connection.due.push_back({event.type, event.path, applied_});
     }
 }
 
@@ -59,7 +59,8 @@ void WatchesChecker::on_event(ConnectionId id, Zxid zxid, const wire::WatcherEve
     const bool catching_up = zxid == kZxidUnknown || sets_watches;
     if (sets_watches) evaluate(connection, *next, model);
     auto& due = catching_up ? connection.catching_up : connection.due;
-    if (due.empty() || due.front() != Event{event.type, std::string(event.path)})
+    if (due.empty() || due.front().type != event.type || due.front().path != event.path ||
+        (!catching_up && due.front().zxid != zxid))
         violated("I-WATCH",
                  fmt::format("connection {} is told {}{}, due is {}", number(id), text(event.type, event.path),
                              catching_up ? " in catching up" : fmt::format(" at zxid {:#x}", zxid.value),
@@ -155,8 +156,10 @@ void WatchesChecker::on_reply(const Reply& reply, const Model& model) {
         evaluate(connection, reply.asked, model);
         connection.evaluated = false;
     }
+    // The answer to a ping shows nothing but its zxid.
+    const bool ping = reply.asked.op == OpCode::kPing;
     for (const auto* due : {&connection.due, &connection.catching_up})
-        if (!due->empty())
+        if (!due->empty() && !(ping && reply.header.zxid < due->front().zxid))
             violated("I-WATCH", fmt::format("connection {} is answered xid {} before {}", number(reply.connection),
                                             reply.header.xid, text(due->front().type, due->front().path)));
     arm(connection, reply);
@@ -179,9 +182,10 @@ void WatchesChecker::arm(Connection& connection, const Reply& reply) {
     if (request->watch && (ok || missing)) connection.watches[std::string(request->path)] |= data ? kData : kChild;
 }
 
-void WatchesChecker::on_batch_end(const BatchEnd&, const Model&) {
+void WatchesChecker::on_batch_end(const BatchEnd& end, const Model&) {
+    if (end.core.has_work()) return;
     for (const auto& [id, connection] : connections_)
-        if (!connection.due.empty())
+        if (!connection.due.empty() && !connection.awaits_sent)
             violated("I-WATCH", fmt::format("connection {} is not told {}", number(id),
                                             text(connection.due.front().type, connection.due.front().path)));
 }

@@ -26,6 +26,9 @@ public:
     void on_event(ConnectionId connection, Zxid zxid, const wire::WatcherEvent& event, const Asked* next,
                   const Model& model) override;
     void on_reply(const Reply& reply, const Model& model) override;
+    void on_awaits_sent(ConnectionId connection, bool awaits) override {
+        connections_[connection].awaits_sent = awaits;
+    }
     void on_closed(ConnectionId connection) override { connections_.erase(connection); }
     void on_batch_end(const BatchEnd& end, const Model& model) override;
     void on_down(ServerId) override { connections_.clear(); }
@@ -42,13 +45,14 @@ private:
     struct Event {
         wire::EventType type;
         std::string path;
-        friend bool operator==(const Event&, const Event&) = default;
+        Zxid zxid{};  // of an event of the present
     };
     struct Connection {
         std::map<std::string, Kinds, std::less<>> watches;
         std::deque<Event> due;          // events of transactions
         std::deque<Event> catching_up;  // events of the next setWatches to be answered
         bool evaluated = false;         // that setWatches has been evaluated
+        bool awaits_sent = false;       // so its events may wait
     };
 
     static bool fire(Connection& connection, const ModelEvent& event);

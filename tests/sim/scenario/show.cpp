@@ -96,7 +96,11 @@ void show_log(Scene& scene, Server& server) {
 void show_sessions(Scene& scene, const Server& server) {
     if (!server.up()) throw BadWords("it is down");
     scene.tell(fmt::format("{} open", server.status().sessions));
-    for (const auto& [id, paths] : server.core().inspect().sessions().ephemerals)
+    core::SessionPaths all;
+    server.core().inspect().list_ephemerals({}, server.status().ephemerals, all);
+    std::map<SessionId, std::vector<std::string>> owned;
+    for (const auto& [id, path] : all) owned[id].push_back(path);
+    for (const auto& [id, paths] : owned)
         scene.tell(fmt::format("{} owns {}", text_of(id, scene.names()), fmt::join(paths, " ")));
 }
 

@@ -22,7 +22,9 @@ class Ensemble {
 public:
     using Number = int;
 
-    explicit Ensemble(Number voters, Options options = default_options()) {
+    /// `adjust` may change the options of each server.
+    explicit Ensemble(Number voters, Options options = default_options(),
+                      const std::function<void(Options&)>& adjust = {}) {
         std::set<ServerId> ids;
         for (Number n = 1; n <= voters; ++n) ids.insert(id_of(n));
         options.membership = zab::Membership(ids);
@@ -30,6 +32,7 @@ public:
         options.prepare.extended_types = true;
         for (Number n = 1; n <= voters; ++n) {
             options.server = id_of(n);
+            if (adjust) adjust(options);
             servers_[n] = std::make_unique<Server>(options, now_, hooks(n));
         }
     }

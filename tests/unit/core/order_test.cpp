@@ -269,7 +269,7 @@ TEST_CASE("looking ahead at any bytes changes nothing", "[core][order]") {
     CHECK(server.data_of(session, "/a") == "data");
 }
 
-TEST_CASE("small replies to a client leave together, large ones one by one", "[core][order]") {
+TEST_CASE("replies to a client leave together", "[core][order]") {
     const auto bytes = GENERATE(10u, 100'000u);
     Server server;
     const auto session = server.connect();
@@ -278,5 +278,5 @@ TEST_CASE("small replies to a client leave together, large ones one by one", "[c
         wire::encoded(wire::RequestHeader{7, wire::OpCode::kGetData}) + wire::encoded(wire::ReadRequest{"/a", false});
     core::Outputs out;
     for (int i = 0; i < 3; ++i) server.core().step(core::ClientFrame{session.connection, frame}, out);
-    CHECK(out.items.size() == (bytes == 10 ? 1 : 3));
+    CHECK(out.items.size() == 1);
 }

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -220,6 +221,29 @@ public:
         for (auto& item : out.items) std::visit([&](auto& output) { carry_out(output, out.bytes); }, item);
         if (disk_syncs_ && !owed_.empty()) sync_disk();
         if (hooks_.stepped) hooks_.stepped();
+        if (std::exchange(catching_up_, true)) return;
+        for (bool more = true; more;) {
+            more = report_sent();
+            if (goes_on_ && core_.has_work()) go_on(), more = true;
+        }
+        catching_up_ = false;
+    }
+    /// While off, what the core has put off waits for go_on().
+    void set_goes_on(bool on) {
+        goes_on_ = on;
+        advance(Millis(0));
+    }
+    void go_on() {
+        advance(Millis(0));
+        step(GoOn{});
+    }
+    /// While off, the core does not hear that the client's output has left.
+    void set_reads(const Session& session, bool on) {
+        on ? void(not_reading_.erase(session.connection)) : void(not_reading_.insert(session.connection));
+        advance(Millis(0));
+    }
+    [[nodiscard]] std::size_t hits(Limit limit) const {
+        return static_cast<std::size_t>(std::ranges::count(hits_, limit, &LimitHit::limit));
     }
     /// As often as the core sent such an event.
     [[nodiscard]] std::size_t count(Event::Kind kind, std::string_view detail) const {
@@ -248,7 +272,17 @@ private:
         return recovered;
     }
 
+    bool report_sent() {
+        const auto next = std::ranges::find_if(awaited_, [&](ConnectionId id) { return !not_reading_.contains(id); });
+        if (next == awaited_.end()) return false;
+        const auto id = awaited_.extract(next).value();
+        return step(SentToClient{id, std::exchange(unreported_[id], 0)}), true;
+    }
+
+    void carry_out(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
+    void carry_out(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
     void carry_out(SendToClient& send, const std::string& bytes) {
+        unreported_[send.connection] += send.size;
         const auto range = std::string_view(bytes).substr(send.begin, send.size);
         transcript_ += range;
         wire::FrameSplitter splitter(1 << 24);
@@ -310,6 +344,12 @@ private:
     Core core_;
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
     bool disk_syncs_ = true;
+    bool goes_on_ = true;
+    bool catching_up_ = false;
+    std::set<ConnectionId> awaited_;
+    std::set<ConnectionId> not_reading_;
+    std::map<ConnectionId, std::size_t> unreported_;
+    std::vector<LimitHit> hits_;
     std::uint64_t connections_ = 0;
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_

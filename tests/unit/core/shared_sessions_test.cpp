@@ -18,7 +18,7 @@ TEST_CASE("a learner that is lost renews the sessions that it may still answer",
     sessions.begin_leading({}, at(0));
     for (const auto link : reporters) sessions.touch_through(LinkId{link}, SessionId{7}, Millis(4000), at(0));
     int now = 0;
-    for (; sessions.expired(at(now)).empty(); now += 50) {
+    for (; sessions.advance(at(now)), !sessions.next_expired(); now += 50) {
         sessions.note_report(LinkId{2}, at(now));
         if (now <= 1000) sessions.note_report(LinkId{1}, at(now));
         if (now == 1000) sessions.miss(LinkId{1}, at(now));

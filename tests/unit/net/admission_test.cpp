@@ -23,3 +23,14 @@ TEST_CASE("all addresses together have at most the total", "[net]") {
     admission.leave("a");
     CHECK(admission.enter("c"));
 }
+
+TEST_CASE("a TLS handshake takes a second descriptor", "[net][admission]") {
+    Admission admission({.descriptors_max = 3});
+    REQUIRE(admission.enter("a"));
+    REQUIRE(admission.enter_handshake());
+    REQUIRE(admission.enter("b"));
+    CHECK_FALSE(admission.enter_handshake());
+    CHECK_FALSE(admission.enter("c"));
+    admission.leave_handshake();
+    CHECK(admission.enter("c"));
+}

@@ -383,23 +383,27 @@ TEST_CASE("a frame that does not come to its end closes the connection", "[net]"
     CHECK(loop.read_to_end(client).empty());
 }
 
-TEST_CASE("a peer that does not read is bounded", "[net]") {
-    struct Case {
-        const char* name;
-        ServerOptions options;
-    };
-    const auto c = GENERATE(values<Case>({
-        {"too much for too long", {.write_bytes_high = 1 << 20, .write_grace = 40ms}},
-        {"too much at once", {.write_bytes_max = 1 << 20}},
-        {"too much over all", {.write_bytes_total_max = 8 << 20}},
-    }));
-    CAPTURE(c.name);
-    Loopback loop{c.options};
+TEST_CASE("a peer that does not read is closed, and reported", "[net]") {
+    Loopback loop{{.write_bytes_high = 1 << 20, .write_grace = 40ms}};
     auto client = loop.open();
-    const std::string reply(6 << 20, 'r');
-    for (int i = 0; i < 3; ++i) loop.server.send(loop.recorder.last, reply);
+    loop.server.send(loop.recorder.last, std::string(18 << 20, 'r'));
     REQUIRE(loop.until([&] { return loop.latest().closed; }));
     CHECK(loop.server.queued_bytes(loop.recorder.last) == 0);
+    REQUIRE(loop.recorder.refusals.size() == 1);
+    CHECK(loop.recorder.refusals[0].reason == Refusal::Reason::kNotReading);
+}
+
+TEST_CASE("beyond the limit for all together, the longest queue goes", "[net]") {
+    Loopback loop{{.write_bytes_total_max = 16 << 20}};
+    auto first = loop.open();
+    const auto shorter = loop.recorder.last;
+    auto second = loop.open();
+    loop.server.send(shorter, std::string(20 << 20, 'r'));
+    REQUIRE(loop.until([&] { return loop.recorder.buffers_full; }));
+    loop.server.send(loop.recorder.last, std::string(30 << 20, 'r'));
+    REQUIRE(loop.until([&] { return loop.latest().closed; }));
+    CHECK(loop.read(first, 20 << 20).size() == 20 << 20);
+    REQUIRE(loop.until([&] { return !loop.recorder.buffers_full; }));
 }
 
 TEST_CASE("a peer that does not read is bounded also when little comes at a time", "[net]") {
@@ -413,24 +417,25 @@ TEST_CASE("a peer that does not read is bounded also when little comes at a time
 }
 
 TEST_CASE("one reply of any size reaches a peer that reads", "[net]") {
-    Loopback loop{{.write_bytes_pause = 1000, .write_bytes_high = 1000, .write_bytes_max = 1000}};
+    Loopback loop{{.write_bytes_high = 1000, .write_bytes_total_max = 1000}};
     auto client = loop.open();
     const std::string reply(30 << 20, 'r');
     loop.server.send(loop.recorder.last, reply);
     CHECK(loop.read(client, reply.size()) == reply);
 }
 
-TEST_CASE("a peer with too much to read is not read from until it has caught up", "[net]") {
-    Loopback loop{{.write_bytes_pause = 1000}};
+TEST_CASE("the owner hears how much a peer has taken, and still hears the peer", "[net]") {
+    Loopback loop;
     auto client = loop.open();
     const std::string reply(20 << 20, 'r');
     loop.server.send(loop.recorder.last, reply);
-    loop.io.poll();
+    loop.server.await_sent(loop.recorder.last);
     loop.write(client, kHello);
-    loop.run_for(30ms);
-    CHECK(loop.latest().frames.empty());
+    REQUIRE(loop.until([&] { return loop.latest().sent_bytes != 0 && loop.latest().frames.size() == 1; }));
+    CHECK(loop.latest().sent_bytes < reply.size());
     CHECK(loop.read(client, reply.size()).size() == reply.size());
-    REQUIRE(loop.until([&] { return loop.latest().frames.size() == 1; }));
+    loop.server.await_sent(loop.recorder.last);
+    REQUIRE(loop.until([&] { return loop.latest().sent_bytes == reply.size(); }));
 }
 
 TEST_CASE("a stopped server takes no more, and shuts down after its last replies", "[net]") {

@@ -38,6 +38,7 @@ public:
         std::vector<std::string> frames;
         std::vector<std::string> words;  // "stmk" + argument
         bool closed = false;
+        std::size_t sent_bytes = 0;
     };
 
     void on_open(ConnectionId id, std::string_view address, std::uint16_t port) override {
@@ -57,6 +58,8 @@ public:
     void on_refused(const Refusal& refusal) override {
         refusals.push_back({refusal.reason, std::string(refusal.address), refusal.frame_bytes});
     }
+    void on_sent(ConnectionId id, std::size_t bytes) override { seen.at(id).sent_bytes += bytes; }
+    void on_buffers_full(bool full) override { buffers_full = full; }
     void on_closed(ConnectionId id) override {
         REQUIRE_FALSE(seen.at(id).closed);
         seen.at(id).closed = true;
@@ -82,6 +85,7 @@ public:
     std::vector<Refused> refusals;
     ConnectionId last = ConnectionId::kNone;
     int turns = 0;
+    bool buffers_full = false;
     std::function<void(ConnectionId, std::string_view)> answer_frame;
     std::function<void(ConnectionId, Word)> answer_word;
     std::function<void()> at_turn_end;

@@ -58,10 +58,6 @@ std::vector<core::ConnectionStatus> two_connections() {
     return {client, asking};
 }
 
-core::WatchesStatus watches() {
-    return {.connections = 2, .by_path = {{"/a", {SessionId{0x11}}}, {"/a/b", {SessionId{0x11}, SessionId{-1}}}}};
-}
-
 }  // namespace
 
 TEST_CASE("the words are known, lower case only", "[server][words]") {
@@ -389,8 +385,11 @@ TEST_CASE("envi", "[server][words]") {
 TEST_CASE("dump", "[server][words]") {
     core::SessionsStatus sessions;
     sessions.by_expiry_ms = {{1795329404000, {SessionId{0x1000016a9190012}, SessionId{0x300001bfc740000}}}};
-    sessions.ephemerals = {{SessionId{0x1000016a9190012}, {"/e", "/f"}}};
-    CHECK(dump_text(sessions, two_connections(), 10s) ==
+    sessions.with_ephemerals = 1;
+    auto last = SessionId::kNone;
+    auto text = dump_begin_text(sessions);
+    for (const auto* path : {"/e", "/f"}) text += by_session_text({{SessionId{0x1000016a9190012}, path}}, ":", last);
+    CHECK(text + dump_end_text(sessions, two_connections(), 10s) ==
           "SessionTracker dump:\n"
           "Session Sets (1)/(2):\n"
           "2 expire at Sun Nov 22 06:36:44 UTC 2026:\n"
@@ -410,9 +409,12 @@ TEST_CASE("dump", "[server][words]") {
 }
 
 TEST_CASE("wchs, wchc and wchp", "[server][words]") {
-    CHECK(wchs_text(watches()) == "2 connections watching 2 paths\nTotal watches:3\n");
-    CHECK(wchc_text(watches()) == "0xffffffffffffffff\n\t/a/b\n0x11\n\t/a\n\t/a/b\n\n");
-    CHECK(wchp_text(watches()) == "/a\n\t0x11\n/a/b\n\t0x11\n\t0xffffffffffffffff\n\n");
+    CHECK(wchs_text({.connections = 2, .paths = 2, .watches = 3}) ==
+          "2 connections watching 2 paths\nTotal watches:3\n");
+    const core::SessionPaths watches{{SessionId{0x11}, "/a"}, {SessionId{0x11}, "/a/b"}, {SessionId{-1}, "/a/b"}};
+    auto last = SessionId::kNone;
+    CHECK(by_session_text(watches, "", last) == "0x11\n\t/a\n\t/a/b\n0xffffffffffffffff\n\t/a/b\n");
+    CHECK(by_path_text(watches) == "/a\n\t0x11\n/a/b\n\t0x11\n\t0xffffffffffffffff\n");
 }
 
 TEST_CASE("hash", "[server][words]") {

@@ -3,6 +3,7 @@
 
 #include "leader.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/znode/told.hpp"
 #include "znode/owner.hpp"
 #include "znode/watches.hpp"
 
@@ -35,9 +36,8 @@ std::vector<ErrorCode> errors_of(const std::vector<OperationResult>& results) {
 /// What a client that watches is told of, event by event.
 std::vector<std::pair<EventType, std::string>> events(Watches& watches, const std::vector<Trigger>& triggers) {
     std::vector<std::pair<EventType, std::string>> seen;
-    std::vector<ConnectionId> told;
     for (const auto& trigger : triggers) {
-        watches.fire(trigger.type, trigger.path, told);
+        const auto told = fired(watches, trigger.type, trigger.path);
         for (std::size_t i = 0; i < told.size(); ++i) seen.emplace_back(trigger.type, trigger.path);
     }
     return seen;

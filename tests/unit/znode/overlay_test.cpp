@@ -163,23 +163,21 @@ TEST_CASE("a session's ephemerals are those of the tree and those in flight, by 
 
 TEST_CASE("the bytes of a session's ephemerals follow creations, deletions and rollbacks", "[znode][overlay]") {
     Fixture f;
-    const bool asked_before = GENERATE(true, false);
-    CAPTURE(asked_before);
-    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 5);
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 5);
 
     f.overlay.begin(Zxid{10});
     f.add("/a/c", fresh(kOwner));
     f.overlay.commit();
-    if (asked_before) CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 9);
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 9);
 
     f.overlay.begin(Zxid{11});
     f.overlay.remove("/a/c", *f.overlay.find("/a/c"));
     f.overlay.remove("/mine", *f.overlay.find("/mine"));
-    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 0);
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 0);
     f.add("/e", fresh(kOwner));
-    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 2);
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 2);
     f.overlay.rollback();
-    CHECK(f.overlay.ephemeral_bytes_of(kOverlaySession) == 9);
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 9);
 }
 
 TEST_CASE("a cleared overlay shows the tree again", "[znode][overlay]") {

@@ -249,15 +249,17 @@ TEST_CASE("a hard limit is for what grows past it", "[znode][quota]") {
     replica.create("/a/b", "345");
     set_quota(replica, "/a", c.limits);
     const auto& state = replica.state;
-    CHECK(exceeds_hard_quota(state.tree, state.quotas, c.path, c.delta) == c.exceeds);
+    const auto excess = quota_excess(state.tree, state.quotas, c.path, c.delta);
+    CHECK((excess == QuotaExcess::kHard) == c.exceeds);
+    CHECK((excess == QuotaExcess::kSoft) == (c.name == std::string_view("a soft limit")));
 }
 
 TEST_CASE("limits that a client changes hold from then on", "[znode][quota]") {
     Replica replica;
     set_quota(replica, "/a", "countHardLimit=0");
-    CHECK(exceeds_hard_quota(replica.state.tree, replica.state.quotas, "/a", {.count = 1}));
+    CHECK(quota_excess(replica.state.tree, replica.state.quotas, "/a", {.count = 1}) == QuotaExcess::kHard);
     replica.set_data(limits_path("/a"), "countHardLimit=1");
-    CHECK_FALSE(exceeds_hard_quota(replica.state.tree, replica.state.quotas, "/a", {.count = 1}));
+    CHECK(quota_excess(replica.state.tree, replica.state.quotas, "/a", {.count = 1}) == QuotaExcess::kNone);
 }
 
 TEST_CASE("usage never drifts from what is there", "[znode][quota]") {

@@ -396,7 +396,7 @@ TEST_CASE("containers and TTL nodes are known to the reaper in order of creation
     grove.create("/mine", 7);
     grove.remove("/gone");
     Names paths;
-    grove.tree.for_each_reapable([&](const Node& node) { paths.push_back(grove.tree.path_of(node)); });
+    for (const auto& [id, slot] : grove.tree.reapables()) paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
     CHECK(paths == Names{"/ttl", "/box"});
     grove.tree.check_invariants();
 }

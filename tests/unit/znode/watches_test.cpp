@@ -1,6 +1,7 @@
 #include "znode/watches.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/unit/znode/told.hpp"
 
 #include <map>
 #include <random>
@@ -21,10 +22,8 @@ constexpr ConnectionId kFirst{1};
 constexpr ConnectionId kSecond{2};
 constexpr ConnectionId kThird{3};
 
-std::vector<ConnectionId> fired(Watches& watches, EventType type, std::string_view path) {
-    std::vector<ConnectionId> told{ConnectionId{99}};
-    watches.fire(type, path, told);
-    return told;
+void remove_all(Watches& watches, ConnectionId connection) {
+    while (watches.count_of(connection) != 0) REQUIRE(watches.remove_some(connection, 1) == 1);
 }
 
 }  // namespace
@@ -161,12 +160,12 @@ TEST_CASE("a connection's watches go with it", "[znode][watches]") {
         for (const auto kind :
              {WatchKind::kData, WatchKind::kChild, WatchKind::kPersistent, WatchKind::kPersistentRecursive})
             for (const auto path : {"/a", "/b"}) watches.add({.path = path, .connection = connection, .kind = kind});
-    watches.remove_connection(kFirst);
-    watches.remove_connection(kThird);
+    remove_all(watches, kFirst);
+    remove_all(watches, kThird);
     CHECK(watches.count_of(kFirst) == 0);
     CHECK(watches.count_of(kSecond) == 2);
     CHECK(fired(watches, kNodeDeleted, "/a") == std::vector{kSecond});
-    watches.remove_connection(kSecond);
+    remove_all(watches, kSecond);
     CHECK(watches.count() == 0);
     CHECK(fired(watches, kNodeDeleted, "/b").empty());
 }
@@ -194,9 +193,14 @@ TEST_CASE("the data table is listed by path", "[znode][watches]") {
     watches.add({.path = "/b", .connection = kFirst, .kind = WatchKind::kPersistent});
     watches.add({.path = "/c", .connection = kFirst, .kind = WatchKind::kChild});
     std::vector<std::pair<std::string, ConnectionId>> seen;
-    watches.for_each_data_watch(
-        [&](std::string_view path, ConnectionId connection) { seen.emplace_back(path, connection); });
-    CHECK(seen == std::vector<std::pair<std::string, ConnectionId>>{{"/a", kFirst}, {"/b", kFirst}, {"/b", kSecond}});
+    const auto see = [&](std::string_view path, ConnectionId connection) { seen.emplace_back(path, connection); };
+    const auto next = watches.for_each_data_watch(0, 1, see);
+    CHECK(seen.size() == 2);  // the watchers of a path stay together
+    CHECK(watches.for_each_data_watch(next, 100, see) == 0);
+    CHECK(watches.data_counts().connections == 2);
+    CHECK(watches.data_counts().paths == 2);
+    CHECK(watches.data_counts().watches == 3);
+    CHECK(seen == std::vector<std::pair<std::string, ConnectionId>>{{"/b", kFirst}, {"/b", kSecond}, {"/a", kFirst}});
 }
 
 namespace {
@@ -275,7 +279,7 @@ TEST_CASE("random use agrees with a plain model of the rules", "[znode][watches]
         } else if (action < 19) {
             REQUIRE(watches.remove(path, connection, type_of.at(kind)) == model.remove(path, connection, kind));
         } else {
-            watches.remove_connection(connection);
+            remove_all(watches, connection);
             model.remove_connection(connection);
         }
         REQUIRE(watches.count() == model.count());

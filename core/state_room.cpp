@@ -1,0 +1,46 @@
+#include "core/state_room.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <string>
+
+namespace zabd::core {
+
+void StateRoom::follow(const zab::Participant& zab) {
+    smallest_ = self_;
+    bytes_max_ = own_bytes_max_;
+    for (const auto voter : zab.members().joint().voters()) {
+        if (voter == self_) continue;
+        const auto theirs = zab.review().state_bytes_max_of(voter);
+        if (theirs == 0 || (bytes_max_ != 0 && theirs >= bytes_max_)) continue;
+        smallest_ = voter;
+        bytes_max_ = theirs;
+    }
+}
+
+std::uint64_t StateRoom::left(std::uint64_t state_bytes) const {
+    if (bytes_max_ == 0) return std::numeric_limits<std::uint64_t>::max();
+    return bytes_max_ - std::min(state_bytes, bytes_max_);
+}
+
+wire::MemoryShares StateRoom::shares() const {
+    return {.own = static_cast<std::int64_t>(own_bytes_max_),
+            .smallest_voter = static_cast<std::int64_t>(smallest_),
+            .smallest = static_cast<std::int64_t>(bytes_max_)};
+}
+
+void StateRoom::warn_if_short(std::uint64_t state_bytes, Outputs& out) {
+    const bool is_short = bytes_max_ != 0 && state_bytes >= bytes_max_ / 10 * (warned_ ? 7 : 8);
+    if (is_short == warned_) return;
+    warned_ = is_short;
+    auto text = "the tree takes " + std::to_string(state_bytes >> 20) + " MiB";
+    if (!is_short)
+        return void(out.items.emplace_back(
+            Event{Event::Kind::kPeer, SessionId::kNone, Zxid{}, "memory is no longer short: " + text}));
+    text += " of the " + std::to_string(bytes_max_ >> 20) + " that " +
+            (smallest_ == self_ ? "this server" : zab::server_name(smallest_)) +
+            " has for it. Beyond that, writes are refused: delete nodes, or raise zabd.memoryMaxMiB";
+    out.items.emplace_back(Event{Event::Kind::kWarning, SessionId::kNone, Zxid{}, "memory is short: " + text});
+}
+
+}  // namespace zabd::core

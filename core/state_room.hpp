@@ -1,0 +1,41 @@
+// How far the replicated state may grow in memory.
+//
+// Rule      the state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses
+//           writes that would take it beyond that. Sessions open and nodes go regardless, and then there is room again.
+// Voters    tell each other what they have memory for (zab/member_review.hpp). ZooKeeper and zabd 0.2.0 do not, and do
+//           not count. Nor do observers, because the ensemble can do without them.
+// Warning   once when 80% of the room are in use, on every member; again only after that has fallen below 70%.
+#pragma once
+
+#include "base/ids.hpp"
+#include "core/outputs.hpp"
+#include "wire/member_report.hpp"
+#include "zab/participant.hpp"
+
+#include <cstdint>
+
+namespace zabd::core {
+
+class StateRoom {
+public:
+    /// 0: this server has memory for any state.
+    StateRoom(ServerId self, std::uint64_t own_bytes_max)
+        : self_(self), own_bytes_max_(own_bytes_max), smallest_(self), bytes_max_(own_bytes_max) {}
+
+    /// Finds the smallest voter anew.
+    void follow(const zab::Participant& zab);
+    /// 0: any.
+    [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
+    [[nodiscard]] std::uint64_t left(std::uint64_t state_bytes) const;
+    [[nodiscard]] wire::MemoryShares shares() const;
+    void warn_if_short(std::uint64_t state_bytes, Outputs& out);
+
+private:
+    ServerId self_;
+    std::uint64_t own_bytes_max_;
+    ServerId smallest_;
+    std::uint64_t bytes_max_;
+    bool warned_ = false;
+};
+
+}  // namespace zabd::core

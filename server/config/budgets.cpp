@@ -1,0 +1,54 @@
+#include "server/config/budgets.hpp"
+
+#include <algorithm>
+
+namespace zabd::server {
+namespace {
+
+constexpr std::uint64_t kMiB = 1 << 20;
+
+/// Unless the operator has chosen its memory.
+storage::CheckpointTriggers fitted(storage::CheckpointTriggers triggers, std::uint64_t bytes_max) {
+    if (triggers.bytes_max != storage::CheckpointTriggers{}.bytes_max || triggers.bytes_max <= bytes_max)
+        return triggers;
+    triggers.bytes_max = bytes_max;
+    triggers.bytes = bytes_max / 5 * 2;
+    return triggers;
+}
+
+}  // namespace
+
+MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
+    const auto limit = config.memory_bytes_max == 0 ? found : MemoryLimit{config.memory_bytes_max, "zabd.memoryMaxMiB"};
+    const auto all = limit.bytes;
+    MemoryBudget budget{.limit = limit,
+                        .watches = all / 32,
+                        .events = std::min(all / 16, 256 * kMiB),
+                        .send_buffers = std::min(all / 8, 512 * kMiB),
+                        .in_flight = std::clamp(all / 32, 8 * kMiB, 256 * kMiB),
+                        .window = std::min(all / 32, 32 * kMiB),
+                        .checkpoint = fitted(config.checkpoint, all / 8)};
+    const auto rest = 24 * kMiB + all / 16 + config.event_history_bytes_max;
+    const auto others = budget.watches + budget.events + budget.send_buffers + budget.in_flight + budget.window +
+                        budget.checkpoint.bytes_max + rest;
+    budget.state = std::max(all - std::min(others, all), all / 8);
+    return budget;
+}
+
+DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
+    const auto own = std::min<std::size_t>(64, limit / 2);
+    // Half of it is for the admin port, and a quarter for what its handlers open: sessions, files, calls of members.
+    const auto http = std::clamp<std::size_t>(limit / 8, 16, 1280);
+    DescriptorBudget budget{
+        .admin_port = http / 2, .metrics_port = http / 8, .strangers = std::clamp<std::size_t>(limit / 96, 8, 64)};
+    auto others = own + (config.admin.enabled ? http / 4 * 3 : 0) + (config.metrics.enabled ? http / 4 : 0);
+    if (config.ensemble) {
+        // Each of the two ports is a stage. A handshake and a login are others, and take two descriptors.
+        const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);
+        others += stages * budget.strangers + 3 * config.ensemble->servers.size();
+    }
+    budget.clients = std::max(limit - std::min(others, limit), limit / 8);
+    return budget;
+}
+
+}  // namespace zabd::server

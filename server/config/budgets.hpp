@@ -1,0 +1,42 @@
+// How the process's memory and file descriptors are divided, so that no part can take what another one needs.
+//
+// Pure      the limits of the process are arguments (server/process.hpp finds them).
+#pragma once
+
+#include "server/config/config.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace zabd::server {
+
+struct MemoryLimit {
+    std::uint64_t bytes = 0;
+    std::string source;  // for the log, such as "cgroup"
+};
+
+/// In bytes. What is not listed is left to the program itself, the connections and the allocator.
+struct MemoryBudget {
+    MemoryLimit limit;
+    std::uint64_t state = 0;         // tree, ACLs and sessions
+    std::uint64_t watches = 0;       // they may also take what the state leaves
+    std::uint64_t events = 0;        // that wait for their clients
+    std::uint64_t send_buffers = 0;  // of all clients
+    std::uint64_t in_flight = 0;     // proposals
+    std::uint64_t window = 0;        // records for learners that lag a little
+    storage::CheckpointTriggers checkpoint;
+};
+/// `found` counts unless the configuration has a limit.
+[[nodiscard]] MemoryBudget memory_budget(const Config& config, const MemoryLimit& found);
+
+/// What is not listed is left to the log, the checkpoint and the rest of the server.
+struct DescriptorBudget {
+    std::size_t clients = 0;       // with their TLS handshakes
+    std::size_t admin_port = 0;    // likewise
+    std::size_t metrics_port = 0;  // each of the two
+    std::size_t strangers = 0;     // connections at the members' ports in each stage before they are known
+};
+[[nodiscard]] DescriptorBudget descriptor_budget(const Config& config, std::size_t limit);
+
+}  // namespace zabd::server

@@ -1,0 +1,38 @@
+// Measures the most processor time that the io thread has spent between two batches of the core: the longest that one
+// piece of work has kept clients and the other members waiting, whatever else the machine did.
+//
+// Cost      the thread's clock needs a system call, so it is read once a millisecond at most. The figure may be too
+//           high by as much.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <ctime>
+#include <optional>
+#include <utility>
+
+namespace zabd::server {
+
+class TurnMeter {
+public:
+    /// On the io thread.
+    void on_batch_begin(std::chrono::steady_clock::time_point now) {
+        if (now - read_at_ < std::chrono::milliseconds{1}) return;
+        read_at_ = now;
+        timespec used{};
+        ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+        const auto used_us = static_cast<std::uint64_t>(used.tv_sec * 1'000'000 + used.tv_nsec / 1000);
+        if (const auto before = std::exchange(used_us_, used_us))
+            longest_us_ = std::max(longest_us_, used_us - *before);
+    }
+    [[nodiscard]] std::uint64_t longest_us() const { return longest_us_; }
+    void reset() { longest_us_ = 0; }
+
+private:
+    std::chrono::steady_clock::time_point read_at_{};
+    std::optional<std::uint64_t> used_us_;
+    std::uint64_t longest_us_ = 0;
+};
+
+}  // namespace zabd::server

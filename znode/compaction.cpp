@@ -1,0 +1,122 @@
+#include "znode/compaction.hpp"
+
+#include "base/assert.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::znode {
+
+namespace {
+
+constexpr std::size_t kSlotsPerNode = 32;  // so many free slots are passed in the time that one node takes
+constexpr std::size_t kBytesPerSlot = 64;  // so many bytes are copied in the time of one slot
+/// Larger data have pages of their own, which went back when they were freed.
+constexpr std::size_t kRenewedBytesMax = 256 << 10;
+
+}  // namespace
+
+bool Compaction::due(const Tree& tree) {
+    if (running_) return true;
+    // Large data may take the place of many small nodes, and leave their slots free.
+    nodes_max_ = std::max(nodes_max_, tree.node_count());
+    const auto now = tree.memory_bytes();
+    memory_bytes_max_ = std::max(memory_bytes_max_, now);
+    const auto gain = std::max(memory_bytes_max_ - now, std::uint64_t{(nodes_max_ - tree.node_count()) * kNodeBytes});
+    return gain >= gain_bytes_min_ && gain * 3 > now * 2;
+}
+
+bool Compaction::advance(Tree& tree, std::size_t nodes) {
+    auto& store = tree.store_;
+    if (!std::exchange(running_, true)) {
+        store.first_free_ = kNoSlot;
+        store.unlinked_from_ = 0;
+        memory_bytes_max_ = tree.memory_bytes();
+        nodes_max_ = tree.node_count();
+    }
+    for (std::size_t effort = 0; effort < nodes * kSlotsPerNode;) {
+        if (store.unlinked_from_ != kNoSlot) {
+            effort += pass_one_slot(tree);
+        } else if (store.index_.shrink()) {
+            effort += kSlotsPerNode / 4;
+        } else {
+            running_ = false;
+            break;
+        }
+    }
+    return !running_;
+}
+
+std::size_t Compaction::pass_one_slot(Tree& tree) {
+    auto& store = tree.store_;
+    const Slot slot = store.unlinked_from_;
+    if (slot == store.nodes_.size()) return store.unlinked_from_ = kNoSlot, 1;
+    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, renew(tree, slot);
+    const auto last = static_cast<Slot>(store.nodes_.size() - 1);
+    const auto effort = store.at(last).id == NodeId::kNone ? 1 : move(tree, last, slot);
+    store.nodes_.shrink();
+    store.descendants_.shrink();
+    return effort;
+}
+
+std::size_t Compaction::move(Tree& tree, Slot from, Slot to) {
+    auto& store = tree.store_;
+    Node& old = store.at(from);
+    ZABD_ASSERT(old.parent != kNoSlot);  // the root has the first slot
+    ZABD_ASSERT(!old.changed_);
+    const auto path = tree.path_of(old);
+    tree.uncount(old, path);
+
+    Node& node = store.at(to);
+    node.data = std::move(old.data);
+    node.id = old.id;
+    node.czxid = old.czxid;
+    node.parent = old.parent;
+    node.next_sibling = old.next_sibling;
+    node.previous_sibling = old.previous_sibling;
+    node.acl = old.acl;
+    node.node_name = std::move(old.node_name);
+    if (old.plain()) {
+        node.ctime_ms_ = old.ctime_ms_;
+    } else {
+        node.add_details(*old.details_);
+    }
+    store.descendants_[to] = store.descendants_[from];
+    relink(store, from, to);
+
+    const auto hash = HashedPath(path).hash;
+    store.index_.remove(hash, from);
+    store.index_.add(hash, to);
+    tree.count(to, path);
+    return kSlotsPerNode + node.child_count();
+}
+
+/// Whatever has named the node's former slot names the new one.
+void Compaction::relink(NodeStore& store, Slot from, Slot to) {
+    const Node& node = store.at(to);
+    auto& first = store.at(node.parent).details_->first_child;
+    if (first == from) {
+        first = to;
+    } else {
+        store.at(node.previous_sibling).next_sibling = to;
+    }
+    store.at(node.next_sibling != kNoSlot ? node.next_sibling : first).previous_sibling = to;
+    for (Slot child = node.first_child(); child != kNoSlot; child = store.at(child).next_sibling)
+        store.at(child).parent = to;
+}
+
+std::size_t Compaction::renew(Tree& tree, Slot slot) {
+    Node& node = tree.store_.at(slot);
+    if (node.node_name.heap_bytes() != 0) node.node_name = NodeName(node.name());
+    if (!node.plain()) delete std::exchange(node.details_, new NodeDetails(*node.details_));
+    if (node.owner() != 0) {  // it has an entry in a map, too
+        const auto path = tree.path_of(node);
+        tree.uncount(node, path);
+        tree.count(slot, path);
+    }
+    if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return kSlotsPerNode / 2;
+    node.data = Bytes::copy_of(node.data.view());
+    return kSlotsPerNode / 2 + node.data.size() / kBytesPerSlot;
+}
+
+}  // namespace zabd::znode

@@ -1,0 +1,156 @@
+#include "znode/limit_rules.hpp"
+
+#include "base/text.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <system_error>
+#include <utility>
+
+namespace zabd::znode {
+
+namespace {
+
+constexpr std::uint64_t kLimitMax = 1'000'000'000'000;
+
+struct LimitField {
+    std::string_view name;
+    std::optional<std::uint64_t> LimitRule::* value;
+    std::uint64_t min;
+};
+constexpr std::array<LimitField, 5> kLimitFields{{{"requests", &LimitRule::requests, 1},
+                                                  {"bytes", &LimitRule::bytes, 1},
+                                                  {"sessions", &LimitRule::sessions, 0},
+                                                  {"watches", &LimitRule::watches, 0},
+                                                  {"ephemerals", &LimitRule::ephemerals, 0}}};
+constexpr std::array<std::string_view, 3> kTenantKinds{"address", "identity", "subtree"};  // by LimitRule::Of
+
+auto bad_rule(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
+
+/// Removes it from `text`. Empty: there is none.
+std::string_view take_word(std::string_view& text) {
+    text = trimmed(text);
+    const auto word = text.substr(0, text.find_first_of(" \t"));
+    text = trimmed(text.substr(word.size()));
+    return word;
+}
+
+wire::AclList as_acl(const LimitRule& rule) { return {{wire::kRead, {"ip", rule.tenant}}}; }
+
+Result<void> set_limit(LimitRule& rule, std::string_view word) {
+    const auto name = word.substr(0, word.find('='));
+    const auto* field = std::ranges::find(kLimitFields, name, &LimitField::name);
+    if (field == kLimitFields.end() || name == word)
+        return bad_rule("'" + printable(word) +
+                        "' is none of requests=N, bytes=N, sessions=N, watches=N, ephemerals=N");
+    if (rule.*field->value) return bad_rule(std::string(name) + " is given twice");
+    const auto digits = word.substr(name.size() + 1);
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    if (error != std::errc() || end != digits.data() + digits.size() || number < field->min || number > kLimitMax)
+        return bad_rule("'" + printable(word) + "' needs a number from " + std::to_string(field->min) + " to " +
+                        std::to_string(kLimitMax));
+    rule.*field->value = number;
+    return {};
+}
+
+Result<void> check_tenant(const LimitRule& rule) {
+    const auto quoted = "'" + printable(rule.tenant) + "'";
+    if (std::ranges::any_of(rule.tenant, [](char c) { return c >= 0 && c < ' '; }))
+        return bad_rule(quoted + " has a control character");
+    switch (rule.of) {
+        case LimitRule::Of::kAddress:
+            if (rule.tenant == "*" || normalized_acl(as_acl(rule), {})) return {};
+            return bad_rule(quoted + " is not an address, a network such as 10.1.0.0/16, or *");
+        case LimitRule::Of::kIdentity:
+            for (const std::string_view scheme : {"digest:", "sasl:", "x509:"})
+                if (rule.tenant.starts_with(scheme) && rule.tenant != scheme) return {};
+            return bad_rule(quoted + " is not digest:USER, sasl:USER or x509:SUBJECT. A * may stand for the name");
+        case LimitRule::Of::kSubtree: break;
+    }
+    if (!valid_path(rule.tenant)) return bad_rule(quoted + " is not a path");
+    if (rule.sessions) return bad_rule("a subtree has no sessions: limit them by address or by identity");
+    return {};
+}
+
+Result<std::pair<std::string, LimitRule>> parse_named_rule(std::string_view line) {
+    const auto equals = line.find('=');
+    const auto name = trimmed(line.substr(0, equals));
+    if (equals == std::string_view::npos || !is_rule_name(name)) return bad_rule("it does not begin with NAME=");
+    auto rule = parse_limit_rule(line.substr(equals + 1));
+    if (!rule) return std::unexpected(rule.error());
+    return std::pair(std::string(name), std::move(*rule));
+}
+
+}  // namespace
+
+bool is_rule_name(std::string_view name) {
+    const auto fits = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+    };
+    return !name.empty() && name.size() <= 64 && std::ranges::all_of(name, fits);
+}
+
+Result<LimitRule> parse_limit_rule(std::string_view text) {
+    LimitRule rule;
+    auto word = take_word(text);
+    for (; !word.empty() && word != "for"; word = take_word(text))
+        if (auto set = set_limit(rule, word); !set) return std::unexpected(set.error());
+    if (rule == LimitRule{}) return bad_rule("a rule begins with a limit, such as requests=1000");
+    const auto* kind = std::ranges::find(kTenantKinds, take_word(text));
+    if (kind == kTenantKinds.end())
+        return bad_rule("a rule ends with 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'");
+    rule.of = static_cast<LimitRule::Of>(kind - kTenantKinds.begin());
+    rule.tenant = text;
+    if (auto valid = check_tenant(rule); !valid) return std::unexpected(valid.error());
+    return rule;
+}
+
+std::string text_of(const LimitRule& rule) {
+    std::string text;
+    for (const auto& field : kLimitFields)
+        if (const auto& value = rule.*field.value) text.append(field.name).append("=" + std::to_string(*value) + " ");
+    return text.append("for ").append(kTenantKinds.at(static_cast<std::size_t>(rule.of))).append(" " + rule.tenant);
+}
+
+ParsedLimitRules parse_limit_rules(std::string_view text) {
+    ParsedLimitRules parsed;
+    text = without_byte_order_mark(text);
+    for (std::size_t number = 1; !text.empty(); ++number) {
+        const auto whole = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(whole.size() + 1, text.size()));
+        const auto line = trimmed(whole, " \t\r");
+        if (line.empty() || line.starts_with('#')) continue;
+        auto named = parsed.rules.size() < kLimitRulesMax
+                         ? parse_named_rule(line)
+                         : bad_rule("there may be " + std::to_string(kLimitRulesMax) + " rules at most");
+        if (named && !parsed.rules.insert(*named).second) named = bad_rule(named->first + " is given twice");
+        if (!named && !parsed.fault) parsed.fault = "line " + std::to_string(number) + ": " + named.error().where;
+    }
+    return parsed;
+}
+
+std::string text_of(const LimitRules& rules) {
+    std::string text;
+    for (const auto& [name, rule] : rules) text += name + "=" + text_of(rule) + "\n";
+    return text;
+}
+
+std::vector<std::string> tenants_of(const LimitRule& rule, Identities who) {
+    std::vector<std::string> tenants;
+    for (const auto& identity : who) {
+        if (rule.of == LimitRule::Of::kAddress && identity.scheme == "ip") {
+            if (rule.tenant == "*") return {identity.id};
+            if (allowed(as_acl(rule), wire::kRead, std::span(&identity, 1))) return {rule.tenant};
+        } else if (rule.of == LimitRule::Of::kIdentity) {
+            const auto scheme = identity.scheme + ":";
+            if (rule.tenant == scheme + "*" || rule.tenant == scheme + std::string(public_id(identity)))
+                tenants.push_back(scheme + identity.id);
+        }
+    }
+    return tenants;
+}
+
+}  // namespace zabd::znode

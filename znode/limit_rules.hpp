@@ -1,0 +1,66 @@
+// Limits for tenants, as operators write them: in zoo.cfg, and one to a line in the node kLimitsPath.
+//
+//   batch=requests=1000 bytes=1048576 for address 10.1.0.0/16
+//   everybody=sessions=50 watches=100000 for address *
+//   users=ephemerals=1000 for identity digest:*
+//   jobs=requests=200 ephemerals=5000 for subtree /jobs
+//
+// Tenant    all that a rule's last words match share its limits. With * each address, or each identity of the scheme,
+//           is a tenant of its own. Those words reach to the end of the line, so they may contain blanks.
+// Digests   are named by their user. Anybody may claim a user with any password, so each password is a tenant of its
+//           own.
+// Errors    ErrorKind::kBadConfig, with a sentence that says what is wrong. Text from the rule is escaped in it.
+#pragma once
+
+#include "base/result.hpp"
+#include "znode/acl_rules.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::znode {
+
+/// Each request is compared with the rules for subtrees, so there are not many.
+inline constexpr std::size_t kLimitRulesMax = 100;
+
+struct LimitRule {
+    enum class Of : std::uint8_t { kAddress, kIdentity, kSubtree } of = Of::kAddress;
+    std::string tenant;  // "10.1.0.0/16", "sasl:bob", "/jobs"
+
+    // nullopt: no limit. A rate is at least 1.
+    std::optional<std::uint64_t> requests{};  // a second
+    std::optional<std::uint64_t> bytes{};     // a second, of requests and their replies
+    std::optional<std::uint64_t> sessions{};  // not for a subtree
+    std::optional<std::uint64_t> watches{};   // paths that a connection watches
+    std::optional<std::uint64_t> ephemerals{};
+
+    friend bool operator==(const LimitRule&, const LimitRule&) = default;
+};
+
+/// By their names.
+using LimitRules = std::map<std::string, LimitRule>;
+
+/// Letters, digits, '-' and '_', at most 64.
+[[nodiscard]] bool is_rule_name(std::string_view name);
+/// `text` is what follows the name and its '='.
+[[nodiscard]] Result<LimitRule> parse_limit_rule(std::string_view text);
+[[nodiscard]] std::string text_of(const LimitRule& rule);
+
+struct ParsedLimitRules {
+    LimitRules rules;
+    std::optional<std::string> fault;  // of the first line that was left out, with its number
+};
+/// The data of kLimitsPath. Empty lines and those that begin with '#' say nothing.
+[[nodiscard]] ParsedLimitRules parse_limit_rules(std::string_view text);
+[[nodiscard]] std::string text_of(const LimitRules& rules);
+
+/// For a rule of an address or an identity: the tenants of it that a client belongs to, each by a text that tells it
+/// from the others. That text may hold the hash of a password.
+[[nodiscard]] std::vector<std::string> tenants_of(const LimitRule& rule, Identities who);
+
+}  // namespace zabd::znode
