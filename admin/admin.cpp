@@ -100,6 +100,7 @@ struct Admin::Impl final : public RuntimeObserver {
         add_lock_routes(router, services);
         add_ensemble_routes(router, services);
         add_member_routes(router, services);
+        add_limit_routes(router, services);
         add_key_routes(router, services);
         add_running_routes(router, services);
         add_history_routes(router, services);

@@ -48,6 +48,7 @@ void add_session_routes(Router& router, Services& services);   // api/sessions.c
 void add_lock_routes(Router& router, Services& services);      // api/locks.cpp
 void add_ensemble_routes(Router& router, Services& services);  // api/ensemble.cpp
 void add_member_routes(Router& router, Services& services);    // api/member_changes.cpp
+void add_limit_routes(Router& router, Services& services);     // api/limits.cpp
 void add_key_routes(Router& router, Services& services);       // api/session_key.cpp
 void add_running_routes(Router& router, Services& services);   // api/running.cpp: storage, top, stages
 void add_history_routes(Router& router, Services& services);   // api/history.cpp: history, slow-requests

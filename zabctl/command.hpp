@@ -63,6 +63,8 @@ CommandFamily bench_commands();
 CommandFamily shell_commands();
 // Belongs to the family of bench.
 CommandEntry top_command();
+// Belongs to the family of quotas.
+CommandEntry limits_command();
 // Belongs to the family of the ensemble.
 CommandEntry members_command();
 // Belong to the family of backup.

@@ -171,11 +171,12 @@ class DeleteQuota : public Command {
 }  // namespace
 
 CommandFamily quota_commands() {
-    return {"Quotas",
+    return {"Quotas and limits",
             {
                 entry<SetQuota>("setquota", "Limits the number of nodes and the bytes of data in a subtree"),
                 entry<ListQuota>("listquota", "Prints the quota of a node and its current usage"),
                 entry<DeleteQuota>("delquota", "Removes a quota, or only the limits given as flags"),
+                limits_command(),
             }};
 }
 

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <sstream>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -40,6 +41,17 @@ bool takes(const CLI::App& parser, std::string_view type) {
     return std::any_of(options.begin(), options.end(), [&](const CLI::Option* option) {
         return option->get_positional() && option->get_type_name() == type;
     });
+}
+
+/// The words that the first argument may be, which its type lists: "TEXT:{on,off}". Empty if it may be any word.
+std::vector<std::string> first_choices_of(const CLI::App& parser) {
+    const auto arguments = parser.get_options([](const CLI::Option* option) { return option->get_positional(); });
+    const auto type = arguments.empty() ? std::string() : arguments.front()->get_type_name();
+    if (!type.ends_with('}')) return {};
+    std::istringstream list(type.substr(0, type.size() - 1).substr(type.find('{') + 1));
+    std::vector<std::string> choices;
+    for (std::string choice; std::getline(list, choice, ',');) choices.push_back(choice);
+    return choices;
 }
 
 asio::awaitable<void> list_children(client::Client& client, std::string parent, std::vector<std::string>& paths) {
@@ -102,6 +114,7 @@ std::optional<std::vector<std::string>> candidates_after(EventLoop& loop, const 
     if (!parser || (!words.empty() && awaits_value(*parser, words.back()))) return std::nullopt;
     if (typed.starts_with('-')) return flags_of(*parser);
     if (at == words.size() || takes(*parser, kCommandType)) return subcommands_of(parsers.parser());
+    if (auto choices = first_choices_of(*parser); !choices.empty() && at + 1 == words.size()) return choices;
     if (!takes(*parser, kPathType)) return std::nullopt;
     if (!typed.starts_with('/')) return {{"/"}};
     return siblings_of(loop, {words.begin(), words.begin() + static_cast<std::ptrdiff_t>(at)}, typed);
@@ -135,6 +148,8 @@ Candidates complete(EventLoop& loop, Context& context, std::string_view line) {
         } else if (parser && takes(*parser, kPathType)) {
             candidates.words = {"/"};
             candidates.suffix = "";
+        } else if (parser && words.size() == (last_at < line.size() ? 2 : 1)) {
+            candidates.words = first_choices_of(*parser);
         }
     }
     keep_matching(candidates.words, typed);

@@ -17,7 +17,7 @@ TEXT = {"format": "text", "value": "x"}
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    config = {"audit.enable": "true"}
+    config = {"audit.enable": "true", "skipACL": "yes"}    # so that a token may change the limits
     with admin_server(tmp_path_factory.mktemp("openapi"), config=config) as running:
         yield running
 
@@ -153,6 +153,10 @@ CASES = {
     "listLocks": [("/api/v1/locks", 200), ("/api/v1/locks?below=/locks", 200), ("/api/v1/locks?below=/none", 404)],
     "readEnsemble": [("/api/v1/ensemble", 200)],
     "changeMembers": [("/api/v1/members?now=1", 400)],
+    "setLimit": [("/api/v1/limits/batch", {"rule": "requests=10 for address 10.1.0.0/16"}, 200),
+                 ("/api/v1/limits/batch", {"rule": "requests=10"}, 400)],
+    "listLimits": [("/api/v1/limits", 200), ("/api/v1/limits?all=1", 400)],
+    "removeLimit": [("/api/v1/limits/batch", 200), ("/api/v1/limits/batch", 404)],
     "stepDown": [("/api/v1/step-down", 409)],
     "renewSessionKey": [("/api/v1/renew-session-key?now=1", 400)],
     "readStorage": [("/api/v1/storage", 200)],
@@ -189,7 +193,7 @@ def test_every_operation_has_its_cases(document):
 # What must not be empty, lest nothing of it be held against its schema.
 FILLED = {"listSessions": ["sessions"], "listConnections": ["connections"], "listWatches": ["paths", "sessions"],
           "listLocks": ["locks"], "readEnsemble": ["servers"], "readConfig": ["settings"], "searchAudit": ["records"],
-          "readStages": ["stages"], "isReady": ["checks"]}
+          "readStages": ["stages"], "isReady": ["checks"], "listLimits": ["rules", "hits"]}
 
 
 def body_of(answer):

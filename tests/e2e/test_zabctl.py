@@ -37,7 +37,7 @@ NODE_NAMES = (f"n{number}" for number in itertools.count(1))
 COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals", "create", "set", "delete",
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "members", "reconfig", "lock", "elect", "top", "bench",
-            "help", "version", "backup", "archive", "at", "undo"}
+            "help", "version", "backup", "archive", "at", "undo", "limits"}
 SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "history", "redo", "quit",
                   "exit"}
 
@@ -794,6 +794,8 @@ def test_the_shell_completes_commands_flags_and_paths(shell, zk, base):
     shell.expect("cZxid = 0x")
     shell.type("help getA\tc\t\n")
     shell.expect("Prints a node's ACL")
+    shell.type("limits l\t\n")
+    shell.expect("no rules")
 
 
 def test_the_shell_tells_of_events_while_one_types(shell, zk, base):
