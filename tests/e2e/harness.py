@@ -198,6 +198,10 @@ class Server:
         """What runs when it is started next, such as another version."""
         self._command[0] = str(path)
 
+    def use_limits(self, *options):
+        """Options of prlimit, for the next start."""
+        self._command = ["prlimit", *options, *self._command]
+
     def add_environment(self, **variables):
         """For when it is started next."""
         self._environment.update(variables)

@@ -157,7 +157,7 @@ def test_monitor_and_mntr_tell_the_same(servers):
     monitor = ours.get("/commands/monitor")[1]
     told = {f"zk_{name}": value for name, value in monitor.items() if name not in ("command", "error")}
     assert list(told) == list(word)
-    moves = ("packets", "uptime", "open_file", "num_alive", "latency", "bytes")
+    moves = ("packets", "uptime", "open_file", "num_alive", "latency", "bytes", "longest_turn")
     for name, value in told.items():
         if not any(word in name for word in moves):
             assert str(value) == word[name], name

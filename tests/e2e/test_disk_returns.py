@@ -3,25 +3,16 @@
 import harness
 import wire
 from backups import eventually
-from wire import Err, Op
+from bulk import call_all
+from wire import Op
 
 NODES = 20_000
-AT_ONCE = 200
 TIMEOUT_MS = 60_000
 BYTES_PER_NODE = 2200   # in a fresh checkpoint
 
 
 def data_of(number: int) -> bytes:
     return str(number).encode().ljust(1800, b"x")
-
-
-def call_all(link: wire.RawConnection, op: Op, bodies: list[bytes]) -> list[bytes]:
-    replies = []
-    for begin in range(0, len(bodies), AT_ONCE):
-        sent = [link.send(op, body) for body in bodies[begin:begin + AT_ONCE]]
-        replies += [link.receive_reply() for _ in sent]
-    assert all(reply.err == Err.OK for reply in replies)
-    return [reply.body for reply in replies]
 
 
 def test_the_disk_returns_when_every_tenth_node_stays(only_zabd, tmp_path):

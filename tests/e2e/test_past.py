@@ -15,6 +15,7 @@ from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 import wire
 from admin import READER, WithAdmin, admin_server
 from backups import archiving, await_archived, create, eventually, run, session, zabctl, zxid_of
+from bulk import create_ephemerals
 from every_kind import tree_of
 from mixed import SETTINGS
 from wire import Mode, Op
@@ -78,6 +79,19 @@ def test_at_shows_what_was_there_and_who_changed_it(server: WithAdmin, client: K
     zabctl(server, "at", then, "ls", "/", token=READER, code=9)
     for moment, path in (("noon", "/"), ("1d", "/"), ("0xffff", "/"), (then, "/a//b"), (then, "a")):
         zabctl(server, "at", moment, "ls", path, code=2)
+
+
+def test_at_knows_what_the_end_of_a_large_session_has_deleted(server: WithAdmin) -> None:
+    """Its transaction does not list the nodes."""
+    with wire.open_session(server) as link:
+        create_ephemerals(link, ["/app/a/held", *(f"/other/{number}" for number in range(2000))])
+        before = hex(zxid_of(server))
+        after = hex(link.call(Op.CLOSE_SESSION).zxid)
+    assert zabctl(server, "at", before, "ls", "/app/a").stdout == "[deep, held]\n"
+    assert zabctl(server, "at", after, "ls", "/app/a").stdout == "[deep]\n"
+    diff = json.loads(zabctl(server, "--json", "at", before, "diff", "/app").stdout)
+    assert [one["what"] for one in diff["differences"]] == ["deleted"]
+    assert [one["zxid"] for one in diff["changes"]] == [after]
 
 
 def test_undo_brings_back_all_but_ephemerals(server: WithAdmin, client: KazooClient) -> None:
