@@ -80,8 +80,31 @@ groups:
           summary: "A sync of the log takes {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: Every write waits for it. Something else uses the disk, or the disk fails.
 
+  - name: zabd-memory
+    rules:
+      - alert: ZabdMemoryShort
+        expr: zabd_tree_memory_bytes / zabd_tree_memory_max_bytes > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The tree takes {{ $value | humanizePercentage }} of its memory, says {{ $labels.instance }}"
+          description: At 100%, writes that grow it are refused. Delete nodes, or give the smallest voter more memory.
+      - alert: ZabdMemoryFull
+        expr: increase(zabd_limit_hits_total{limit=~"memory|watch_memory"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes or watches for want of memory"
+          description: Its log names the clients.
+
   - name: zabd-clients
     rules:
+      - alert: ZabdClientAtLimit
+        expr: increase(zabd_limit_hits_total{limit!~"memory|watch_memory|disk"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Clients of {{ $labels.instance }} keep running into the limit {{ $labels.limit }}"
+          description: Its log names them.
       - alert: ZabdLatencyHigh
         expr: rate(zabd_request_seconds_sum[5m]) / rate(zabd_request_seconds_count[5m]) > 0.1
         for: 5m
