@@ -419,8 +419,7 @@ void Pipeline::check_invariants() const {
     ZABD_ASSERT(in_flight_.size() <= zab_.in_flight() + unapplied_.queue().size());
     ZABD_ASSERT(replacement_ || zxid_applied_ <= zab_.zxid_committed());
     state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions_.is_open(owner)); });
-    for (const auto session : in_flight_.closing)
-        ZABD_ASSERT(sessions_.is_open(session) || in_flight_.opening.contains(session));
+    for (const auto session : in_flight_.closing) ZABD_ASSERT(knows(session));
 }
 
 }  // namespace zabd::core

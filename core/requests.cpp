@@ -140,7 +140,7 @@ void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out)
     if (header.type == OpCode::kCreateSession) readers_.erase(header.session);
     for (auto* client : events_.add(applied)) pacing_.add_turn(*client);
     if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
-        tenants_.time_passed(out);
+        tenants_.follow_rules(out);
     if (applied.whole) answer_write(header, out);
     if (!core_.options.audit) return;
     const bool connected = connection_of(header.session) != ConnectionId::kNone;

@@ -81,7 +81,7 @@ void ClientSessions::resume(Client& client, Outputs& out) {
 void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
     events_.seal();
-    tenants_.time_passed(out);  // the new tree has to count for its subtrees
+    tenants_.follow_rules(out);  // the new tree has to count for its subtrees
     drop_unproven(member_.has_served(), out);
     for (const auto id : connections_in_order())
         if (auto& client = *find(id); client.lost != 0) close(client, out);
@@ -115,7 +115,7 @@ void ClientSessions::time_passed(Outputs& out) {
             turn_away_waiting(out);
         }
     }
-    tenants_.time_passed(out);
+    tenants_.follow_rules(out);
     pacing_.time_passed();
     close_for_memory(out);
     forget_silent_readers(out);

@@ -42,7 +42,6 @@ Status Core::status() const {
     status.state_bytes = pipeline.state_bytes();
     status.state_bytes_max = pipeline.state_room().bytes_max();
     status.watch_bytes = clients.watches().memory_bytes();
-    status.work_done = impl_->work_.done();
     status.digest = tree.digest;
     status.digests_compared = pipeline.digests().compared();
     status.digest_mismatches = pipeline.digests().mismatches();

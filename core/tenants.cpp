@@ -25,7 +25,7 @@ bool is_free(wire::OpCode op) {
 
 // --- rules -----------------------------------------------------------------------------------------------------------
 
-void Tenants::time_passed(Outputs& out) {
+void Tenants::follow_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
     if (!core_.pipeline.is_whole()) return;
     const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);

@@ -42,8 +42,8 @@ public:
 
     [[nodiscard]] bool any() const { return !rules_.empty(); }
     [[nodiscard]] const znode::LimitRules& rules() const { return rules_; }
-    /// Notices new rules. Call it with each batch, and when their node has changed.
-    void time_passed(Outputs& out);
+    /// Notices new rules. Call it with each batch, and when their node or the whole tree has changed.
+    void follow_rules(Outputs& out);
 
     /// At the handshake: the client joins the tenants of the identities that it has.
     void enroll(const Client& client);

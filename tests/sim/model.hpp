@@ -62,8 +62,8 @@ public:
     // --- transactions, in the order of their zxids ---
     Outcome write(wire::OpCode op, std::string_view body, const Place& place);
     void open_session(SessionId session, std::int32_t timeout_ms);
-    /// Deletes its ephemerals, in the order of their paths.
-    /// The ephemerals go in the order of their paths if the transaction lists them, else in that of their creation.
+    /// Deletes its ephemerals: in the order of their paths if the transaction lists them, else in that of their
+    /// creation.
     Outcome close_session(const Place& place, bool listed = true);
     /// Deletes a container without children, or a TTL node without children whose time is over. Otherwise does nothing.
     Outcome reap(std::string_view path, const Place& place);
