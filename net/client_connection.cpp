@@ -1,4 +1,3 @@
-#include "base/big_endian.hpp"
 #include "net/connections.hpp"
 #include "tls/first_byte.hpp"
 
@@ -121,10 +120,8 @@ void Connection::end_handshake() {
 }
 
 bool Connection::has_frame_room() {
-    const auto begun = splitter_.unfinished();
-    if (state_ != State::kOpen || room_bytes_ != 0 || begun.size() < wire::kFramePrefixBytes) return true;
-    const std::size_t bytes = load_big_endian<std::uint32_t>(begun.data());
-    if (bytes <= FrameRoom::kFreeBytes) return true;
+    const auto bytes = splitter_.unfinished_frame_bytes();
+    if (state_ != State::kOpen || room_bytes_ != 0 || bytes <= FrameRoom::kFreeBytes) return true;
     awaits_room_ = true;
     server_.frame_room.ask({id_, bytes});
     server_.grant_frame_room();

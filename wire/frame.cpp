@@ -42,6 +42,10 @@ std::optional<std::string_view> FrameSplitter::next() {
     return std::nullopt;
 }
 
+std::size_t FrameSplitter::unfinished_frame_bytes() const {
+    return unfinished().size() < kFramePrefixBytes ? 0 : announced_bytes(kept_);
+}
+
 std::optional<std::string_view> FrameSplitter::finish_kept_frame() {
     const auto extend_to = [this](std::size_t size) {
         const auto part = fed_.substr(0, size - std::min(size, kept_.size()));

@@ -33,6 +33,8 @@ public:
     [[nodiscard]] bool mid_frame() const { return !kept_.empty() && !kept_given_; }
     /// That part.
     [[nodiscard]] std::string_view unfinished() const { return mid_frame() ? std::string_view(kept_) : ""; }
+    /// The length in its prefix; 0 until that has arrived.
+    [[nodiscard]] std::size_t unfinished_frame_bytes() const;
     /// What follows the frame that next() has just returned.
     [[nodiscard]] std::string_view ahead() const { return fed_; }
 
