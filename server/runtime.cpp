@@ -296,7 +296,8 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         hard_state = recovered.hard_state;
         core_.emplace(options, std::move(recovered));
     };
-    if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}); !opened) return opened;
+    const auto& triggers = memory_.budget().checkpoint;
+    if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}, triggers); !opened) return opened;
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};

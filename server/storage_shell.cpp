@@ -1,7 +1,6 @@
 #include "server/storage_shell.hpp"
 
 #include "base/assert.hpp"
-#include "server/config/budgets.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/damage.hpp"
 #include "server/process.hpp"
@@ -69,7 +68,7 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
-Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
+Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers) {
     if (auto usable = check_directories(config_); !usable) return usable;
     Restorer restorer;
     auto state = restorer.visitor();
@@ -100,7 +99,7 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks) {
          .segment_bytes = config_.log_segment_bytes,
          .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
          .pacing = config_.log_pacing,
-         .checkpoint = memory_budget(config_, memory_limit()).checkpoint,
+         .checkpoint = triggers,
          .quarantine = config_.ensemble.has_value(),
          .votes_alone = alone},
         {.state = std::move(state),
@@ -210,7 +209,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     installing_ = false;
     progress_ = {zxid, zxid};
     checkpoint_at_ = wall_ms();
-    checkpoint_figures_last_.rewrites = {};
+    rewrites_logged_ = {};
     log_begin_reported_ = zxid;
     zxid_discarded_ = {};
     truncations_pending_.clear();
@@ -313,7 +312,7 @@ void StorageShell::on_tick() {
     discard_log();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_damage();
-    log_rewrites(checkpoint_figures_last_.rewrites, storage_.checkpoint->figures().rewrites);
+    log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
     // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
     // for kIdleTicks.
@@ -361,7 +360,6 @@ void StorageShell::warn_of_checkpoint() {
         spdlog::warn(
             "a reader keeps the checkpoint's file growing: end it if it is a backup that hangs. batches_behind={}",
             now.reader_lag);
-    log_rewrites(checkpoint_figures_last_.rewrites, now.rewrites);
     checkpoint_figures_last_ = now;
 }
 

@@ -45,7 +45,7 @@ public:
     StorageShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed);
 
     /// Opens and locks the data directory, and reads the checkpoint and the log.
-    Result<void> open(const RecoveryCallbacks& callbacks);
+    Result<void> open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers);
     /// Starts the threads of the storage. From now on the core gets inputs from here.
     void start();
 
@@ -136,8 +136,9 @@ private:
 
     storage::Log::Figures log_figures_last_;              // at the last tick
     storage::CheckpointFigures checkpoint_figures_last_;  // after the last batch
-    storage::Checkpoint* loading_ = nullptr;              // the checkpoint, while open() replays the log
-    storage::Storage storage_;                            // below the members that its threads use
+    storage::RewriteFigures rewrites_logged_;
+    storage::Checkpoint* loading_ = nullptr;  // the checkpoint, while open() replays the log
+    storage::Storage storage_;                // below the members that its threads use
 };
 
 }  // namespace zabd::server

@@ -30,7 +30,7 @@ public:
             records.clear();
         };
         const auto on_record = [this](core::LogRecovered record) { records.push_back(record.zxid); };
-        const auto opened = shell.open({.on_state = on_state, .on_record = on_record});
+        const auto opened = shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint);
         INFO((opened ? "" : opened.error().where));
         REQUIRE(opened);
         shell.start();
