@@ -111,6 +111,7 @@ class Server:
         self.config_file = self.directory / "zoo.cfg"
         self.log_file = self.directory / "server.log"
         self._command = [str(word) for word in command]
+        self._limits = []
         self._environment = {**os.environ, **(environment or {})}
         self._config = {"dataDir": self.directory / "data", "clientPortAddress": HOST, **config}
         self.data_dir = pathlib.Path(self._config["dataDir"])
@@ -199,8 +200,8 @@ class Server:
         self._command[0] = str(path)
 
     def use_limits(self, *options):
-        """Options of prlimit, for the next start."""
-        self._command = ["prlimit", *options, *self._command]
+        """Options of prlimit for the next start, in place of earlier ones."""
+        self._limits = ["prlimit", *options]
 
     def add_environment(self, **variables):
         """For when it is started next."""
@@ -218,8 +219,8 @@ class Server:
         self._log_start = len(self.log_text())
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen(
-                [*self._command, *arguments, str(self.config_file)], cwd=self.directory, env=self._environment,
-                stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
+                [*self._limits, *self._command, *arguments, str(self.config_file)], cwd=self.directory,
+                env=self._environment, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT)
         _running.add(self)
 
     def _await_serving(self, timeout):

@@ -282,7 +282,7 @@ def test_the_old_process_keeps_its_port_if_the_new_one_is_taken(only_zabd, taken
 # --- descriptors -----------------------------------------------------------------------------------------------------
 
 def limited(server, soft, hard):
-    server._command = ["prlimit", f"--nofile={soft}:{hard}", harness.zabd_binary()]
+    server.use_limits(f"--nofile={soft}:{hard}")
 
 
 @pytest.mark.parametrize("soft, way, successor_may",
