@@ -26,8 +26,6 @@ PendingNode pending(const Node& node) {
     return result;
 }
 
-bool ephemeral(const PendingNode& node) { return node.exists && kind_of(node.owner) == Kind::kEphemeral; }
-
 /// Wraps around at the highest value, like ZooKeeper.
 std::int32_t wrapping_sum(std::int32_t left, std::int32_t right) {
     return static_cast<std::int32_t>(static_cast<std::uint32_t>(left) + static_cast<std::uint32_t>(right));
@@ -64,8 +62,7 @@ void Overlay::create(const HashedPath& path, PendingNode node, const HashedPath&
     parent.creations = wrapping_sum(parent.creations, 1);
     ++parent.child_count;
     put(parent_path, std::move(parent));
-    account(node, path.path, 1);
-    put(path, std::move(node));
+    account(put(path, std::move(node)), 1);
 }
 
 void Overlay::remove(const HashedPath& path, PendingNode node) {
@@ -76,22 +73,20 @@ void Overlay::remove(const HashedPath& path, PendingNode node) {
     ZABD_ASSERT(parent->child_count > 0);
     --parent->child_count;
     put(above, std::move(*parent));
-    account(node, path.path, -1);
     node.exists = false;
-    put(path, std::move(node));
+    account(put(path, std::move(node)), -1);
 }
 
-void Overlay::put(const HashedPath& path, PendingNode node) {
+Slot Overlay::put(const HashedPath& path, PendingNode node) {
     const auto slot = slot_of(path);
     if (slot == kNoSlot) {
         undo_.push_back({add(path, std::move(node)), std::nullopt});
-        return;
+        return undo_.back().slot;
     }
     auto& entry = entries_[slot];
-    unindex(entry);
     if (entry.change.zxid != zxid_open_) undo_.push_back({slot, std::move(entry.change)});
     entry.change = {zxid_open_, std::move(node)};
-    index(entry);
+    return slot;
 }
 
 Slot Overlay::add(const HashedPath& path, PendingNode node) {
@@ -108,13 +103,11 @@ Slot Overlay::add(const HashedPath& path, PendingNode node) {
     entry.hash = path.hash;
     entry.change = {zxid_open_, std::move(node)};
     index_.add(path.hash, slot);
-    index(entry);
     return slot;
 }
 
 void Overlay::erase(Slot slot) {
     auto& entry = entries_[slot];
-    unindex(entry);
     index_.remove(entry.hash, slot);
     entry.change = {};
     free_.push_back(slot);
@@ -133,19 +126,13 @@ void Overlay::commit() {
 void Overlay::rollback() {
     for (auto& [slot, before] : undo_) {
         if (before) {
-            auto& entry = entries_[slot];
-            unindex(entry);
-            entry.change = std::move(*before);
-            index(entry);
+            entries_[slot].change = std::move(*before);
         } else {
             erase(slot);
         }
     }
     undo_.clear();
-    while (!accounted_.empty() && accounted_.back().zxid == zxid_open_) {
-        const auto undone = accounted_.pop_back();
-        accounted_sums_.add(undone.session, -undone.change);
-    }
+    ephemerals_.undo(zxid_open_);
 }
 
 void Overlay::applied(Zxid zxid) {
@@ -155,52 +142,44 @@ void Overlay::applied(Zxid zxid) {
         if (entries_[slot].change.zxid == changed_by) erase(slot);
         if (in_flight_.size() > kEntriesAhead) prefetch_entry(in_flight_[kEntriesAhead].second);
     }
-    while (!accounted_.empty() && accounted_.front().zxid <= zxid) {
-        const auto in_tree = accounted_.pop_front();
-        accounted_sums_.add(in_tree.session, -in_tree.change);
-    }
+    ephemerals_.applied(zxid);
 }
 
 void Overlay::clear() {
     ZABD_ASSERT(undo_.empty());
     in_flight_.clear();
-    ephemerals_.clear();
-    accounted_.clear();
-    accounted_sums_ = {};
+    ephemerals_ = {};
     entries_ = {};
     free_.clear();
     index_ = {};
 }
 
 std::vector<std::string> Overlay::ephemerals_of(SessionId session) const {
+    const auto will_own = [&](Slot slot) {
+        const auto& node = entries_[slot].change.node;
+        return node.exists && node.owner == static_cast<std::int64_t>(session);
+    };
     std::vector<std::string> paths;
     for (auto& path : state_.tree.ephemerals_of(session))
-        if (slot_of(path) == kNoSlot) paths.push_back(std::move(path));
-    for (auto it = ephemerals_.lower_bound({session, {}}); it != ephemerals_.end() && it->first == session; ++it)
-        paths.emplace_back(it->second);
+        if (const auto slot = slot_of(path); slot == kNoSlot || will_own(slot)) paths.push_back(std::move(path));
+    ephemerals_.for_each_of(session, [&](const PendingEphemerals::Change& change) {
+        if (will_own(change.entry)) paths.push_back(entries_[change.entry].path);
+    });
     std::sort(paths.begin(), paths.end());
+    paths.erase(std::unique(paths.begin(), paths.end()), paths.end());  // a node may go and come again
     return paths;
 }
 
 EphemeralUsage Overlay::ephemeral_usage_of(SessionId session) const {
     auto usage = state_.tree.ephemerals().usages().of(session);
-    return usage += accounted_sums_.of(session);
+    return usage += ephemerals_.usage_of(session);
 }
 
-void Overlay::account(const PendingNode& node, std::string_view path, int sign) {
-    if (!ephemeral(node)) return;
-    accounted_.push_back({zxid_open_, static_cast<SessionId>(node.owner), {sign, sign * std::ssize(path)}});
-    accounted_sums_.add(accounted_.back().session, accounted_.back().change);
-}
-
-void Overlay::index(const Entry& entry) {
-    const auto& node = entry.change.node;
-    if (ephemeral(node)) ephemerals_.emplace(static_cast<SessionId>(node.owner), entry.path);
-}
-
-void Overlay::unindex(const Entry& entry) {
-    const auto& node = entry.change.node;
-    if (ephemeral(node)) ephemerals_.erase({static_cast<SessionId>(node.owner), entry.path});
+void Overlay::account(Slot slot, int sign) {
+    const auto& entry = entries_[slot];
+    const auto owner = entry.change.node.owner;
+    if (kind_of(owner) != Kind::kEphemeral) return;
+    ephemerals_.add({zxid_open_, static_cast<SessionId>(owner), {sign, sign * std::ssize(entry.path)}, slot});
 }
 
 }  // namespace zabd::znode

@@ -14,11 +14,11 @@
 #include "znode/apply.hpp"
 #include "znode/node_store.hpp"
 #include "znode/path_index.hpp"
+#include "znode/pending_ephemerals.hpp"
 
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -92,18 +92,11 @@ private:
         std::optional<Change> before;  // nullopt: the entry was new, and the node came from the tree
     };
 
-    struct Accounted {
-        Zxid zxid;
-        SessionId session{};
-        EphemeralUsage change;
-    };
-
     [[nodiscard]] Slot slot_of(const HashedPath& path) const;
     Slot add(const HashedPath& path, PendingNode node);
-    void put(const HashedPath& path, PendingNode node);
-    void account(const PendingNode& node, std::string_view path, int sign);
-    void index(const Entry& entry);
-    void unindex(const Entry& entry);
+    Slot put(const HashedPath& path, PendingNode node);
+    /// The entry's node comes (1) or goes (-1).
+    void account(Slot slot, int sign);
     void erase(Slot slot);
     void prefetch_entry(Slot slot) const;
 
@@ -112,10 +105,7 @@ private:
     std::vector<Slot> free_;
     PathIndex index_;                        // of entries_
     Ring<std::pair<Zxid, Slot>> in_flight_;  // oldest first, for applied()
-    /// Entries that are existing ephemerals, by session and path.
-    std::set<std::pair<SessionId, std::string_view>> ephemerals_;
-    Ring<Accounted> accounted_;  // ephemerals that proposals create or delete, oldest first
-    EphemeralUsages accounted_sums_;
+    PendingEphemerals ephemerals_;
 
     // Of the transaction that has begun and not ended.
     Zxid zxid_open_;

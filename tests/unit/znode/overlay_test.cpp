@@ -180,6 +180,33 @@ TEST_CASE("the bytes of a session's ephemerals follow creations, deletions and r
     CHECK(f.overlay.ephemeral_usage_of(kOverlaySession).path_bytes == 9);
 }
 
+TEST_CASE("an ephemeral that goes and comes again in flight belongs to its last owner, once", "[znode][overlay]") {
+    using Paths = std::vector<std::string>;
+    Fixture f;
+    const auto replace = [&](Zxid zxid, std::string_view path, std::int64_t owner) {
+        f.overlay.begin(zxid);
+        if (const auto node = f.overlay.find(path)) f.overlay.remove(path, *node);
+        f.add(path, fresh(owner));
+    };
+    replace(Zxid{10}, "/e", kOwner);
+    f.overlay.commit();
+    replace(Zxid{11}, "/e", kOwner);
+    f.overlay.commit();
+    replace(Zxid{12}, "/mine", 8);
+    f.overlay.commit();
+    CHECK(f.overlay.ephemerals_of(kOverlaySession) == Paths{"/e"});
+    CHECK(f.overlay.ephemerals_of(SessionId{8}) == Paths{"/mine"});
+
+    f.create("/e", kOwner);
+    f.overlay.applied(Zxid{10});
+    replace(Zxid{13}, "/e", 9);
+    CHECK(f.overlay.ephemerals_of(kOverlaySession).empty());
+    f.overlay.rollback();
+    CHECK(f.overlay.ephemerals_of(kOverlaySession) == Paths{"/e"});
+    CHECK(f.overlay.ephemeral_usage_of(kOverlaySession) == EphemeralUsage{1, 2});
+    CHECK(f.overlay.ephemerals_of(SessionId{9}).empty());
+}
+
 TEST_CASE("a cleared overlay shows the tree again", "[znode][overlay]") {
     Fixture f;
     f.overlay.begin(Zxid{10});
