@@ -13,7 +13,7 @@ void Backlog::push(Client& client, Waiting&& waiting, Outputs& out) {
     under_way_bytes_ += waiting.frame.size();
     client.frame_bytes += waiting.frame.size();
     if (waiting.what == Waiting::For::kWrite) {
-        client.write_bytes_max = std::max<std::size_t>(client.write_bytes_max, std::exchange(waiting.bytes, 0));
+        client.write_bytes_max = std::max(client.write_bytes_max, std::exchange(waiting.bytes, 0));
     } else {
         client.promised_bytes += waiting.bytes;
     }
@@ -66,7 +66,8 @@ void Backlog::drop(Client& client) {
     under_way_bytes_ -= client.frame_bytes - client.held_bytes;
     client.waiting.clear();
     client.held.clear();
-    client.lost = client.barriers = client.frame_bytes = client.held_bytes = client.promised_bytes = 0;
+    client.lost = client.barriers = 0;
+    client.frame_bytes = client.held_bytes = client.promised_bytes = 0;
     note_less(client);
 }
 

@@ -71,30 +71,30 @@ struct Client {
     bool accepts_read_only = false;  // that byte was set
     bool greeted_read_only = false;  // the reply said that the session is read-only
     bool keyed_password = false;     // the reply had a password that ZooKeeper servers do not accept
+    bool may_be_outdated = false;    // kNew: attachments may have gone unnoticed since it connected
     SessionId session = SessionId::kNone;
     Millis timeout{0};  // negotiated
     Instant heard{};    // its last frame
     /// Transactions up to this zxid belong to the session's earlier connections, not to this one.
     Zxid attached_at;
-    bool may_be_outdated = false;  // kNew: attachments may have gone unnoticed since it connected
     std::vector<wire::Id> identities;
+    bool dropped = false;  // a request was ignored, because the session's end had been proposed
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
     Ring<Waiting, 32> waiting;
     Ring<Held, 0> held;
-    std::size_t lost = 0;         // how many of `waiting` are lost
-    bool dropped = false;         // a request was ignored, because the session's end had been proposed
-    std::size_t barriers = 0;     // how many of `waiting` are barriers
+    std::uint32_t lost = 0;       // how many of `waiting` are lost
+    std::uint32_t barriers = 0;   // how many of `waiting` are barriers
     std::size_t frame_bytes = 0;  // of the frames in `waiting` and `held`
     Ring<EventShare, 4> events;   // oldest first
 
     // For Pacing.
-    std::size_t unsent_bytes = 0;     // given to the shell, and not reported as sent
-    bool awaits_sent = false;         // an AwaitSent is not answered yet
-    std::size_t promised_bytes = 0;   // of the answers to the reads in `waiting`
-    std::size_t write_bytes_max = 0;  // of the largest write since `waiting` was last empty
+    std::size_t unsent_bytes = 0;    // given to the shell, and not reported as sent
+    std::size_t promised_bytes = 0;  // of the answers to the reads in `waiting`
     std::size_t held_bytes = 0;
+    std::uint32_t write_bytes_max = 0;  // of the largest write since `waiting` was last empty
+    bool awaits_sent = false;           // an AwaitSent is not answered yet
     bool in_turns = false;
     std::uint64_t turn_finish = 0;  // see Turns
 

@@ -197,6 +197,8 @@ private:
     bool shaking_hands_ = false;  // for TLS, on another thread
     bool paused_ = false;
     bool peer_finished_ = false;
+    bool awaits_sent_ = false;
+    bool awaits_room_ = false;
     bool read_posted_ = false;  // for what TLS has taken from the socket already
     bool dirty_ = false;        // its id is in Connections::dirty. It must not be there twice: a batch would send twice
     bool had_frame_ = false;    // the first frame was complete
@@ -207,9 +209,7 @@ private:
     ConnectionClock::time_point deadline_;
     ConnectionClock::time_point stalled_since_ = kNever;  // the socket has taken no byte since that sweep
     std::size_t sent_bytes_ = 0;                          // not reported yet
-    bool awaits_sent_ = false;
-    std::size_t room_bytes_ = 0;  // taken for the current frame
-    bool awaits_room_ = false;
+    std::size_t room_bytes_ = 0;                          // taken for the current frame
 };
 
 }  // namespace zabd::net
