@@ -112,6 +112,10 @@ asio::awaitable<void> set_acls_back(client::Client& client, Steps steps, UndoFai
 
 asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Client& client, std::string path,
                                                                    const Past& past) {
+    if (znode::is_at_or_below(path, znode::kSystemPath)) {
+        co_return std::unexpected(UndoFailure{make_error_code(client::Errc::kBadArguments), path,
+                                              "undo leaves /zookeeper alone; nothing was changed"});
+    }
     const auto [behind] = co_await client.sync("/", kAsValue);
     if (behind) co_return std::unexpected(UndoFailure{behind});
     std::vector<PastNode> now;

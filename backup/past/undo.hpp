@@ -24,7 +24,7 @@ struct UndoFailure {
     std::string effect = "nothing was changed";
 };
 
-/// Reads the subtree as it is now.
+/// Reads the subtree as it is now. Refuses /zookeeper and what is below it.
 boost::asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Client& client, std::string path,
                                                                           const Past& past);
 

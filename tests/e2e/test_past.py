@@ -195,6 +195,13 @@ def test_a_moment_is_shown_as_it_was_understood_or_refused(server: WithAdmin) ->
     assert "2099-01-02 15:00:00.000 TST (2099-01-02T13:00:00.000Z)" in said
 
 
+def test_undo_refuses_the_nodes_that_it_leaves_alone(server: WithAdmin) -> None:
+    then = hex(zxid_of(server))
+    assert "leaves /zookeeper alone" in zabctl(server, "undo", "/zookeeper/quota", "--to", then, "--yes", code=1).stderr
+    answer = server.http("POST", "/api/v1/undo/zookeeper", body={"to": then})
+    assert answer.status == 400 and "leaves /zookeeper alone" in answer.text
+
+
 def test_the_page_brings_back_nothing_that_it_has_not_shown(server: WithAdmin, client: KazooClient) -> None:
     then = hex(zxid_of(server))
     client.set("/app", b"new")
