@@ -35,7 +35,8 @@ Refusal refusal_of(wire::ErrorCode error) {
             return {400, "Unimplemented",
                     "this server does not support the operation, or it is disabled in the configuration"};
         case kUnknownSession: return {404, "NotFound", "the session does not exist"};
-        case kSystemError: return {503, "SystemError", "the operation failed on the server; its disk may be full"};
+        case kSystemError:
+            return {503, "SystemError", "the server refused or failed: its disk may be full, or a limit is reached"};
         case kNotReadOnly: return {503, "NotServing", "the server has no quorum and is read-only"};
         case kSessionExpired:
         case kSessionMoved: return {503, "NotServing", "the session used for this request has expired: try again"};

@@ -11,7 +11,7 @@ namespace {
 
 const char* text_of(Errc code) {
     switch (code) {
-        case Errc::kSystemError: return "the server failed";
+        case Errc::kSystemError: return "the server refused or failed; its log names the limit or the fault";
         case Errc::kRuntimeInconsistency: return "not tried: an earlier operation of the multi failed";
         case Errc::kConnectionLoss: return "connection lost before the reply; the operation may have been applied";
         case Errc::kMarshallingError: return "cannot decode the request or the reply";
