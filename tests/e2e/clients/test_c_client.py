@@ -8,12 +8,11 @@ pytestmark = pytest.mark.full
 SHELL = "/usr/lib/zookeeper/bin/cli_mt"
 
 
-@pytest.fixture(scope="module")
-def first_steps(tmp_path_factory):
+def compiled(name, directory):
     require("/usr/include/zookeeper/zookeeper.h", "libzookeeper-mt-dev")
-    program = tmp_path_factory.mktemp("c") / "first_steps"
+    program = directory / name
     build(["gcc", "-std=c11", "-D_GNU_SOURCE", "-DTHREADED", "-Wall", "-Wextra", "-Werror", "-o", program,
-           f"{HERE}/c/first_steps.c", "-lzookeeper_mt", "-lpthread"])
+           f"{HERE}/c/{name}.c", "-lzookeeper_mt", "-lpthread"])
     return program
 
 
@@ -24,8 +23,8 @@ def shell(server, tmp_path):
         yield program
 
 
-def test_first_steps_in_c(first_steps, server):
-    with Program([first_steps, server.address]) as program:
+def test_first_steps_in_c(server, tmp_path):
+    with Program([compiled("first_steps", tmp_path), server.address]) as program:
         for step in ("connect", "create", "get-set-exists-delete", "children", "watches", "multi", "acl", "async",
                      "config"):
             program.expect(f"^ok {step}$")
@@ -35,6 +34,11 @@ def test_first_steps_in_c(first_steps, server):
         for step in ("restart", "close"):
             program.expect(f"^ok {step}$")
         assert program.end() == 0
+
+
+def test_hundreds_of_large_asynchronous_reads_are_all_answered(server, base, tmp_path):
+    done = run([compiled("large_reads", tmp_path), server.address, base], timeout=180)
+    assert (done.returncode, done.stdout) == (0, "600\n"), done.stderr
 
 
 def test_the_shell_creates_every_kind_of_node(shell, zk, base):
