@@ -17,6 +17,8 @@ from compiling import cache_environment
 from realm import Realm
 from secured import Certificates
 
+LOG_LINES_SHOWN = 25
+
 
 def pytest_addoption(parser):
     parser.addoption("--server", choices=("zabd", "zookeeper", "zabd-ensemble"), default="zabd",
@@ -32,6 +34,16 @@ def pytest_addoption(parser):
 def pytest_configure():
     """A terminated test run still stops its servers."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport():
+    """A failure comes with the ends of the servers' logs, because other runs of pytest soon remove the files."""
+    report = (yield).get_result()
+    if report.failed:
+        for server in harness.running_servers():
+            ending = "\n".join(server.log_text().splitlines()[-LOG_LINES_SHOWN:])
+            report.sections.append((f"log of {server.directory.name} at {server.address}", ending))
 
 
 @pytest.fixture(scope="session")

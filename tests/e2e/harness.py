@@ -51,6 +51,10 @@ def run(*command, timeout=600, **options):
     return done.stdout
 
 
+def running_servers():
+    return sorted((server for server in _running if server.running()), key=lambda server: server.directory)
+
+
 def free_port():
     """A port of 127.0.0.1 that nobody listens on, and that no test gets again, of this process or another."""
     with _ports_lock:
