@@ -23,6 +23,7 @@ using wire::server_key;
 using Clock = std::chrono::steady_clock;
 
 constexpr const char* kConfigPath = "/zookeeper/config";
+constexpr int kAttemptsMax = 3;  // of one step, if the connection is lost
 constexpr Millis kAnswerMax{2000};
 constexpr Millis kPoll{100};
 constexpr Millis kReportEvery{5000};
@@ -173,21 +174,26 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
 }
 
 /// Returns the new version. nullopt: the leader has found no quorum of the new members.
+/// Servers drop their clients when a step changes their role, so it may be the step before that costs the connection. To
+/// ask again is safe: the request holds for one version only.
 asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client::Client& session) {
     const client::Reconfig request{
         .joining = step.joining, .leaving = step.leaving, .version = static_cast<std::int64_t>(version.value)};
     const client::CallOptions call;
-    const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
-    if (!error) co_return wire::version_in(node.data);
-    if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
-    if (error == client::Errc::kBadVersion) throw Obstacle("somebody else has changed the members meanwhile");
-    if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
-        throw Obstacle("a single participant needs standaloneEnabled=false");
-    if (client::may_have_been_applied(error)) {  // a ZooKeeper server drops its clients when its role changes
-        const auto members = co_await read_members(session);
-        if (members.lines.servers == step.after.lines.servers) co_return members.version();
+    for (int attempt = 1;; ++attempt) {
+        const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
+        if (!error) co_return wire::version_in(node.data);
+        if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
+        if (error == client::Errc::kBadVersion) throw Obstacle("somebody else has changed the members meanwhile");
+        if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
+            throw Obstacle("a single participant needs standaloneEnabled=false");
+        if (client::may_have_been_applied(error)) {
+            const auto members = co_await read_members(session);
+            if (members.lines.servers == step.after.lines.servers) co_return members.version();
+        }
+        if (error != client::Errc::kConnectionLoss || attempt == kAttemptsMax)
+            throw client::failure_at(kConfigPath, error);
     }
-    throw client::failure_at(kConfigPath, error);
 }
 
 /// Where a ZooKeeper server takes part, an observer does not count for the new quorum, but a server that follows

@@ -2,8 +2,9 @@
 //
 // Checks    the servers are asked at their client ports. The new one must answer, have its number, and serve no other
 //           ensemble. Those that serve must be a quorum before, between and after the steps.
-// Races     each step holds only for the version that the step before has made.
-// Errors    are thrown. What was done until then stays, and is safe: at worst there is one observer more.
+// Races     each step holds only for the version that the step before has made. One that is lost with the connection is
+//           asked for again.
+// Errors    are thrown. What was done until then stays, and is safe: at worst there is one observer more or less.
 #pragma once
 
 #include "client/client.hpp"

@@ -79,9 +79,9 @@ class ChangingEnsemble(MixedEnsemble):
         with as_super(self[at or self.eventually(self.leader, "no leader")]) as connection:
             return connection.call(Op.RECONFIG, wire.reconfig(**request)).err
 
-    def zabctl(self, *words: object, code: int = 0) -> str:
-        """What it prints, as the super user at one of the servers that serve."""
-        hosts = self.hosts(*(number for number, mode in self.modes().items() if mode))
+    def zabctl(self, *words: object, code: int = 0, at: str = "") -> str:
+        """What it prints, as the super user `at` this address, or at one of the servers that serve."""
+        hosts = at or self.hosts(*(number for number, mode in self.modes().items() if mode))
         command = [os.environ["ZABCTL_BINARY"], "--server", hosts, "--auth", f"digest:{SUPER_AUTH.decode()}"]
         done = subprocess.run([*command, *map(str, words)], capture_output=True, text=True, timeout=120)
         assert done.returncode == code, f"{done.stdout}{done.stderr}\n{self.logs()}"

@@ -11,6 +11,7 @@ import admin
 import harness
 import wire
 from changing import ChangingEnsemble, as_observer, client_port, new_line
+from lossy_relay import LossyRelay
 from mixed import ZABD
 from wire import Op
 
@@ -37,6 +38,16 @@ def test_a_dry_run_tells_the_steps_that_the_command_then_takes(ensemble: Changin
     assert list(ensemble.lines().values()) == told["members"].splitlines()
     assert "nothing to do" in ensemble.zabctl("members", "add", line)
     assert "nothing to do" in ensemble.zabctl("members", "replace", 1, line)
+
+
+@pytest.mark.parametrize("arrives", [False, True], ids=["request", "answer"])
+def test_a_step_is_taken_once_if_the_connection_is_lost(ensemble: ChangingEnsemble, arrives: bool) -> None:
+    line = ensemble.newcomer(4)
+    with LossyRelay(ensemble[1], Op.RECONFIG, arrives) as relay:
+        ensemble.zabctl("members", "add", line, at=relay.address)
+    assert relay.has_struck
+    assert ensemble.lines()[4] == line
+    assert ensemble[1].log_text().count(as_observer(line)) == 1
 
 
 def test_the_number_of_a_removed_member_is_used_again(ensemble: ChangingEnsemble) -> None:
