@@ -15,7 +15,7 @@ from wire import Op
 
 
 class LossyRelay(socketserver.ThreadingTCPServer):
-    """Breaks the connection at the first request of the kind `op`. If that `arrives`, the server has answered it by then."""
+    """Breaks the connection at the first request of the kind `op`: if that `arrives`, in place of its answer."""
 
     def __init__(self, server: harness.Server, op: Op, arrives: bool) -> None:
         super().__init__((harness.HOST, 0), _Connection)
