@@ -222,6 +222,7 @@ spec:
                       2>/dev/null
               }
               stays() { ! leaves "$1" && serves "$1"; }
+              serves_or_looks() { serves "$1" || [[ $(get "$1" 8080 /readyz) == *"there is no leader"* ]]; }
               others() {
                   local other found=0
                   missing=
@@ -250,7 +251,7 @@ spec:
                   elif ((wanted >= VOTERS)); then
                       take_turn "$VOTERS" "$(needed_of "$VOTERS")"
                   elif ((ordinal >= wanted)); then
-                      others serves "$wanted" "$wanted"
+                      others serves_or_looks "$wanted" "$wanted" && others serves "$wanted" $((wanted - 1))
                   else
                       missing=" the end of $RELEASE-$wanted"
                       ! serves "$(voter "$wanted")" && take_turn "$wanted" $((wanted - 1))

@@ -64,6 +64,16 @@ class Release:
         names = (("default", f"{self.name}-{number}") for number in range(5))
         return [pod for name in names if (pod := self.cluster.pods.get(name)) and not pod.gone]
 
+    def leader(self) -> Pod:
+        """Waits until there is one."""
+        found: list[Pod] = []
+
+        def look() -> list[Pod]:
+            found.extend(pod for pod in self.running() if "Mode: leader" in pod.execute("zkServer.sh", "status").stdout)
+            return found
+        self.await_that(look)
+        return found[0]
+
     def await_that(self, holds) -> None:
         pods.eventually(holds, self.cluster.logs)
 
@@ -377,6 +387,23 @@ def test_one_of_five_members_is_removed_with_the_quorum(release: Release, seed: 
     with release.quorum_kept(seed, quorum=3):
         release.upgrade("replicas=4")
         release.await_rollout()
+
+
+def test_a_removed_leader_leaves_although_a_member_has_restarted_before_it(release: Release) -> None:
+    """That member cannot follow it. Here it is told to stop; a stale name of the release's voters has the same effect."""
+    old = release.start("replicas=5")
+    while (leader := release.leader()) is not old[4]:       # of equal histories, the highest id wins
+        leader.break_down()
+        assert release.leader() is not leader
+        leader.mend()
+        release.await_that(lambda: all(pod.serves() for pod in old))
+    release.break_down(0)
+    assert old[3].execute("touch", "/data/stop-now").returncode == 0
+    release.upgrade("replicas=4")
+    release.await_that(lambda: release[3] is not old[3] and release[3].runs())
+    release.check_only_these_serve(old[1], old[2], old[4])
+    old[0].mend()
+    release.await_rollout()
 
 
 def test_a_single_voter_gets_an_observer(release: Release) -> None:

@@ -36,6 +36,8 @@ leaves() {
 
 stays() { ! leaves "$1" && serves "$1"; }
 
+serves_or_looks() { serves "$1" || [[ $(get "$1" 8080 /readyz) == *"there is no leader"* ]]; }
+
 # others TEST COUNT NEEDED: whether NEEDED others of the first COUNT voters pass the test. Sets `missing` to the rest.
 others() {
     local other found=0
@@ -70,7 +72,8 @@ may_leave() {
     elif ((wanted >= VOTERS)); then
         take_turn "$VOTERS" "$(needed_of "$VOTERS")"
     elif ((ordinal >= wanted)); then
-        others serves "$wanted" "$wanted"
+        # One member may have restarted with the new list too soon. While this one leads, it looks for a leader in vain.
+        others serves_or_looks "$wanted" "$wanted" && others serves "$wanted" $((wanted - 1))
     else
         # The removed member goes first: a member with the new list could not follow it.
         missing=" the end of $RELEASE-$wanted"
