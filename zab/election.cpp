@@ -139,6 +139,7 @@ void Election::abstain(std::vector<Output>& out) {
 void Election::on(Instant now, const ElectionMessage& message, std::vector<Output>& out) {
     unreachable_.erase(message.from);
     abstaining_.erase(message.from);
+    astray_.erase(message.from);
     const auto& said = message.notification;
     const auto extension = said.zabd.value_or(wire::NotificationExtension{});
     if (membership_.votes(message.from))
@@ -149,7 +150,11 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
         return look_for_quorum(now);  // no answer: two voters that abstain would answer each other for ever
     }
     if (part_ != Part::kLeft) answer(message, out);
-    if (!admissible(message) || part_ != Part::kTakes) return;
+    if (!admissible(message)) {
+        if (membership_.votes(message.from)) astray_.insert(message.from);
+        return;
+    }
+    if (part_ != Part::kTakes) return;
     if (wants_votes(said)) record_round(message);
     new_ensemble_.on(now, message);
     const bool stands = takes_part() && said.state == PeerState::kLooking && said.leader == number(message.from);
@@ -476,15 +481,16 @@ std::vector<ServerId> Election::voters_that(const std::function<bool(ServerId)>&
 }
 
 std::string Election::why_no_leader(Instant now) const {
-    const auto absent = voters_that([&](ServerId voter) { return new_ensemble_.absent(now, voter); });
+    const auto astray = [&](ServerId voter) { return astray_.contains(voter) && !unreachable_.contains(voter); };
+    const auto absent = voters_that([&](ServerId voter) { return new_ensemble_.absent(now, voter) && !astray(voter); });
     const auto empty = voters_that([&](ServerId voter) {
         const auto heard = new_ensemble_.messages().find(voter);
         return !new_ensemble_.absent(now, voter) && heard->second.notification.zxid == -1;
     });
     const auto others = voters_that([&](ServerId voter) {
         const auto heard = new_ensemble_.messages().find(voter);
-        return heard != new_ensemble_.messages().end() &&
-               !same_members(heard->second.notification.config, config_text_);
+        return astray(voter) || (heard != new_ensemble_.messages().end() &&
+                                 !same_members(heard->second.notification.config, config_text_));
     });
     std::string text = "no leader yet:";
     if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";

@@ -170,6 +170,7 @@ private:
     std::map<ServerId, std::int64_t> looked_in_;  // last round in which a voter with a history was looking
     std::set<ServerId> unreachable_;
     std::set<ServerId> abstaining_;
+    std::set<ServerId> astray_;                  // their last vote was for a server that is no voter for us
     std::map<std::int64_t, Merit> merits_;       // of voters, as they say, ourselves included
     std::optional<Instant> merit_counts_until_;  // nullopt: it does not count any more
     std::optional<Instant> decide_at_;           // a quorum agrees, and we wait for better votes until then

@@ -63,6 +63,18 @@ TEST_CASE("one who agrees is told so once in a round: what it was told before ma
     CHECK(booth.said());
 }
 
+TEST_CASE("a voter that follows a server which we do not know is said to have other lines, not to be unheard",
+          "[zab][election]") {
+    Booth booth;
+    booth.begin(Zxid::of(1, 5));
+    booth.wait(Millis(5000));
+    booth.hear(kTwo, {PeerState::kFollowing, 4, 0x100000005, 1, 1});
+    CHECK(booth.election.why_no_leader(booth.now) ==
+          "no leader yet: not heard: server=3. with other server lines than ours: server=2.");
+    booth.looking(kTwo, 2, 0x100000003, 0);
+    CHECK(booth.election.why_no_leader(booth.now) == "no leader yet: not heard: server=3.");
+}
+
 TEST_CASE("with all voters heard it is decided at once", "[zab][election]") {
     Booth booth;
     booth.begin(Zxid::of(1, 5));
