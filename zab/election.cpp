@@ -168,7 +168,7 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     }
     update_standing(now, out);
     if (wants_votes(said)) {
-        if (takes_part() && said.zxid != -1) handle_looking(now, message, out);
+        if (takes_part()) handle_looking(now, message, out);
         if (const auto best = best_vote(); takes_part() && best != vote_) change_vote(now, best, out);
         look_for_quorum(now);
     } else if (said.state != PeerState::kObserving) {
@@ -190,6 +190,7 @@ void Election::record_round(const ElectionMessage& message) {
     }
 }
 
+/// The vote of a voter without a history does not count, but its round does: it can support only a vote of that round.
 void Election::handle_looking(Instant now, const ElectionMessage& message, std::vector<Output>& out) {
     const auto& said = message.notification;
     const auto vote = vote_of(said);
@@ -200,7 +201,7 @@ void Election::handle_looking(Instant now, const ElectionMessage& message, std::
         votes_.clear();
         vote_ = own_;
     }
-    votes_[message.from] = {vote, said.round, PeerState::kLooking};
+    if (said.zxid != -1) votes_[message.from] = {vote, said.round, PeerState::kLooking};
     if (newer_round) change_vote(now, best_vote(), out);
 }
 

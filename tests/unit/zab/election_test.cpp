@@ -75,6 +75,20 @@ TEST_CASE("a voter that follows a server which we do not know is said to have ot
     CHECK(booth.election.why_no_leader(booth.now) == "no leader yet: not heard: server=3.");
 }
 
+TEST_CASE("it joins the later round of voters without a history, which would else ignore its vote for ever",
+          "[zab][election]") {
+    Booth booth;
+    booth.begin(Zxid::of(1, 5), 1);
+    booth.looking(kTwo, 2, -1, 7);
+    REQUIRE(booth.said());
+    CHECK(booth.said()->to == std::vector{kTwo, kThree});
+    CHECK(booth.said()->notification.round == 7);
+    CHECK(booth.said()->notification.leader == 1);
+    booth.looking(kTwo, 1, 0x100000005, 7, 1);
+    booth.looking(kThree, 1, 0x100000005, 7, 1);
+    CHECK(booth.election.winner() == kOne);
+}
+
 TEST_CASE("with all voters heard it is decided at once", "[zab][election]") {
     Booth booth;
     booth.begin(Zxid::of(1, 5));
