@@ -390,7 +390,7 @@ def test_one_of_five_members_is_removed_with_the_quorum(release: Release, seed: 
 
 
 def test_a_removed_leader_leaves_although_a_member_has_restarted_before_it(release: Release) -> None:
-    """That member cannot follow it. Here it is told to stop; a stale name of the release's voters has the same effect."""
+    """That member cannot follow it. Here it is told to stop first; a stale answer of DNS has the same effect."""
     old = release.start("replicas=5")
     while (leader := release.leader()) is not old[4]:       # of equal histories, the highest id wins
         leader.break_down()
