@@ -202,7 +202,8 @@ void World::begin() {
     if (!ensemble() || recovered || random.coin()) {
         for (auto& server : servers_) start(*server);
         // Empty members that do not hear a recovered one would form an ensemble of their own.
-        if (recovered) demand_convergence();
+        if (recovered && !run_until(kConvergenceMax, [&] { return converged(); }))
+            violated("I-LIVE", "the empty members do not join the recovered ones");
         return;
     }
     std::vector<Server*> order;
