@@ -32,6 +32,8 @@ final class Locks {
 
     private static String mutex(Session session) throws Exception {
         CuratorFramework client = session.connect();
+        // Curator would make it a container, which the server may delete before its children are counted.
+        client.create().creatingParentsIfNeeded().forPath(session.path("lock"));
         InterProcessMutex mine = new InterProcessMutex(client, session.path("lock"));
         InterProcessMutex other = new InterProcessMutex(session.connect(), session.path("lock"));
         mine.acquire();
