@@ -471,11 +471,13 @@ def answers(address: str, port: int, path: str, timeout: float) -> bool:
             return False
 
 
-def eventually(holds: Callable[[], object], shown: Callable[[], object], seconds: float = 60) -> None:
+def eventually(holds: Callable[[], object], shown: Callable[[], object], seconds: float = 60) -> Any:
+    """The first true value of holds()."""
     deadline = time.monotonic() + seconds
-    while not holds():
+    while not (value := holds()):
         assert time.monotonic() < deadline, shown()
         time.sleep(0.05)
+    return value
 
 
 def expand(value: str, variables: dict[str, str]) -> str:

@@ -66,13 +66,9 @@ class Release:
 
     def leader(self) -> Pod:
         """Waits until there is one."""
-        found: list[Pod] = []
-
-        def look() -> list[Pod]:
-            found.extend(pod for pod in self.running() if "Mode: leader" in pod.execute("zkServer.sh", "status").stdout)
-            return found
-        self.await_that(look)
-        return found[0]
+        def leaders() -> list[Pod]:
+            return [pod for pod in self.running() if "Mode: leader" in pod.execute("zkServer.sh", "status").stdout]
+        return pods.eventually(leaders, self.cluster.logs)[0]
 
     def await_that(self, holds) -> None:
         pods.eventually(holds, self.cluster.logs)
