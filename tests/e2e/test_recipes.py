@@ -1,20 +1,18 @@
 """The recipes of the C++ client: each case of zabd-recipes-tests against a live server, as a process of its own.
 
 ZABD_RECIPES_TESTS names the program. On the ensemble, whose leader is killed every few seconds, a case that failed
-while that happened is run again: calls that are in flight then may fail, and grants are uncertain for a moment.
-Exclusion that was broken is never excused.
+while that happened runs once more without kills: calls that are in flight then may fail, and grants are uncertain for a
+moment. Exclusion that was broken is never excused.
 """
 
 import os
 import subprocess
-import time
 
 import pytest
 
 import recipe_servers
 
 CASE_SECONDS_MAX = 60
-TRIES = 4
 EXCLUSION = ("crowded", "room.most")  # how a case says that there were too many
 KILLS = 3
 TURNS_AT_ONCE = 30
@@ -55,15 +53,13 @@ def cases_of(program):
 
 def failure_of(case, program, server):
     """What the case printed when it failed; None if it did not."""
-    for _ in range(TRIES):
-        before = unrest(server)
-        failure = run(case, program, server.address)
-        disturbed = before % 2 or unrest(server) != before
-        if not failure or not disturbed or any(word in failure for word in EXCLUSION):
-            return failure
-        while unrest(server) % 2:
-            time.sleep(0.05)
-    return failure
+    before = unrest(server)
+    failure = run(case, program, server.address)
+    disturbed = before % 2 or unrest(server) != before
+    if not failure or not disturbed or any(word in failure for word in EXCLUSION):
+        return failure
+    with server.at_rest():
+        return run(case, program, server.address)
 
 
 def unrest(server):

@@ -4,6 +4,7 @@ With --server zabd-ensemble the server is one ensemble for all modules, whose le
 (restless.py).
 """
 
+import contextlib
 import itertools
 import re
 import signal
@@ -20,26 +21,25 @@ from waiting import eventually
 CONFIG = {"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true", "maxClientCnxns": 0,
           "znode.container.checkIntervalMs": 300}
 TEST_SECONDS_MAX = 100
-TRIES = 4  # of a test that a killed leader has disturbed
 
 _restless = []  # the ensemble, if that is what runs
 _numbers = itertools.count(1)
 
 
 def pytest_runtest_protocol(item, nextitem):
-    """Runs a test again that failed while a leader was killed."""
+    """A test that failed while a leader was killed runs once more, without kills."""
     if item.config.getoption("--server") != "zabd-ensemble":
         return None
     item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-    for attempt in range(TRIES):
-        before = unrest()
-        reports = runtestprotocol(item, nextitem=nextitem, log=False)
-        disturbed = before % 2 or unrest() != before
-        if not disturbed or attempt + 1 == TRIES or not any(report.failed for report in reports):
-            break
-        for ensemble in _restless:
-            ensemble.await_rest()
+    before = unrest()
+    reports = runtestprotocol(item, nextitem=nextitem, log=False)
+    disturbed = before % 2 or unrest() != before
+    if disturbed and any(report.failed for report in reports):
         item._initrequest()
+        with contextlib.ExitStack() as peace:
+            for ensemble in _restless:
+                peace.enter_context(ensemble.at_rest())
+            reports = runtestprotocol(item, nextitem=nextitem, log=False)
     for report in reports:
         item.ihook.pytest_runtest_logreport(report=report)
     item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)

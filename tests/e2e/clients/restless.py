@@ -2,12 +2,12 @@
 
 What a client's contract allows to differ from one server: a call that is in flight when the client's server dies fails
 with a lost connection, and so may others until the client has found the next server. So a test that was disturbed by a
-kill may fail, and then is run again; one that was left in peace may not. Reads are linearizable
+kill may fail, and then runs once more without kills; one that was left in peace may not fail. Reads are linearizable
 (zabd.linearizableReads), as tests look from one client for what another one wrote.
 """
 
+import contextlib
 import threading
-import time
 
 import pytest
 import wire
@@ -80,12 +80,13 @@ class RestlessEnsemble:
         self._peace.acquire()
         self._down = True
 
-    def await_rest(self):
-        """Waits until a kill that is under way is got over, after a test that may have failed while all was down."""
+    @contextlib.contextmanager
+    def at_rest(self):
+        """All members serve and none is killed, however long it takes. A test may have failed while all were down."""
         if self._down:
             self.start()
-        while self.unrest % 2 and not self._failure:
-            time.sleep(0.05)
+        with self._peace:
+            yield
 
     def __enter__(self):
         self._ensemble.start()
