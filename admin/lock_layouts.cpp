@@ -104,6 +104,7 @@ bool older(const LockNode& a, const LockNode& b) { return std::tie(a.czxid, a.pa
 std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
     std::ranges::sort(nodes, older);
     std::vector<LockEntry> entries;
+    entries.reserve(nodes.size());
     for (auto& node : nodes) entries.push_back({std::move(node), LockEntry::Mode::kNone});
     return entries;
 }
@@ -113,6 +114,7 @@ std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
 /// The contenders in the order of the queue.
 std::vector<Contender> line_up(const std::vector<LockNode>& nodes) {
     std::vector<std::string> names;
+    names.reserve(nodes.size());
     for (const auto& node : nodes) names.emplace_back(base_of(node.path));
     auto contenders = recipes::parse_contenders(names);
     if (recipes::numbers_tell_order(contenders)) return contenders;
@@ -224,6 +226,7 @@ LockView queue_of(std::string path, std::string_view layout, const std::vector<s
 
 std::vector<std::string> names_of(const std::vector<LockNode>& nodes) {
     std::vector<std::string> names;
+    names.reserve(nodes.size());
     for (const auto& node : nodes) names.emplace_back(base_of(node.path));
     std::ranges::sort(names);
     return names;
@@ -351,6 +354,7 @@ void LockFinder::Impl::find_queues_at(const std::string& path, const Family& own
     if (!own.entries.empty()) {
         const auto entries = recipes::parse_entries(*own.form, names_of(own.entries));
         std::vector<std::string> names;
+        names.reserve(entries.size());
         for (const auto& entry : entries) names.push_back(entry.name);
         found.push_back(queue_of(path, "curator", names, own.entries, claims_at(path + std::string(kClaims))));
     }

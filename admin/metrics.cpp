@@ -29,7 +29,6 @@ namespace zabd::server::admin {
 namespace {
 
 namespace asio = boost::asio;
-using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
@@ -286,8 +285,6 @@ void add_process(Families& out, const ServerFigures& figures) {
     out.gauge("process_max_fds", "Limit of open file descriptors", static_cast<double>(figures.descriptors_max));
 }
 
-asio::awaitable<net::HttpResponse> metrics(Services& services, Call) { return metrics_reply(services); }
-
 }  // namespace
 
 asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
@@ -317,8 +314,7 @@ asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
 }
 
 void add_metric_routes(Router& router, Services& services) {
-    router.add(
-        {"GET", "/metrics", Role::kReader, [&services](Call call) { return metrics(services, std::move(call)); }});
+    router.add({"GET", "/metrics", Role::kReader, [&services](const Call&) { return metrics_reply(services); }});
 }
 
 }  // namespace zabd::server::admin

@@ -50,7 +50,7 @@ enum class Interval : std::int64_t { kSecond = 1, kMinute = 60, kHour = 3600 };
 class PastFigures {
 public:
     static constexpr std::size_t kSeconds = 3600;
-    static constexpr std::size_t kMinutes = 31 * 24 * 60;
+    static constexpr std::size_t kMinutes = std::size_t{31} * 24 * 60;
     static constexpr std::size_t kPlaces = kSeconds + kMinutes;  // seconds first
 
     struct Placed {

@@ -2,7 +2,6 @@
 
 #include "zabctl/command_failure.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <fmt/format.h>
 
@@ -45,7 +44,7 @@ client::Acl parse_entry(const std::string& word) {
 
 client::AclList parse_acl(std::string_view text) {
     std::vector<std::string> words;
-    boost::algorithm::split(words, text, boost::algorithm::is_any_of(","));
+    boost::algorithm::split(words, text, [](char c) { return c == ','; });
     client::AclList acl;
     for (const auto& word : words) acl.push_back(parse_entry(word));
     return acl;

@@ -130,6 +130,7 @@ private:
 
     asio::awaitable<void> read_given_nodes(std::vector<NodeEvent>& events) {
         std::vector<std::string> paths;
+        paths.reserve(nodes_.size());
         for (const auto& node : nodes_) paths.push_back(node.path());
         auto query = [who = who_, paths = std::move(paths)](QueryContext& context) {
             std::vector<core::NodeAnswer> answers;

@@ -9,6 +9,7 @@
 #include "admin/node_values.hpp"
 #include "backup/past/undo.hpp"
 #include "base/text.hpp"
+#include "client/error.hpp"
 #include "server/data_access.hpp"
 #include "wire/jute.hpp"
 
