@@ -42,7 +42,8 @@ Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
     if constexpr (kHasSecurity) {
         tls::Options wanted;
         wanted.key_store = {.location = options.certificate, .password = options.password, .key = options.key};
-        wanted.trust_store = {.location = options.ca, .password = options.ca_password};
+        wanted.trust_store = {
+            .location = options.ca, .password = options.ca_password, .needs_no_trusted_entries = true};
         wanted.trusts_system = options.ca.empty();
         wanted.checks_server_host = options.check_server_name;
         if (auto state = tls::state_of_files(wanted); !context_ || state != files_state_) {

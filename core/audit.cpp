@@ -2,6 +2,7 @@
 
 #include "core/request.hpp"
 #include "core/request_paths.hpp"
+#include "znode/acl_rules.hpp"
 
 #include <algorithm>
 
@@ -21,7 +22,8 @@ void Audit::report(const Client& client, const Audited& what, Outputs& out) {
     audited.time = core_.now.wall;
     audited.session = client.session;
     audited.address = client.status.address;
-    audited.identities = client.identities;
+    for (const auto& identity : client.identities)
+        if (!znode::is_other_spelling(identity, client.identities)) audited.identities.push_back(identity);
     out.items.emplace_back(std::move(audited));
 }
 

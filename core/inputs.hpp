@@ -29,7 +29,8 @@ struct ClientOpened {
     std::string_view address;  // without the port
     std::uint16_t port = 0;
 };
-/// The client has shown a certificate that this server trusts. Before the client's first frame.
+/// The client has shown a certificate that this server trusts. Before the client's first frame, once for each spelling
+/// of the subject. The first spelling is its name, and the others only match ACLs.
 struct ClientCertificate {
     ConnectionId connection;
     std::string_view subject;  // "CN=app,O=Example"

@@ -32,6 +32,7 @@ ConnectionStatus status_of(const Client& client) {
     constexpr std::size_t kIdentitiesMax = 16, kIdBytesMax = 512;
     for (const auto& identity : client.identities) {
         if (status.identities.size() == kIdentitiesMax) break;
+        if (znode::is_other_spelling(identity, client.identities)) continue;
         const auto id = znode::public_id(identity).substr(0, kIdBytesMax);
         status.identities.push_back(identity.scheme + (id.empty() ? "" : ":") + std::string(id));
     }

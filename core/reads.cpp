@@ -139,7 +139,8 @@ ErrorCode get_ephemerals(const ReadContext& context, const wire::NullablePathReq
 ErrorCode who_am_i(const ReadContext& context, wire::Encoder& out) {
     wire::WhoAmIReply reply;
     for (const auto& identity : context.client.identities)
-        reply.identities.push_back({identity.scheme, znode::public_id(identity)});
+        if (!znode::is_other_spelling(identity, context.client.identities))
+            reply.identities.push_back({identity.scheme, znode::public_id(identity)});
     wire::encode(out, reply);
     return ErrorCode::kOk;
 }

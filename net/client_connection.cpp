@@ -108,8 +108,7 @@ void Connection::on_handshake(tls::Handshake handshake) {
             server_.events.on_refused({.reason = Refusal::Reason::kHandshake, .address = address_, .detail = refusal});
         return close_now();
     }
-    const auto& subject = handshake.stream->peer_subject();
-    if (!subject.empty()) server_.events.on_certificate(id_, subject);
+    for (const auto& spelling : handshake.stream->peer_subject()) server_.events.on_certificate(id_, spelling);
     server_.schedule_turn();
     socket_.encrypt(std::move(handshake.stream));
     wait_for_input();

@@ -7,7 +7,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
-#include <ctime>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,13 +21,26 @@ constexpr std::size_t kReadBufferBytes = 64 << 10;  // several records with one 
 
 std::unexpected<Error> refused(const std::string& why) { return failure(ErrorKind::kBadConfig, why); }
 
-Result<void> show(SSL_CTX* context, const Identity& identity) {
-    bool done = ::SSL_CTX_use_certificate(context, identity.certificate.get()) == 1 &&
-                ::SSL_CTX_use_PrivateKey(context, identity.key.get()) == 1;
-    for (const auto& authority : identity.chain)
-        done = done && ::SSL_CTX_add1_chain_cert(context, authority.get()) == 1;
-    if (done) return {};
-    return refused("the certificate cannot be used: " + openssl_error());
+/// A connection keeps one identity for each type of key, the last one, and shows what its peer can verify. False: OpenSSL
+/// takes none of them, such as a key that is too short.
+bool show(SSL* connection, std::span<const Identity> identities, Use use) {
+    bool any = false;
+    for (const auto* identity : best_identities(identities, use)) {
+        bool done =
+            ::SSL_use_cert_and_key(connection, identity->certificate.get(), identity->key.get(), nullptr, 1) == 1;
+        for (const auto& authority : identity->chain)
+            done = done && SSL_add1_chain_cert(connection, authority.get()) == 1;
+        any |= done;
+    }
+    return any;
+}
+
+/// In each handshake, because certificates begin and end while the files stay the same.
+int choose_identity(SSL* connection, void* identities) {
+    const auto use = ::SSL_is_server(connection) == 1 ? Use::kAsServer : Use::kAsClient;
+    const bool shown = show(connection, *static_cast<const std::vector<Identity>*>(identities), use);
+    if (shown) ::ERR_clear_error();
+    return shown ? 1 : 0;
 }
 
 void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
@@ -42,9 +55,13 @@ void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
 
 Result<void> limit_protocols(SSL_CTX* context, const std::vector<std::string>& protocols) {
     ::SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+    const auto is_obsolete = [](std::string_view protocol) {  // Java has switched them off too, whatever a list says
+        return protocol == "TLSv1.1" || protocol == "TLSv1" || protocol == "SSLv3" || protocol == "SSLv2Hello";
+    };
+    const bool only_obsolete = std::ranges::all_of(protocols, is_obsolete);
     for (const auto& protocol : protocols) {
-        if (protocol != "TLSv1.2" && protocol != "TLSv1.3" && protocol != "TLS")
-            return refused(protocol + " is not supported: zabd has TLSv1.2 and TLSv1.3");
+        const bool known = protocol == "TLSv1.2" || protocol == "TLSv1.3" || protocol == "TLS" || is_obsolete(protocol);
+        if (!known || only_obsolete) return refused(protocol + " is not supported: zabd has TLSv1.2 and TLSv1.3");
     }
     const auto excludes = [&](std::string_view protocol) {
         return !protocols.empty() && std::ranges::find(protocols, "TLS") == protocols.end() &&
@@ -84,12 +101,6 @@ int verify_mode(ClientCertificate wanted) {
         case ClientCertificate::kNeed: return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
     }
     return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
-}
-
-std::chrono::sys_seconds end_of(const X509* certificate) {
-    std::tm end{};
-    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &end);
-    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&end)));
 }
 
 int refuse_certificate(X509_STORE_CTX* check, const X509* certificate, const std::string& why) {
@@ -156,18 +167,28 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options) {
     return made;
 }
 
+std::chrono::sys_seconds Context::expires() const {
+    if (identities_.empty()) return std::chrono::sys_seconds::max();
+    return std::min(best_identities(identities_, Use::kAsServer).back()->end(),
+                    best_identities(identities_, Use::kAsClient).back()->end());
+}
+
 Result<void> Context::load_stores() {
     if (!options_.key_store.location.empty()) {
-        const auto identity = load_identity(options_.key_store);
-        if (!identity) return std::unexpected(identity.error());
-        if (auto shown = show(get(), *identity); !shown) return shown;
-        expires_ = end_of(identity->certificate.get());
+        auto identities = load_identities(options_.key_store);
+        if (!identities) return std::unexpected(identities.error());
+        identities_ = std::move(*identities);
+        const Owned<SSL, SSL_free> trial(::SSL_new(get()));
+        if (!show(trial.get(), identities_, Use::kAsServer))
+            return refused("the certificate cannot be used: " + openssl_error());
+        ::SSL_CTX_set_cert_cb(get(), choose_identity, &identities_);
     }
     if (options_.trusts_system) ::SSL_CTX_set_default_verify_paths(get());
     if (options_.trust_store.location.empty()) return {};
     auto trusted = load_trusted(options_.trust_store);
     if (!trusted) return std::unexpected(trusted.error());
     trust(get(), trusted->certificates);
+    for (const auto& authority : trusted->left_out) untrusted_.push_back(subject_of(authority.get()));
     if (options_.crl || options_.ocsp)
         revocation_ = std::make_unique<Revocation>(options_, std::move(trusted->revocations));
     return {};

@@ -11,12 +11,14 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 struct ssl_ctx_st;
 
 namespace zabd::tls {
 
 class Revocation;
+struct Identity;
 
 /// Changes whenever a file that the options name is replaced.
 [[nodiscard]] std::string state_of_files(const Options& options);
@@ -29,8 +31,10 @@ public:
     /// A connection's app data must point to a string, which gets the reason if the peer's certificate is refused.
     [[nodiscard]] ssl_ctx_st* get() const { return context_.get(); }
     [[nodiscard]] const Options& options() const { return options_; }
-    /// Of the own certificate; the farthest future without one.
-    [[nodiscard]] std::chrono::sys_seconds expires() const { return expires_; }
+    /// Of the own certificate that is shown now; the farthest future without one.
+    [[nodiscard]] std::chrono::sys_seconds expires() const;
+    /// The subjects of authorities that the trust store has, but not as trusted entries.
+    [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
 
 private:
     explicit Context(Options options);
@@ -39,7 +43,8 @@ private:
     const Options options_;
     std::unique_ptr<ssl_ctx_st, void (*)(ssl_ctx_st*)> context_;
     std::unique_ptr<Revocation> revocation_;  // null: not checked
-    std::chrono::sys_seconds expires_ = std::chrono::sys_seconds::max();
+    std::vector<Identity> identities_;
+    std::vector<std::string> untrusted_;
 };
 
 }  // namespace zabd::tls

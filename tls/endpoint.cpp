@@ -148,6 +148,11 @@ Result<void> check(const Options& options) {
     return context ? Result<void>{} : std::unexpected(context.error());
 }
 
+std::vector<std::string> untrusted_authorities(const Options& options) {
+    const auto context = Context::open(options);
+    return context ? (*context)->untrusted() : std::vector<std::string>();
+}
+
 Endpoint::Endpoint(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Endpoint::~Endpoint() = default;
 

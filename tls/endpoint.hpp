@@ -44,6 +44,8 @@ struct EndpointOptions {
 
 /// Whether open() would find all files in order.
 [[nodiscard]] Result<void> check(const Options& options);
+/// The subjects of authorities that the trust store has and does not trust. None if check() fails.
+[[nodiscard]] std::vector<std::string> untrusted_authorities(const Options& options);
 
 class Endpoint {
 public:

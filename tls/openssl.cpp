@@ -36,6 +36,12 @@ const BIO_METHOD* make_sending_method() {
 
 }  // namespace
 
+std::string content_of(BIO* bio) {
+    char* bytes = nullptr;
+    const auto size = BIO_get_mem_data(bio, &bytes);
+    return {bytes, bytes + size};
+}
+
 Bio socket_bio(int socket) {
     static const auto* const kMethod = make_sending_method();
     return Bio(::BIO_push(::BIO_new(kMethod), ::BIO_new_socket(socket, BIO_NOCLOSE)));

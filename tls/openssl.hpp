@@ -17,15 +17,38 @@ struct Freed {
     void operator()(auto* object) const { free(object); }
 };
 
-using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
-using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
-using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
-using RevocationList = std::unique_ptr<X509_CRL, Freed<X509_CRL_free>>;
+template <class Object, auto free>
+using Owned = std::unique_ptr<Object, Freed<free>>;
+
+using Bio = Owned<BIO, BIO_free_all>;
+using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
+using Certificate = Owned<X509, X509_free>;
+using RevocationList = Owned<X509_CRL, X509_CRL_free>;
+
+/// Another owner of the same object.
+[[nodiscard]] inline Key shared(const Key& key) { return ::EVP_PKEY_up_ref(key.get()), Key(key.get()); }
+[[nodiscard]] inline Certificate shared(const Certificate& one) {
+    return ::X509_up_ref(one.get()), Certificate(one.get());
+}
+
+/// By one of the functions d2i_*. Null: the bytes are no such object.
+template <class Object, auto free>
+[[nodiscard]] Owned<Object, free> from_der(auto decode, std::string_view bytes) {
+    const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
+    return Owned<Object, free>(bytes.empty() ? nullptr : decode(nullptr, &at, static_cast<long>(bytes.size())));
+}
+
+[[nodiscard]] inline std::string_view bytes_of(const ASN1_STRING* string) {
+    return {reinterpret_cast<const char*>(::ASN1_STRING_get0_data(string)),
+            static_cast<std::size_t>(::ASN1_STRING_length(string))};
+}
 
 /// Reads the bytes, which must outlive it.
 [[nodiscard]] inline Bio memory_bio(std::string_view bytes) {
     return Bio(::BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));
 }
+/// What was written to a BIO in memory.
+[[nodiscard]] std::string content_of(BIO* bio);
 /// Reads and writes a socket, which stays the caller's. Unlike OpenSSL's own it never raises SIGPIPE, which would end a
 /// program that uses our client.
 [[nodiscard]] Bio socket_bio(int socket);

@@ -9,9 +9,11 @@ namespace zabd::tls {
 
 /// A file, or folder, with certificates: see stores.hpp.
 struct Store {
-    std::filesystem::path location{};  // empty: there is none
-    std::string password{};            // secret; of the file, and of the key in it
-    std::filesystem::path key{};       // of a key store whose private key is in a file of its own
+    std::filesystem::path location{};       // empty: there is none
+    std::string password{};                 // secret; of the file, and of the key in it
+    std::filesystem::path key{};            // of a key store whose private key is in a file of its own
+    std::filesystem::path password_file{};  // in place of `password`; it may be renewed with the store
+    bool needs_no_trusted_entries = false;  // of a trust store: if it has none, all its certificates are trusted
 };
 
 /// Whether a server asks clients for a certificate.

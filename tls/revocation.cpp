@@ -1,7 +1,9 @@
 #include "tls/revocation.hpp"
 
-#include <openssl/http.h>
+#include "tls/download.hpp"
+
 #include <openssl/ocsp.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <string_view>
@@ -10,44 +12,17 @@
 namespace zabd::tls {
 namespace {
 
-constexpr int kFetchSeconds = 2;
 constexpr long kClockSkewSeconds = 300;
 constexpr long kUndatedAnswerSeconds = 900;  // how long an OCSP answer holds that does not say so itself
-constexpr std::size_t kFetchedBytesMax = 32 << 20;
 constexpr std::size_t kKeptMax = 20'000;
 constexpr std::chrono::seconds kVerdictKept{300};
 constexpr std::chrono::seconds kFetchedKept{10};
 
-template <class Object, auto free>
-using Owned = std::unique_ptr<Object, Freed<free>>;
-
-void free_text(char* text) { OPENSSL_free(text); }
-
 std::unexpected<Error> unknown(std::string why) { return failure(ErrorKind::kIo, std::move(why)); }
 
-std::string content_of(BIO* bio) {
-    char* bytes = nullptr;
-    const auto size = BIO_get_mem_data(bio, &bytes);
-    return {bytes, static_cast<std::size_t>(size)};
-}
-
-Result<std::string> transfer(const std::string& url, const std::string& request) {
-    char *host = nullptr, *port = nullptr, *path = nullptr;
-    int https = 0;
-    const int parsed =
-        ::OSSL_HTTP_parse_url(url.c_str(), &https, nullptr, &host, &port, nullptr, &path, nullptr, nullptr);
-    const Owned<char, free_text> owned_host(host), owned_port(port), owned_path(path);
-    if (parsed != 1 || https != 0) return unknown(url + " is not an address for plain HTTP");
-    const auto body = request.empty() ? Bio() : memory_bio(request);
-    const Bio answer(::OSSL_HTTP_transfer(nullptr, host, port, path, 0, nullptr, nullptr, nullptr, nullptr, nullptr,
-                                          nullptr, 0, nullptr, body ? "application/ocsp-request" : nullptr, body.get(),
-                                          nullptr, 1, kFetchedBytesMax, kFetchSeconds, 0));
-    if (!answer) return unknown(url + " does not answer: " + openssl_error());
-    return content_of(answer.get());
-}
-
-/// The first address for HTTP; empty: there is none.
-std::string distribution_point(const X509* certificate) {
+/// The addresses for HTTP.
+std::vector<std::string> distribution_points(const X509* certificate) {
+    std::vector<std::string> urls;
     const Owned<CRL_DIST_POINTS, CRL_DIST_POINTS_free> points(
         static_cast<CRL_DIST_POINTS*>(::X509_get_ext_d2i(certificate, NID_crl_distribution_points, nullptr, nullptr)));
     for (int i = 0; i < sk_DIST_POINT_num(points.get()); ++i) {
@@ -56,12 +31,18 @@ std::string distribution_point(const X509* certificate) {
         for (int j = 0; j < sk_GENERAL_NAME_num(point->name.fullname); ++j) {
             const auto* name = sk_GENERAL_NAME_value(point->name.fullname, j);
             if (name->type != GEN_URI) continue;
-            const auto* uri = name->d.uniformResourceIdentifier;
-            std::string url(reinterpret_cast<const char*>(uri->data), static_cast<std::size_t>(uri->length));
-            if (url.starts_with("http://")) return url;
+            const auto url = bytes_of(name->d.uniformResourceIdentifier);
+            if (url.starts_with("http://")) urls.emplace_back(url);
         }
     }
-    return {};
+    return urls;
+}
+
+/// DER or PEM. Null: neither.
+RevocationList list_in(std::string_view bytes) {
+    if (auto list = from_der<X509_CRL, X509_CRL_free>(::d2i_X509_CRL, bytes)) return list;
+    char no_password[] = "";  // or OpenSSL would ask at the terminal
+    return RevocationList(::PEM_read_bio_X509_CRL(memory_bio(bytes).get(), nullptr, nullptr, no_password));
 }
 
 Owned<X509_STORE, X509_STORE_free> store_with(X509* issuer) {
@@ -94,8 +75,7 @@ std::string request_about(const OCSP_CERTID* id) {
 }
 
 Result<bool> says_revoked(std::string_view bytes, OCSP_CERTID* id, X509* issuer) {
-    const auto* at = reinterpret_cast<const unsigned char*>(bytes.data());
-    const Owned<OCSP_RESPONSE, OCSP_RESPONSE_free> response(::d2i_OCSP_RESPONSE(nullptr, &at, std::ssize(bytes)));
+    const auto response = from_der<OCSP_RESPONSE, OCSP_RESPONSE_free>(::d2i_OCSP_RESPONSE, bytes);
     const Owned<OCSP_BASICRESP, OCSP_BASICRESP_free> answer(response ? ::OCSP_response_get1_basic(response.get())
                                                                      : nullptr);
     if (!answer) return unknown("the OCSP responder answers with an error");
@@ -153,19 +133,22 @@ Result<bool> Revocation::ask_responder(X509* certificate, X509* issuer) {
 
 Result<bool> Revocation::look_in_lists(X509* certificate, X509* issuer) {
     auto revoked = is_listed(certificate, issuer, lists_);
-    const auto url = distribution_point(certificate);
-    if (revoked || url.empty()) return revoked;
+    for (const auto& url : distribution_points(certificate))
+        if (!revoked) revoked = look_at(url, certificate, issuer);
+    return revoked;
+}
+
+Result<bool> Revocation::look_at(const std::string& url, X509* certificate, X509* issuer) {
     const auto bytes = fetch(url, {});
     if (!bytes) return std::unexpected(bytes.error());
     std::vector<RevocationList> fetched;
-    if (!fetched.emplace_back(::d2i_X509_CRL_bio(memory_bio(*bytes).get(), nullptr)))
-        return unknown(url + " is not a CRL");
+    if (!fetched.emplace_back(list_in(*bytes))) return unknown(url + " is not a CRL");
     return is_listed(certificate, issuer, fetched);
 }
 
 Result<std::string> Revocation::fetch(const std::string& url, const std::string& request) {
     if (auto known = fetched_.find(url)) return std::move(*known);
-    auto answer = transfer(url, request);
+    auto answer = download(url, request);
     if (request.empty() || !answer) fetched_.keep(url, answer, kFetchedKept);
     return answer;
 }

@@ -1,7 +1,7 @@
 // Whether a certificate has been revoked.
 //
 // Sources   With `ocsp`, the responder that the certificate names. With `crl`, if that gives no answer: a list of its
-//           issuer in the trust store, or else the one at the certificate's distribution point. Both by plain HTTP, as
+//           issuer in the trust store, or else one at the certificate's distribution points. Both by plain HTTP, as
 //           usual: answers are signed. A certificate about which nothing can be learned is refused.
 // Waiting   A question blocks its thread for the name's lookup and two seconds. A verdict is kept for five minutes. What
 //           a server has sent, or that it is silent, is kept for ten seconds, so that a crowd of clients asks it once.
@@ -44,6 +44,7 @@ private:
 
     Result<bool> ask_responder(X509* certificate, X509* issuer);
     Result<bool> look_in_lists(X509* certificate, X509* issuer);
+    Result<bool> look_at(const std::string& url, X509* certificate, X509* issuer);
     /// GET, or with an OCSP `request` POST.
     Result<std::string> fetch(const std::string& url, const std::string& request);
 

@@ -1,29 +1,21 @@
 #include "tls/stores.hpp"
 
+#include "tls/store_contents.hpp"
+
 #include <openssl/err.h>
-#include <openssl/pem.h>
-#include <openssl/pkcs12.h>
-#include <openssl/provider.h>
+#include <openssl/x509v3.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <fstream>
 #include <iterator>
-#include <optional>
-#include <string_view>
 #include <utility>
 
 namespace zabd::tls {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view kJksMagic = "\xfe\xed\xfe\xed";
-constexpr char kDerSequence = 0x30;
-
-struct FreeStack {
-    void operator()(STACK_OF(X509) * stack) const { sk_X509_pop_free(stack, X509_free); }
-};
 
 std::unexpected<Error> refused(const fs::path& file, const std::string& why) {
     return failure(ErrorKind::kBadConfig, file.string() + ": " + why);
@@ -36,114 +28,22 @@ Result<std::string> read(const fs::path& file) {
     return std::string(std::istreambuf_iterator<char>(in), {});
 }
 
-/// For OpenSSL, which would otherwise ask at the terminal.
-int give_password(char* buffer, int size, int, void* password) {
-    const std::string_view text = *static_cast<const std::string*>(password);
-    return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
+/// Of a file only the first line counts, as people end it with a line break.
+Result<std::string> password_of(const Store& store) {
+    if (store.password_file.empty()) return store.password;
+    auto text = read(store.password_file);
+    if (text) text->resize(std::min(text->find_first_of("\r\n"), text->size()));
+    return text;
 }
 
-/// Both stores in one: a file may hold keys, certificates or both.
-struct Contents {
-    Key key;
-    std::vector<Certificate> certificates;
-    std::vector<RevocationList> revocations{};
-};
-
-Contents read_pem(std::string_view text, const std::string& password) {
-    Contents contents;
-    auto* secret = const_cast<std::string*>(&password);  // NOLINT: the callback only reads it
-    contents.key.reset(::PEM_read_bio_PrivateKey(memory_bio(text).get(), nullptr, give_password, secret));
-    const auto bytes = memory_bio(text);
-    while (Certificate one{::PEM_read_bio_X509_AUX(bytes.get(), nullptr, give_password, secret)})
-        contents.certificates.push_back(std::move(one));
-    const auto again = memory_bio(text);
-    while (RevocationList one{::PEM_read_bio_X509_CRL(again.get(), nullptr, give_password, secret)})
-        contents.revocations.push_back(std::move(one));
-    ::ERR_clear_error();  // the end of the text counts as one
-    return contents;
-}
-
-/// Java up to version 8 encrypts with RC2, which OpenSSL has in its "legacy" provider alone. That one gets a library
-/// context of its own, so that TLS never uses it; what was read moves over in its plain form.
-class LegacyReader {
-public:
-    LegacyReader() : library_(::OSSL_LIB_CTX_new()) {
-        base_ = ::OSSL_PROVIDER_load(library_, "default");
-        legacy_ = ::OSSL_PROVIDER_load(library_, "legacy");
-    }
-    LegacyReader(const LegacyReader&) = delete;
-    LegacyReader& operator=(const LegacyReader&) = delete;
-    ~LegacyReader() {
-        if (legacy_ != nullptr) ::OSSL_PROVIDER_unload(legacy_);
-        if (base_ != nullptr) ::OSSL_PROVIDER_unload(base_);
-        ::OSSL_LIB_CTX_free(library_);
-    }
-    [[nodiscard]] OSSL_LIB_CTX* library() const { return library_; }
-
-private:
-    OSSL_LIB_CTX* library_;
-    OSSL_PROVIDER* base_ = nullptr;
-    OSSL_PROVIDER* legacy_ = nullptr;
-};
-
-Key moved_over(const EVP_PKEY* key) {
-    if (key == nullptr) return {};
-    unsigned char* bytes = nullptr;
-    const int size = ::i2d_PrivateKey(key, &bytes);
-    const unsigned char* at = bytes;
-    Key copy{size > 0 ? ::d2i_AutoPrivateKey(nullptr, &at, size) : nullptr};
-    if (size > 0) ::OPENSSL_clear_free(bytes, static_cast<std::size_t>(size));
-    return copy;
-}
-
-Certificate moved_over(const X509* certificate) {
-    unsigned char* bytes = nullptr;
-    const int size = ::i2d_X509(certificate, &bytes);
-    const unsigned char* at = bytes;
-    Certificate copy{size > 0 ? ::d2i_X509(nullptr, &at, size) : nullptr};
-    ::OPENSSL_free(bytes);
-    return copy;
-}
-
-std::optional<Contents> read_pkcs12_in(OSSL_LIB_CTX* library, std::string_view bytes, const std::string& password) {
-    PKCS12* file = ::PKCS12_init_ex(NID_pkcs7_data, library, nullptr);
-    const bool well_formed = ::d2i_PKCS12_bio(memory_bio(bytes).get(), &file) != nullptr;
-    EVP_PKEY* key = nullptr;
-    X509* certificate = nullptr;
-    STACK_OF(X509)* others = nullptr;
-    const bool opened = well_formed && ::PKCS12_parse(file, password.c_str(), &key, &certificate, &others) == 1;
-    if (well_formed) ::PKCS12_free(file);
-    if (!opened) return std::nullopt;
-    const Key owned_key(key);
-    const Certificate owned_certificate(certificate);
-    const std::unique_ptr<STACK_OF(X509), FreeStack> owned_others(others);
-    Contents contents{.key = moved_over(key), .certificates = {}};
-    if (certificate != nullptr) contents.certificates.push_back(moved_over(certificate));
-    for (int i = 0; i < sk_X509_num(others); ++i) contents.certificates.push_back(moved_over(sk_X509_value(others, i)));
-    return contents;
-}
-
-Result<Contents> read_pkcs12(const fs::path& file, std::string_view bytes, const std::string& password) {
-    ::ERR_clear_error();
-    if (auto contents = read_pkcs12_in(nullptr, bytes, password)) return std::move(*contents);
-    const bool wrong_password = ERR_GET_REASON(::ERR_peek_last_error()) == PKCS12_R_MAC_VERIFY_FAILURE;
-    const auto cause = openssl_error();
-    if (wrong_password) return refused(file, "its password is wrong");
-    const LegacyReader legacy;
-    if (auto contents = read_pkcs12_in(legacy.library(), bytes, password)) return std::move(*contents);
-    ::ERR_clear_error();
-    return refused(file, "cannot be read as PKCS12: " + cause);
-}
-
-Result<Contents> read_contents(const fs::path& file, const std::string& password) {
+Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
     const auto bytes = read(file);
     if (!bytes) return std::unexpected(bytes.error());
-    if (bytes->starts_with(kJksMagic)) {
-        return refused(file, "is in Java's old form JKS. Convert it: keytool -importkeystore -srckeystore " +
-                                 file.string() + " -destkeystore " + file.string() + ".p12 -deststoretype PKCS12");
-    }
-    if (bytes->starts_with(kDerSequence)) return read_pkcs12(file, *bytes, password);
-    return read_pem(*bytes, password);
+    const auto password = password_of(store);
+    if (!password) return std::unexpected(password.error());
+    auto contents = parse_store(*bytes, *password);
+    if (!contents) return refused(file, contents.error().where);
+    return contents;
 }
 
 bool is_folder(const Store& store) {
@@ -152,40 +52,79 @@ bool is_folder(const Store& store) {
 }
 
 std::vector<fs::path> files_of(const Store& store) {
-    if (!is_folder(store)) return {store.location, store.key};
-    return {store.location / "tls.key", store.location / "tls.crt", store.location / "ca.crt"};
+    if (!is_folder(store)) return {store.location, store.key, store.password_file};
+    return {store.location / "tls.key", store.location / "tls.crt", store.location / "ca.crt", store.password_file};
+}
+
+bool has_certificate(const std::vector<Certificate>& list, const Certificate& wanted) {
+    return std::ranges::any_of(list, [&](const auto& one) { return ::X509_cmp(one.get(), wanted.get()) == 0; });
+}
+
+/// The issuers of `own`, their issuers, and so on. An authority may have several certificates.
+std::vector<Certificate> issuers_of(X509* own, const StoreContents& contents) {
+    std::vector<Certificate> chain;
+    for (std::size_t next = 0; next <= chain.size(); ++next) {
+        const auto* issuer = ::X509_get_issuer_name(next == 0 ? own : chain[next - 1].get());
+        for (const auto* list : {&contents.certificates, &contents.trusted}) {
+            for (const auto& one : *list) {
+                const bool issues = ::X509_NAME_cmp(::X509_get_subject_name(one.get()), issuer) == 0;
+                if (issues && ::X509_cmp(one.get(), own) != 0 && !has_certificate(chain, one))
+                    chain.push_back(shared(one));
+            }
+        }
+    }
+    return chain;
+}
+
+std::vector<Identity> identities_in(const StoreContents& contents) {
+    std::vector<Identity> identities;
+    for (const auto& key : contents.keys) {
+        for (const auto& certificate : contents.certificates) {
+            if (::X509_check_private_key(certificate.get(), key.get()) == 1)
+                identities.push_back({shared(key), shared(certificate), issuers_of(certificate.get(), contents)});
+        }
+    }
+    ::ERR_clear_error();
+    return identities;
 }
 
 }  // namespace
 
-Result<Identity> load_identity(const Store& store) {
+Result<std::vector<Identity>> load_identities(const Store& store) {
     const bool folder = is_folder(store);
-    auto contents = read_contents(folder ? store.location / "tls.crt" : store.location, store.password);
+    auto contents = read_contents(folder ? store.location / "tls.crt" : store.location, store);
     if (!contents) return std::unexpected(contents.error());
     const auto key_path = folder ? store.location / "tls.key" : store.key.empty() ? store.location : store.key;
     if (key_path != store.location) {
-        auto key_file = read_contents(key_path, store.password);
+        auto key_file = read_contents(key_path, store);
         if (!key_file) return std::unexpected(key_file.error());
-        contents->key = std::move(key_file->key);
+        contents->keys = std::move(key_file->keys);
     }
-    Identity identity{.key = std::move(contents->key), .certificate = {}, .chain = std::move(contents->certificates)};
-    if (!identity.key) return refused(key_path, "has no private key, or its password is wrong");
-    const auto own = std::ranges::find_if(identity.chain, [&](const Certificate& one) {
-        return ::X509_check_private_key(one.get(), identity.key.get()) == 1;
-    });
-    ::ERR_clear_error();
-    if (own == identity.chain.end())
+    if (contents->keys.empty()) return refused(key_path, "has no private key, or its password is wrong");
+    auto identities = identities_in(*contents);
+    if (identities.empty())
         return refused(store.location, "has no certificate that belongs to the private key in " + key_path.string());
-    identity.certificate = std::move(*own);
-    identity.chain.erase(own);
-    return identity;
+    return identities;
 }
 
 Result<Trusted> load_trusted(const Store& store) {
-    auto contents = read_contents(is_folder(store) ? store.location / "ca.crt" : store.location, store.password);
+    auto contents = read_contents(is_folder(store) ? store.location / "ca.crt" : store.location, store);
     if (!contents) return std::unexpected(contents.error());
-    if (contents->certificates.empty()) return refused(store.location, "has no certificate to trust");
-    return Trusted{std::move(contents->certificates), std::move(contents->revocations)};
+    Trusted trusted{std::move(contents->trusted), std::move(contents->revocations)};
+    auto& others = contents->certificates;
+    if (trusted.certificates.empty() && store.needs_no_trusted_entries) trusted.certificates.swap(others);
+    if (trusted.certificates.empty() && others.empty()) return refused(store.location, "has no certificate to trust");
+    if (trusted.certificates.empty()) {
+        return refused(store.location,
+                       "has no trusted entry, and Java trusts no other certificates. Add the authority with keytool "
+                       "-importcert, or use a PEM file");
+    }
+    for (auto& other : others) {
+        const bool authority = ::X509_check_ca(other.get()) != 0;
+        if (authority && !has_certificate(trusted.certificates, other) && !has_certificate(trusted.left_out, other))
+            trusted.left_out.push_back(std::move(other));
+    }
+    return trusted;
 }
 
 std::string state_of(const Store& store) {

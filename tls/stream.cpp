@@ -72,14 +72,14 @@ Stream::Progress Stream::check_peer() {
     auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
     if (certificate == nullptr && ::SSL_is_server(connection_.get()) == 1) return Progress::kDone;  // none is needed
     if (certificate == nullptr) return failure_ = "the server has shown no certificate", Progress::kFailed;
-    peer_subject_ = subject_of(certificate);
+    peer_subject_ = spellings_of_subject(certificate);
+    const auto& subject = peer_subject_.front();
     if (::X509_cmp_current_time(::X509_get0_notAfter(certificate)) < 0)
-        return failure_ = "the certificate " + peer_subject_ + " is refused: certificate has expired",
-               Progress::kFailed;
+        return failure_ = "the certificate " + subject + " is refused: certificate has expired", Progress::kFailed;
     const auto hosts = std::exchange(hosts_, {});
     if (hosts.empty() || std::ranges::any_of(hosts, [&](const auto& host) { return is_for_host(certificate, host); }))
         return Progress::kDone;
-    failure_ = "the certificate " + peer_subject_ +
+    failure_ = "the certificate " + subject +
                (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
     return Progress::kFailed;
 }

@@ -43,8 +43,8 @@ public:
     /// Tells the peer that nothing more comes.
     void finish();
 
-    /// The subject of the peer's certificate, as Java writes it: "CN=app,O=Example". Empty: it has shown none.
-    [[nodiscard]] const std::string& peer_subject() const { return peer_subject_; }
+    /// The subject of the peer's certificate in all its spellings (subject.hpp). None: it has shown no certificate.
+    [[nodiscard]] const std::vector<std::string>& peer_subject() const { return peer_subject_; }
 
 private:
     struct Free {
@@ -57,7 +57,7 @@ private:
     std::unique_ptr<ssl_st, Free> connection_;
     std::vector<std::string> hosts_;  // empty: the peer may be any
     std::string failure_;
-    std::string peer_subject_;
+    std::vector<std::string> peer_subject_;
     bool more_ = true;  // the handshake may have read beyond its own end
 };
 

@@ -212,7 +212,8 @@ std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities wh
         if (entry.id.scheme == kAuth) {
             const auto before = fixed.size();
             for (const auto& identity : who)
-                if (authenticated(identity)) fixed.push_back({entry.permissions, identity});
+                if (authenticated(identity) && !is_other_spelling(identity, who))
+                    fixed.push_back({entry.permissions, identity});
             if (fixed.size() == before) return std::nullopt;
         } else if (valid_entry(entry.id, schemes)) {
             fixed.push_back(entry);
@@ -232,6 +233,10 @@ AclList redacted(const AclList& list) {
             entry.id.id.replace(colon, std::string::npos, ":x");
     }
     return shown;
+}
+
+bool is_other_spelling(const Id& identity, Identities who) {
+    return identity.scheme == kX509 && &identity != &*std::ranges::find(who, kX509, &Id::scheme);
 }
 
 std::string_view public_id(const Id& identity) {

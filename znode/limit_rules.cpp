@@ -146,7 +146,8 @@ std::vector<std::string> tenants_of(const LimitRule& rule, Identities who) {
             if (allowed(as_acl(rule), wire::kRead, std::span(&identity, 1))) return {rule.tenant};
         } else if (rule.of == LimitRule::Of::kIdentity) {
             const auto scheme = identity.scheme + ":";
-            if (rule.tenant == scheme + "*" || rule.tenant == scheme + std::string(public_id(identity)))
+            const bool any = rule.tenant == scheme + "*" && !is_other_spelling(identity, who);
+            if (any || rule.tenant == scheme + std::string(public_id(identity)))
                 tenants.push_back(scheme + identity.id);
         }
     }

@@ -44,7 +44,7 @@ struct HttpRequest {
     std::string body;
     std::string remote_address;  // IP address of the socket without the port; X-Forwarded-For is ignored
     bool tls = false;
-    std::string certificate{};  // subject of the client's, which is trusted; empty: it has shown none
+    std::vector<std::string> certificate{};  // spellings of the subject of the client's, which is trusted; or none
 
     /// The first parameter of that name; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;

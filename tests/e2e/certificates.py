@@ -101,6 +101,18 @@ class Authority:
         openssl("pkcs12", "-export", "-in", made.pem, "-out", made.p12, "-passout", f"pass:{PASSWORD}")
         return made
 
+    def issue_as_asked(self, name: str, subject: str, string_mask: str = "utf8only",
+                       extension: str = "") -> Certificate:
+        """With any subject, which stays as it is. `string_mask` tells OpenSSL which types of strings to use."""
+        made = Certificate(self._directory, name)
+        config = self._directory / f"{name}.cnf"
+        config.write_text(f"[req]\ndistinguished_name = name\nstring_mask = {string_mask}\n[name]\n")
+        openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-utf8",
+                "-config", config, "-subj", subject, "-CA", self.certificate, "-CAkey", self._key, "-keyout", made.key,
+                "-out", made.certificate, *(["-addext", extension] if extension else []))
+        write_private(made.pem, made.key.read_text() + made.certificate.read_text())
+        return made
+
     def revoke(self, issued: Certificate) -> None:
         self._as_authority("-revoke", issued.certificate)
 

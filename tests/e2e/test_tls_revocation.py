@@ -20,10 +20,17 @@ EXTENSIONS = {"crl": "crlDistributionPoints=URI:", "ocsp": "authorityInfoAccess=
 
 @pytest.fixture(scope="module")
 def url(certificates: Certificates) -> Iterator[str]:
-    """The authority's web server. At /forged a client signs the answers."""
+    """The authority's web server. At /forged a client signs the answers, and /moved leads to a list as PEM."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            self.answer(certificates.authority.revocation_list("DER"))
+            whole = f"http://{harness.HOST}:{server.server_port}/list?form=pem"
+            redirects = {"/moved": "/a/b", "/a/b": "c", "/a/c": whole, "/loop": "/loop"}
+            if self.path in redirects:
+                self.send_response(302)
+                self.send_header("Location", redirects[self.path])
+                self.end_headers()
+            else:
+                self.answer(certificates.authority.revocation_list("PEM" if self.path.endswith("pem") else "DER"))
 
         def do_POST(self) -> None:
             request = self.rfile.read(int(self.headers["Content-Length"]))
@@ -48,10 +55,13 @@ def assert_refused(server: harness.Server, certificates: Certificates, own: Cert
     server.await_in_log(f"the certificate CN={own.pem.stem} is refused: {why}")
 
 
-@pytest.mark.parametrize("source", ["file", "crl", "ocsp"])
-def test_a_revoked_certificate(source: str, url: str, certificates: Certificates, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("source, where", [("file", ""), ("ocsp", "{url}"), ("crl", "{url}"), ("crl", "{url}pem"),
+                                           ("crl", "{url}moved"), ("crl", "{dead},URI:{url}")])
+def test_a_revoked_certificate(source: str, where: str, url: str, certificates: Certificates,
+                               tmp_path: pathlib.Path) -> None:
     authority = certificates.authority
-    extension = "" if source == "file" else EXTENSIONS[source] + url
+    dead = f"http://{harness.HOST}:{harness.free_port()}/"
+    extension = where and EXTENSIONS[source] + where.format(url=url, dead=dead)
     good, stolen = (authority.issue(name, extension=extension) for name in ("good", "stolen"))
     authority.revoke(stolen)
     trusted = tmp_path / "trusted.pem"
@@ -64,10 +74,11 @@ def test_a_revoked_certificate(source: str, url: str, certificates: Certificates
 
 @pytest.mark.parametrize("source, where, why", [
     ("crl", "nowhere", "unable to get certificate CRL"), ("ocsp", "nowhere", "it names no OCSP responder"),
-    ("ocsp", "dead", ".* does not answer"), ("ocsp", "forged", "the OCSP answer is not from the issuer")])
+    ("crl", "loop", ".* too many or too slow redirects"), ("ocsp", "dead", ".* does not answer"),
+    ("ocsp", "forged", "the OCSP answer is not from the issuer")])
 def test_in_doubt_it_is_refused(source: str, where: str, why: str, url: str, certificates: Certificates,
                                 tmp_path: pathlib.Path) -> None:
-    address = {"nowhere": "", "dead": f"http://{harness.HOST}:{harness.free_port()}/", "forged": url + "forged"}[where]
+    address = {"nowhere": "", "dead": f"http://{harness.HOST}:{harness.free_port()}/"}.get(where, url + where)
     own = certificates.authority.issue("doubtful", extension=address and EXTENSIONS[source] + address)
     with harness.zabd(tmp_path, secure_settings(certificates, **{f"ssl.{source}": "true"})) as server:
         assert_refused(server, certificates, own, f"it may be revoked: {why}")

@@ -166,6 +166,12 @@ TEST_CASE("certificates are for ACLs where clients can show them", "[znode][acl]
     CHECK(normalized_acl(only({"auth", ""}), who) == list);
 }
 
+TEST_CASE("another spelling of a subject matches ACLs, and gets into no new one", "[znode][acl]") {
+    const std::vector<Id> who{{"ip", "10.0.0.1"}, {"x509", "CN=a\\=b"}, {"x509", "CN=a=b"}};
+    CHECK(allowed(only(who[2]), wire::kRead, who));
+    CHECK(normalized_acl(only({"auth", ""}), who) == only(who[1]));
+}
+
 TEST_CASE("a list is fixed up when it is set", "[znode][acl]") {
     struct Case {
         const char* name;

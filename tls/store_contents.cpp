@@ -1,0 +1,54 @@
+#include "tls/store_contents.hpp"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include <utility>
+
+namespace zabd::tls {
+namespace {
+
+constexpr std::string_view kJksMagic = "\xfe\xed\xfe\xed";
+constexpr std::string_view kJceksMagic = "\xce\xce\xce\xce";
+constexpr char kDerSequence = 0x30;
+
+/// For OpenSSL, which would otherwise ask at the terminal.
+int give_password(char* buffer, int size, int, void* password) {
+    const std::string_view text = *static_cast<const std::string*>(password);
+    return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
+}
+
+/// `read` is one of OpenSSL's functions, which skip the blocks of other kinds.
+template <class Object>
+std::vector<Object> all_in_pem(std::string_view text, std::string password, auto read) {
+    std::vector<Object> objects;
+    const auto bytes = memory_bio(text);
+    while (Object one{read(bytes.get(), nullptr, give_password, &password)}) objects.push_back(std::move(one));
+    return objects;
+}
+
+StoreContents parse_pem(std::string_view text, const std::string& password) {
+    return {.keys = all_in_pem<Key>(text, password, ::PEM_read_bio_PrivateKey),
+            .certificates = all_in_pem<Certificate>(text, password, ::PEM_read_bio_X509_AUX),
+            .trusted = all_in_pem<Certificate>(text, password, ::PEM_read_bio_X509_AUX),
+            .revocations = all_in_pem<RevocationList>(text, password, ::PEM_read_bio_X509_CRL)};
+}
+
+Result<StoreContents> parse_by_form(std::string_view bytes, const std::string& password) {
+    if (bytes.starts_with(kJksMagic)) return parse_jks(bytes, password);
+    if (bytes.starts_with(kDerSequence)) return parse_pkcs12(bytes, password);
+    if (!bytes.starts_with(kJceksMagic)) return parse_pem(bytes, password);
+    return failure(ErrorKind::kBadConfig,
+                   "is in the form JCEKS. Convert it with keytool -importkeystore -deststoretype PKCS12");
+}
+
+}  // namespace
+
+Result<StoreContents> parse_store(std::string_view bytes, const std::string& password) {
+    ::ERR_clear_error();
+    auto contents = parse_by_form(bytes, password);
+    ::ERR_clear_error();  // the end of a PEM text counts as one
+    return contents;
+}
+
+}  // namespace zabd::tls
