@@ -78,6 +78,12 @@ zabd_import_library(deflate::deflate deflate libdeflate.h)      # of it only the
 zabd_import_library(LMDB::lmdb lmdb lmdb.h)
 zabd_import_library(uring::uring uring liburing.h)
 
+# Regular expressions in linear time. Versions from 2023 on need Abseil, which their CMake files name.
+find_package(re2 CONFIG QUIET)
+if(NOT re2_FOUND)
+    zabd_import_library(re2::re2 re2 re2/re2.h)
+endif()
+
 # --- What every target of ours is compiled with -----------------------------------------------------------------------
 
 add_library(zabd_options INTERFACE)

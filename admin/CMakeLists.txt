@@ -1,13 +1,6 @@
 zabd_folder(zabd_admin
     LINK zabd_server zabd_past zabd_scaling zabd_http zabd_client zabd_contenders
-    nlohmann_json::nlohmann_json prometheus-cpp::core)
-
-# Regular expressions in linear time, for searches. Versions from 2023 on need Abseil, which their CMake files name.
-find_package(re2 CONFIG QUIET)
-if(NOT re2_FOUND)
-    zabd_import_library(re2::re2 re2 re2/re2.h)
-endif()
-target_link_libraries(zabd_admin PUBLIC re2::re2)
+    nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
 
 # Embeds the OpenAPI description as a C++ string.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)

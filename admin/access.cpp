@@ -163,8 +163,14 @@ std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request,
     const auto authorization = request.header("authorization");
     const bool may_be_anonymous = needs == Role::kReader && !config_.reading_is_closed() && authorization.empty();
     if (authorization.empty() && !request.certificate.empty()) {
-        const bool operates = among(config_.operator_certificates, request.certificate);
-        caller = named(operates ? Role::kOperator : Role::kReader, "x509:" + request.certificate);
+        const bool operates = std::ranges::any_of(
+            request.certificate, [&](const auto& subject) { return among(config_.operator_certificates, subject); });
+        caller = named(operates ? Role::kOperator : Role::kReader, "x509:" + request.certificate.front());
+    } else if (!config_.has_credentials() && config_.reading_is_closed()) {
+        return refused(
+            403, "Forbidden",
+            "this port answers only health checks, because other machines can reach it and no credentials "
+            "are configured: set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server");
     } else if (config_.has_credentials() && !may_be_anonymous) {
         if (authorization.empty()) return unauthorized("this server requires credentials");
         const bool password =

@@ -22,6 +22,7 @@ struct Step {
     // When a server is done:
     std::string user{};              // a name, or a Kerberos principal
     std::string server_principal{};  // to which the user has logged in; empty: not Kerberos
+    std::string default_realm{};     // of krb5.conf; empty: it has none, or not Kerberos
 };
 
 class Exchange {

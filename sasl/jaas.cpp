@@ -2,9 +2,16 @@
 
 #include "base/text.hpp"
 
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <charconv>
+#include <filesystem>
 #include <fstream>
+#include <optional>
 #include <sstream>
+#include <utility>
 
 namespace zabd::sasl {
 namespace {
@@ -17,6 +24,12 @@ public:
     /// "12: expected ;". Empty: all is well so far.
     [[nodiscard]] const std::string& failure() const { return failure_; }
     [[nodiscard]] bool at_end() { return skip_blanks(), rest_.empty(); }
+    [[nodiscard]] std::size_t line() {
+        const auto read = text_.size() - rest_.size();
+        line_ += static_cast<std::size_t>(std::ranges::count(text_.substr(counted_, read - counted_), '\n'));
+        counted_ = read;
+        return line_;
+    }
     /// Whether a list goes on that `sign` ends.
     bool before(char sign) {
         if (!at_end() && rest_.front() != sign) return true;
@@ -36,8 +49,7 @@ public:
 
 private:
     void fail(const std::string& why) {
-        const auto line = std::ranges::count(text_.substr(0, text_.size() - rest_.size()), '\n') + 1;
-        if (failure_.empty()) failure_ = std::to_string(line) + ": " + why;
+        if (failure_.empty()) failure_ = std::to_string(line()) + ": " + why;
         rest_ = {};
     }
     void skip_past(std::string_view end) {
@@ -52,29 +64,72 @@ private:
         }
     }
     std::string quoted() {
-        constexpr std::string_view kEscaped = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
         std::string text;
         for (std::size_t at = 1; at < rest_.size() && rest_[at] != '\n'; ++at) {
             if (rest_[at] == rest_.front()) return rest_.remove_prefix(at + 1), text;
-            const auto escape = rest_[at] == '\\' && at + 1 < rest_.size() ? kEscaped.find(rest_[++at]) : kEscaped.npos;
-            text += escape == kEscaped.npos ? rest_[at] : kMeant[escape];
+            text += rest_[at] == '\\' && at + 1 < rest_.size() ? unescaped(++at) : rest_[at];
         }
         return fail("a quote is not closed"), std::string();
+    }
+    /// Of the escape that begins at `at`, after its backslash. Leaves `at` on its last character.
+    char unescaped(std::size_t& at) const {
+        constexpr std::string_view kEscaped = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
+        const auto digits = rest_.substr(at, rest_[at] <= '3' ? 3 : 2);
+        unsigned code = 0;
+        if (const auto octal = std::from_chars(digits.data(), digits.data() + digits.size(), code, 8);
+            octal.ec == std::errc()) {
+            at += static_cast<std::size_t>(octal.ptr - digits.data()) - 1;
+            return static_cast<char>(code);
+        }
+        return kEscaped.contains(rest_[at]) ? kMeant[kEscaped.find(rest_[at])] : rest_[at];
     }
 
     std::string_view text_;
     std::string_view rest_;
     std::string failure_;
+    std::size_t counted_ = 0;  // bytes whose line breaks are in line_
+    std::size_t line_ = 1;
 };
 
-void read_module(JaasReader& in, JaasSection& section) {
+void read_module(JaasReader& in, const std::string& name, JaasSection& section) {
     if (in.word().ends_with("Krb5LoginModule")) section.kerberos = true;
     in.word();  // required, sufficient and so on
     while (in.before(';')) {
         const auto key = in.word();
         in.expect('=');
         section.options[key] = in.word();
+        section.places[key] = name + ':' + std::to_string(in.line());
     }
+}
+
+/// nullopt: it is not set. Of the JVM's own properties, these are the ones that such files use.
+std::optional<std::string> property_of(const std::string& name, const JavaProperties& properties) {
+    if (const auto given = properties.find(name); given != properties.end()) return given->second;
+    if (name == "/" || name == "file.separator") return "/";
+    std::error_code ignored;
+    if (name == "user.dir") return std::filesystem::current_path(ignored).string();
+    const auto* user = name == "user.home" || name == "user.name" ? ::getpwuid(::getuid()) : nullptr;
+    if (user == nullptr) return std::nullopt;
+    return name == "user.home" ? user->pw_dir : user->pw_name;
+}
+
+/// As in Java, ${{...}} and a ${ that is not closed are text.
+Result<std::string> with_properties(std::string_view value, const JavaProperties& properties) {
+    std::string text;
+    for (auto begin = value.find("${"); begin != value.npos; begin = value.find("${")) {
+        const std::string_view closer = value.substr(begin).starts_with("${{") ? "}}" : "}";
+        const auto end = value.find(closer, begin);
+        if (end == value.npos) break;
+        if (closer == "}}") {
+            text += value.substr(0, end + closer.size());
+        } else if (const auto found = property_of(std::string(value.substr(begin + 2, end - begin - 2)), properties)) {
+            text.append(value.substr(0, begin)).append(*found);
+        } else {
+            return failure(ErrorKind::kBadConfig, "has a ${name} that is not set. Set it with the flag -Dname=value");
+        }
+        value.remove_prefix(end + closer.size());
+    }
+    return text.append(value);
 }
 
 std::string option_of(const JaasSection& section, const std::string& key) {
@@ -91,6 +146,19 @@ std::optional<Kerberos> kerberos_of(const JaasSection& section) {
 }
 
 }  // namespace
+
+Result<JaasSection> JaasSection::expanded(const JavaProperties& properties) const {
+    auto section = *this;
+    for (auto& [key, value] : section.options) {
+        auto text = with_properties(value, properties);
+        if (text && text->empty() && !value.empty())
+            text = failure(ErrorKind::kBadConfig, "has a ${name} that is empty");
+        if (!text)
+            return failure(ErrorKind::kBadConfig, places.at(key) + ": " + printable(key) + ' ' + text.error().where);
+        value = std::move(*text);
+    }
+    return section;
+}
 
 ServerOptions JaasSection::for_server() const {
     constexpr std::string_view kUser = "user_";
@@ -112,7 +180,7 @@ Result<Jaas> parse_jaas(std::string_view text, const std::string& name) {
     while (!in.at_end()) {
         auto& section = sections[in.word()];
         in.expect('{');
-        while (in.before('}')) read_module(in, section);
+        while (in.before('}')) read_module(in, name, section);
         in.expect(';');
     }
     if (!in.failure().empty()) return failure(ErrorKind::kBadConfig, name + ':' + in.failure());

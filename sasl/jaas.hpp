@@ -5,7 +5,7 @@
 //       user_bob="secret";
 //   };
 //
-// Errors    ErrorKind::kBadConfig names file and line, and quotes nothing: any word may be a password.
+// Errors    ErrorKind::kBadConfig names file and line, and quotes no value: any may be a password.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,11 +17,17 @@
 
 namespace zabd::sasl {
 
+/// Java's system properties, as flags -Dname=value set them.
+using JavaProperties = std::map<std::string, std::string>;
+
 /// The options of all login modules of a section.
 struct JaasSection {
     bool kerberos = false;  // one of them is Krb5LoginModule
     std::map<std::string, std::string> options{};
+    std::map<std::string, std::string> places{};  // of the options: "jaas.conf:3"
 
+    /// With each ${name} in a value replaced as in Java. Fails if the property is not set, or the value becomes empty.
+    [[nodiscard]] Result<JaasSection> expanded(const JavaProperties& properties) const;
     [[nodiscard]] ServerOptions for_server() const;
     [[nodiscard]] ClientOptions for_client() const;
 };

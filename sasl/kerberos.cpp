@@ -7,7 +7,11 @@
 
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -66,6 +70,25 @@ Result<void> import_name(std::string_view principal, Name& name) {
     return major == GSS_S_COMPLETE ? Result<void>{} : gss_failure(major, minor);
 }
 
+/// Empty: there is none.
+std::string default_realm() {
+    OM_uint32 minor = 0;
+    Name bare, whole;
+    if (!import_name("any", bare)) return {};
+    if (::gss_canonicalize_name(&minor, bare.handle, gss_mech_krb5, &whole.handle) != GSS_S_COMPLETE) return {};
+    const auto text = text_of(whole);
+    return text.contains('@') ? text.substr(text.find('@') + 1) : std::string();
+}
+
+/// The path of a file that is in memory for as long as the process lives. Empty: the system has no such files.
+const std::string& replay_cache_in_memory() {
+    static const auto kPath = [] {
+        auto path = "/proc/self/fd/" + std::to_string(::memfd_create("kerberos-replays", MFD_CLOEXEC));
+        return ::access(path.c_str(), W_OK) == 0 ? path : std::string();
+    }();
+    return kPath;
+}
+
 /// Entries of `store` without a value get the library's default.
 Result<void> acquire(const std::string& principal, gss_cred_usage_t usage, CredentialStore store,
                      Credential& credential) {
@@ -118,29 +141,49 @@ public:
         const auto major = ::gss_inquire_context(&minor, context_.handle, &client.handle, &server.handle, nullptr,
                                                  nullptr, nullptr, nullptr, nullptr);
         if (major != GSS_S_COMPLETE) return gss_failure(major, minor);
-        return Step{.done = true, .user = text_of(client), .server_principal = text_of(server)};
+        return Step{.done = true,
+                    .user = text_of(client),
+                    .server_principal = text_of(server),
+                    .default_realm = default_realm_};
     }
 
 private:
+    /// Two caches notice a ticket that is played again: a file, also after a restart, and one in memory, also on a full
+    /// disk. The library takes one cache at a time, so the ticket is accepted twice.
     Result<Step> accept_ticket(std::string_view token) {
+        default_realm_ = default_realm();
+        const auto& file = options_.replay_cache;
+        if (file.empty() || replay_cache_in_memory().empty()) return accept_with(file, token, context_).step;
+        SecurityContext unused;
+        auto first = accept_with(file, token, unused);
+        if (!first.step && !first.disk_failed) return std::move(first.step);
+        return accept_with(replay_cache_in_memory(), token, context_).step;
+    }
+
+    struct Accepted {
+        Result<Step> step;
+        bool disk_failed = false;
+    };
+    Accepted accept_with(const std::string& replay_cache, std::string_view token, SecurityContext& context) const {
         const auto& own = *options_.kerberos;
-        const auto replays = options_.replay_cache.empty() ? "" : "file2:" + options_.replay_cache;
+        const auto replays = replay_cache.empty() ? "" : "file2:" + replay_cache;
         Credential keys;
         if (auto found = acquire(own.principal, GSS_C_ACCEPT,
                                  {{"keytab", own.keytab.c_str()}, {"rcache", replays.c_str()}}, keys);
             !found)
-            return std::unexpected(found.error());
+            return {std::unexpected(found.error())};
         OM_uint32 minor = 0;
         auto in = buffer_of(token);
         Buffer out;
-        const auto major = ::gss_accept_sec_context(&minor, &context_.handle, keys.handle, &in, nullptr, nullptr,
+        const auto major = ::gss_accept_sec_context(&minor, &context.handle, keys.handle, &in, nullptr, nullptr,
                                                     nullptr, &out.handle, nullptr, nullptr, nullptr);
-        if (major != GSS_S_COMPLETE) return gss_failure(major, minor);
-        return Step{.token = text_of(out)};
+        if (major == GSS_S_COMPLETE) return {Step{.token = text_of(out)}};
+        return {gss_failure(major, minor), minor == ENOSPC || minor == EDQUOT || minor == EROFS || minor == EIO};
     }
 
     const ServerOptions& options_;
     SecurityContext context_;
+    std::string default_realm_;
     bool offered_ = false;
 };
 

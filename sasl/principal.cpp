@@ -8,12 +8,6 @@
 namespace zabd::sasl {
 namespace {
 
-struct Principal {
-    std::string name;
-    std::string host;  // empty: it has none
-    std::string realm;
-};
-
 /// nullopt for all but NAME@REALM and NAME/HOST@REALM without escapes.
 std::optional<Principal> parse_principal(const std::string& text) {
     if (text.contains('\\') || std::ranges::count(text, '@') != 1 || std::ranges::count(text, '/') > 1)
@@ -33,10 +27,16 @@ std::optional<Principal> user_in_own_realm(const Step& login) {
 
 }  // namespace
 
-std::string id_of(const Step& login, IdOptions options) {
-    const auto user = user_in_own_realm(login);
+std::string id_of(const Step& login, const IdOptions& options) {
+    const auto user = parse_principal(login.user);
     if (!user) return login.user;
-    return user->name + (options.removes_host || user->host.empty() ? "" : '/' + user->host) +
+    const bool at_home =
+        login.default_realm.empty() ? user_in_own_realm(login).has_value() : user->realm == login.default_realm;
+    std::optional<std::string> name;
+    if (at_home) name = user->name;
+    if (options.short_name) name = options.short_name(*user, at_home);
+    if (!name) return login.user;
+    return *name + (options.removes_host || user->host.empty() ? "" : '/' + user->host) +
            (options.removes_realm ? "" : '@' + user->realm);
 }
 

@@ -1,4 +1,4 @@
-zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt)
+zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2)
 
 if(NOT ZABD_SANITIZE)
     # Blobs are allocated on one thread and freed on another. With glibc's malloc the threads then contend for its

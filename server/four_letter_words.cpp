@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "server/config/word_names.hpp"
 #include "server/monitor.hpp"
 #include "server/version.hpp"
 
@@ -17,8 +18,6 @@
 namespace zabd::server {
 namespace {
 
-constexpr std::string_view kWords[] = {"conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "isro",
-                                       "mntr", "ruok", "srst", "srvr", "stat", "stmk", "wchc", "wchp", "wchs"};
 /// They are answered even while the server serves no requests.
 constexpr std::string_view kWordsAlwaysAnswered[] = {"envi", "gtmk", "isro", "ruok", "stmk"};
 constexpr std::size_t kMaskBytes = 8;
@@ -124,7 +123,7 @@ ConnectionsByExpiry by_expiry(const core::SessionsStatus& sessions,
 }  // namespace
 
 std::optional<std::size_t> word_argument_bytes(std::string_view word) {
-    if (!std::ranges::binary_search(kWords, word)) return std::nullopt;
+    if (!std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
     return word == "stmk" ? kMaskBytes : 0;
 }
 

@@ -61,6 +61,7 @@ public:
         const auto found = values_.find(key);
         return found == values_.end() ? otherwise : found->second;
     }
+    [[nodiscard]] const std::map<std::string, std::string>& all() const { return values_; }
     [[nodiscard]] bool is(const std::string& key, std::string_view value) const {
         return equal_but_for_case(get(key), value);
     }
@@ -95,7 +96,9 @@ client::Sasl login_in_jaas(const StoredKeys& keys) {
     if (file.empty() || keys.is("zookeeper.sasl.client", "false")) return {};
     auto jaas = sasl::read_jaas(file);
     if (!jaas) throw Failure(kUsage, jaas.error().where);
-    const auto login = (*jaas)[keys.get("zookeeper.sasl.clientconfig", "Client")].for_client();
+    const auto section = (*jaas)[keys.get("zookeeper.sasl.clientconfig", "Client")].expanded(keys.all());
+    if (!section) throw Failure(kUsage, section.error().where);
+    const auto login = section->for_client();
     if (!login.kerberos) return {.user = login.user, .password = login.password};
     const auto& [principal, keytab, ticket_cache] = *login.kerberos;
     return {.kerberos = true, .user = principal, .keytab = keytab, .ticket_cache = ticket_cache};

@@ -34,6 +34,7 @@ struct Arguments {
     bool check = false;
     bool status = false;
     bool take_over = false;
+    bool run_scripts = false;
     ImportOptions import;
     ExportOptions export_;
 };
@@ -54,6 +55,9 @@ void declare(CLI::App& app, Arguments& arguments) {
         "Print the role of the server that runs with this data directory, and exit. Fails if it does not serve");
     app.add_flag("--take-over", arguments.take_over,
                  "Take the place of the server that runs with this data directory. Clients without TLS stay connected");
+    app.add_flag("--run-scripts", arguments.run_scripts,
+                 "Let bash run java.env and the other scripts beside zoo.cfg, to get ZooKeeper's flags. In /etc/zabd "
+                 "it always does");
     app.set_version_flag("-v,--version", "zabd " + zabd_version_text());
     app.footer(kExitCodes);
 }
@@ -96,8 +100,9 @@ ConfigReading config_of(Arguments& arguments, const GetEnvironment& environment)
                     {}};
         address = std::move(*host);
     }
+    const auto scripts = arguments.run_scripts ? Scripts::kRun : Scripts::kRead;
     auto reading = arguments.file.empty() ? ConfigReading{embedded_config(arguments.overrides), {}}
-                                          : read_with_flags(arguments.file, arguments.overrides, environment);
+                                          : read_with_flags(arguments.file, arguments.overrides, environment, scripts);
     if (reading.config) reading.config->log_level = arguments.log_level;
     return reading;
 }

@@ -109,7 +109,9 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     config.hold_max = draft.hold_max.value_or(config.tick);
     config.txn_bytes_extra = draft.txn_bytes_extra.value_or(config.frame_bytes_max);
     if (auto servers = complete_ensemble(name, draft); !servers) return servers;
-    if (!draft.port && !overrides.client_port) {
+    if (draft.port || overrides.client_port) {
+        close_unusable_secure_port(name, draft);
+    } else {
         if (!config.secure_port)
             return refuse(name + ": clientPort is missing. Set the port for clients, usually clientPort=2181");
         // Clients come over TLS alone. The admin endpoint is a client, too, and gets a port that only this machine sees.
@@ -136,6 +138,7 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
                        std::span<const JvmFlag> flags) {
     const auto properties = parse_properties(text, name);
     if (!properties) return std::unexpected(properties.error());
+    draft.java_properties = java_properties(*properties, flags);
     Result<void> outcome;
     for (const auto& line : effective_lines(*properties, name, flags, draft.config.warnings)) {
         auto applied = apply(line, draft);
@@ -172,7 +175,7 @@ ConfigReading parse_with_flags(std::string_view text, const std::string& name, c
 }
 
 ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
-                              const GetEnvironment& environment) {
+                              const GetEnvironment& environment, Scripts scripts) {
     std::ifstream stream{file};
     std::ostringstream text;
     if (stream) text << stream.rdbuf();
@@ -180,8 +183,9 @@ ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides
         return {.config = failure(ErrorKind::kBadConfig, file.string() + ": cannot be read: " + std::strerror(errno)),
                 .warnings_before_error = {}};
     }
-    const auto flags = read_jvm_flags(file.parent_path(), environment);
-    auto reading = parse_with_flags(text.str(), file.filename().string(), overrides, flags);
+    const auto flags = read_jvm_flags(file.parent_path(), environment, scripts);
+    if (!flags) return {.config = std::unexpected(flags.error()), .warnings_before_error = {}};
+    auto reading = parse_with_flags(text.str(), file.filename().string(), overrides, *flags);
     if (reading.config) reading.config->file = file;
     return reading;
 }

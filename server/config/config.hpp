@@ -30,7 +30,7 @@ namespace zabd::server {
 
 using std::chrono::milliseconds;
 
-/// The admin endpoint over HTTP. Without credentials it allows no writes, and listens on loopback only.
+/// The admin endpoint over HTTP. Without credentials it allows no writes, and beyond loopback only health checks.
 struct AdminConfig {
     bool enabled = true;
     std::string address = "127.0.0.1";  // empty: all addresses

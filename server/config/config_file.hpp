@@ -26,6 +26,6 @@ struct ConfigReading {
                                              std::span<const JvmFlag> flags);
 /// Reads the file, and flags from the environment and from scripts in the file's directory.
 [[nodiscard]] ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
-                                            const GetEnvironment& environment);
+                                            const GetEnvironment& environment, Scripts scripts = Scripts::kRead);
 
 }  // namespace zabd::server

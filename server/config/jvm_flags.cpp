@@ -1,138 +1,105 @@
 #include "server/config/jvm_flags.hpp"
 
+#include "base/text.hpp"
+#include "server/config/key_sources.hpp"
+#include "server/config/script_reading.hpp"
+#include "server/config/script_running.hpp"
+#include "server/config/script_variables.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <cctype>
-#include <fstream>
-#include <map>
-#include <optional>
-#include <sstream>
+#include <string_view>
 #include <utility>
 
 namespace zabd::server {
 namespace {
 
-constexpr std::array kFiles{"zookeeper-env.sh", "java.env", "environment"};   // in ZooKeeper's order
-constexpr std::array kVariables{"SERVER_JVMFLAGS", "JVMFLAGS", "JAVA_OPTS"};  // in the JVM's order
+constexpr const char* kServiceDirectory = "/etc/zabd";
+constexpr std::array kScriptNames{"zookeeper-env.sh", "java.env", "environment"};  // in ZooKeeper's order
+constexpr std::array kFlagVariables{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS",   "JVMFLAGS",
+                                    "JAVA_OPTS",         "KAFKA_OPTS",       "PULSAR_EXTRA_OPTS", "_JAVA_OPTIONS"};
 
 using Flags = std::vector<JvmFlag>;
-using Variables = std::map<std::string, Flags, std::less<>>;
 
-/// Splits a shell script into words, and removes quotes and comments.
-class Words {
-public:
-    struct Word {
-        std::string text;
-        std::size_t line = 0;  // of its first character, from 1
+Result<std::vector<std::filesystem::path>> scripts_in(const std::filesystem::path& directory, bool are_sourced) {
+    std::vector<std::filesystem::path> scripts;
+    for (const std::string_view name : kScriptNames) {
+        if (are_sourced && name != "environment") continue;
+        const auto text = read_script_file(directory / name);
+        if (!text)
+            return failure(ErrorKind::kBadConfig,
+                           text.error().where + ". It may set ZooKeeper's flags: correct that, or remove it");
+        if (*text) scripts.push_back(directory / name);
+    }
+    return scripts;
+}
+
+Result<Flags> flags_of(const ScriptVariables& variables) {
+    Flags all;
+    for (const auto* name : kFlagVariables) {
+        const auto flags = variables.flags_in(name);
+        if (!flags) return flags;
+        all.insert(all.end(), flags->begin(), flags->end());
+    }
+    return all;
+}
+
+Result<Flags> flags_by_running(std::span<const std::filesystem::path> scripts) {
+    const auto values = run_scripts(scripts, kFlagVariables);
+    if (!values) return std::unexpected(values.error());
+    return flags_of(ScriptVariables([&](const char* name) { return values->at(name).c_str(); }));
+}
+
+Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, const std::filesystem::path& directory,
+                               const GetEnvironment& environment) {
+    ScriptVariables variables([&](const char* name) -> const char* {
+        if (std::string_view(name) == "JAVA_OPTS") return nullptr;  // only Debian's script means ZooKeeper by it
+        return std::string_view(name) == "ZOOCFGDIR" ? directory.c_str() : environment(name);
+    });
+    Result<void> followed;
+    for (const auto& script : scripts)
+        if (followed) followed = follow_script(script, variables);
+    auto flags = followed ? flags_of(variables) : std::unexpected(followed.error());
+    if (flags) return flags;
+    return failure(ErrorKind::kBadConfig,
+                   flags.error().where +
+                       ". zabd does not guess ZooKeeper's flags: start it with --run-scripts to "
+                       "let bash run the script, or set the keys in zoo.cfg and remove the line");
+}
+
+/// What a JVM would read in another way than as it stands.
+Result<void> check_plain(const JvmFlag& flag) {
+    const auto refuse = [&](std::string_view why) {
+        const auto name = printable(flag.text.substr(0, flag.text.find('=')));  // a value may be secret
+        return failure(ErrorKind::kBadConfig, fmt::format("{}: {} {}", flag.place, name, why));
     };
-
-    explicit Words(std::string_view script) : rest_(script) {}
-
-    std::optional<Word> next() {
-        skip_blanks();
-        if (rest_.empty()) return std::nullopt;
-        Word word{.text = {}, .line = line_};
-        while (!rest_.empty() && !ends_word(rest_.front())) append_part(word.text);
-        return word;
-    }
-
-private:
-    static bool ends_word(char c) { return std::isspace(static_cast<unsigned char>(c)) != 0 || c == ';' || c == '&'; }
-
-    void skip_blanks() {
-        while (!rest_.empty() && (ends_word(rest_.front()) || rest_.front() == '#')) {
-            if (rest_.front() == '#') {
-                rest_.remove_prefix(std::min(rest_.find('\n'), rest_.size()));
-            } else {
-                take();
-            }
-        }
-    }
-    char take() {
-        const char c = rest_.front();
-        rest_.remove_prefix(1);
-        line_ += c == '\n';
-        return c;
-    }
-    /// Handles the character after a backslash. A newline there joins two lines.
-    void append_escaped(std::string& text) {
-        if (rest_.empty()) return;
-        if (const char c = take(); c != '\n') text.push_back(c);
-    }
-    void append_part(std::string& text) {
-        const char quote = take();
-        if (quote == '\\') return append_escaped(text);
-        if (quote != '"' && quote != '\'') return text.push_back(quote);
-        while (!rest_.empty()) {
-            const char c = take();
-            if (c == quote) return;
-            if (c == '\\' && quote == '"') {
-                append_escaped(text);
-            } else {
-                text.push_back(c);
-            }
-        }
-    }
-
-    std::string_view rest_;
-    std::size_t line_ = 1;
-};
-
-/// The name in $NAME, ${NAME} or ${NAME:-...}; empty for other text.
-std::string_view variable_in(std::string_view text) {
-    if (!text.starts_with('$')) return {};
-    text.remove_prefix(text.starts_with("${") ? 2 : 1);
-    return text.substr(0, text.find_first_of(":-}"));
-}
-
-Flags flags_in(std::string_view value, const std::string& place, const Variables& variables) {
-    Flags flags;
-    std::istringstream items{std::string(value)};
-    for (std::string item; items >> item;) {
-        if (const auto known = variables.find(variable_in(item)); known != variables.end()) {
-            flags.insert(flags.end(), known->second.begin(), known->second.end());
-        } else if (item.starts_with('-')) {
-            flags.push_back({.text = item, .place = place});
-        }
-    }
-    return flags;
-}
-
-void read_script(const std::filesystem::path& file, Variables& variables) {
-    std::ifstream stream{file};
-    std::ostringstream script;
-    if (!stream || !(script << stream.rdbuf())) return;
-    const auto text = script.str();
-    Words words{text};
-    while (const auto word = words.next()) {
-        const auto equals = word->text.find('=');
-        if (equals == std::string::npos) continue;
-        const bool appends = equals > 0 && word->text[equals - 1] == '+';
-        const auto variable = variables.find(std::string_view(word->text).substr(0, equals - (appends ? 1 : 0)));
-        if (variable == variables.end()) continue;
-        const auto place = fmt::format("{}:{}", file.filename().string(), word->line);
-        auto flags = flags_in(std::string_view(word->text).substr(equals + 1), place, variables);
-        if (appends) flags.insert(flags.begin(), variable->second.begin(), variable->second.end());
-        variable->second = std::move(flags);
-    }
+    if (names_file_of_flags(flag.text))
+        return refuse("names a file of flags, which zabd does not read. Put its flags in its place");
+    // A shell leaves quotes in a variable alone. systemd and the JVM remove them.
+    const auto value = std::string_view(flag.text).substr(flag.text.find('=') + 1);
+    const bool quoted = flag.text.find_first_of("\"'") == 0 || value.find_first_of("\"'") == 0;
+    if (quoted && bears_on_zabd(trimmed(flag.text, "\"'")))
+        return refuse("has quotes that may or may not belong to it. Remove them, or set the key in zoo.cfg");
+    return {};
 }
 
 }  // namespace
 
-std::vector<JvmFlag> read_jvm_flags(const std::filesystem::path& directory, const GetEnvironment& environment) {
-    Variables variables;
-    for (const auto* name : kVariables) {
-        const auto* value = std::string_view(name) == "JAVA_OPTS" ? nullptr : environment(name);
-        variables[name] = value == nullptr ? Flags() : flags_in(value, name, {});
-    }
-    const bool sourced = environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr;
-    for (const std::string_view file : kFiles)
-        if (!sourced || file == "environment") read_script(directory / file, variables);
-    Flags all;
-    for (const auto* name : kVariables) all.insert(all.end(), variables[name].begin(), variables[name].end());
-    return all;
+Result<Flags> read_jvm_flags(const std::filesystem::path& directory, const GetEnvironment& environment,
+                             Scripts scripts) {
+    std::error_code ignored;
+    const auto whole = std::filesystem::absolute(directory.empty() ? "." : directory, ignored);
+    const auto files = scripts_in(whole, environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
+    if (!files) return std::unexpected(files.error());
+    const bool runs = scripts == Scripts::kRun || std::filesystem::equivalent(whole, kServiceDirectory, ignored);
+    auto flags = runs && !files->empty() ? flags_by_running(*files) : flags_by_reading(*files, whole, environment);
+    if (!flags) return flags;
+    for (const auto& flag : *flags)
+        if (const auto plain = check_plain(flag); !plain) return std::unexpected(plain.error());
+    std::erase_if(*flags, [](const JvmFlag& flag) { return !flag.text.starts_with('-'); });
+    return flags;
 }
 
 }  // namespace zabd::server

@@ -1,30 +1,37 @@
 // Finds the flags with which an existing installation starts ZooKeeper's JVM. Many ZooKeeper options are set there and
-// not in zoo.cfg.
+// not in zoo.cfg, also those that require a login. So no flag is dropped or guessed: a doubt is an error.
 //
-// Sources   SERVER_JVMFLAGS and JVMFLAGS in the environment, and the shell scripts beside zoo.cfg: zookeeper-env.sh,
-//           java.env and environment (Debian's, with JAVA_OPTS). The scripts are parsed, not run: every assignment to
-//           one of these variables has an effect, even in a branch, and other variables are not expanded. With
-//           ZABD_SCRIPTS_ARE_SOURCED in the environment, a shell has run the first two, and they are not read.
+// Sources   The variables that ZooKeeper's, Kafka's and Pulsar's scripts and the JVM itself read, as the environment and
+//           then the shell scripts beside zoo.cfg set them: zookeeper-env.sh, java.env and environment (Debian's).
+// Scripts   are read (script_reading.hpp), or bash runs them (script_running.hpp). With ZABD_SCRIPTS_ARE_SOURCED in the
+//           environment, a shell has run the first two already.
+// Service   The scripts in /etc/zabd are always run. That cannot depend on an argument: a server of an earlier version
+//           starts its successor with its own arguments, and the successor must get the flags of a restart.
 #pragma once
+
+#include "base/result.hpp"
 
 #include <filesystem>
 #include <functional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace zabd::server {
 
 struct JvmFlag {
-    std::string text;   // "-Dzookeeper.skipACL=yes"
-    std::string place;  // "java.env:3", or "SERVER_JVMFLAGS" for the environment
+    std::string text;     // "-Dzookeeper.skipACL=yes"
+    std::string place;    // "java.env:3", or "SERVER_JVMFLAGS" for the environment
+    bool certain = true;  // false, only for flags of the JVM itself: its value is not known
 };
 
 /// Returns the value of a variable, or nullptr, as std::getenv does.
 using GetEnvironment = std::function<const char*(const char* name)>;
 
+enum class Scripts { kRead, kRun };
+
 /// In the order in which the JVM gets them. If a flag is repeated, the last one wins.
-[[nodiscard]] std::vector<JvmFlag> read_jvm_flags(const std::filesystem::path& directory,
-                                                  const GetEnvironment& environment);
+[[nodiscard]] Result<std::vector<JvmFlag>> read_jvm_flags(const std::filesystem::path& directory,
+                                                          const GetEnvironment& environment,
+                                                          Scripts scripts = Scripts::kRead);
 
 }  // namespace zabd::server

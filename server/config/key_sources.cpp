@@ -16,8 +16,15 @@ namespace {
 /// Java properties without a prefix, which ZooKeeper reads only from flags.
 bool is_unprefixed_property(std::string_view name) {
     return name == "jute.maxbuffer" || name == "readonlymode.enabled" || name == "fsync.warningthresholdms" ||
-           name.starts_with("znode.container.") || name == "java.security.auth.login.config" ||
-           name == "java.security.krb5.conf";
+           name.starts_with("znode.container.") || name == kJaasKey || name == "java.security.krb5.conf" ||
+           name == "com.sun.net.ssl.checkRevocation";
+}
+
+/// Of -Dname=value. The name of any other flag is empty.
+std::pair<std::string, std::string> name_and_value(std::string_view flag) {
+    if (!flag.starts_with("-D")) return {};
+    const auto equals = std::min(flag.find('='), flag.size());
+    return {std::string(flag.substr(2, equals - 2)), std::string(flag.substr(std::min(equals + 1, flag.size())))};
 }
 
 /// Separates the flags that set keys of zoo.cfg from those for the JVM itself.
@@ -26,31 +33,26 @@ public:
     std::vector<Line> below_file;  // the file wins over these
     std::vector<Line> above_file;  // these win over the file
 
-    SortedFlags(std::span<const JvmFlag> flags, std::vector<std::string>& warnings) : warnings_(warnings) {
+    SortedFlags(std::span<const JvmFlag> flags, bool has_jaas, std::vector<std::string>& warnings)
+        : warnings_(warnings) {
         for (const auto& flag : flags) add(flag);
         for (const auto& [place, names] : for_the_jvm_) {
-            warnings.push_back(fmt::format("{}: these flags have no effect, because zabd does not run on a JVM: {}",
-                                           place, fmt::join(names, " ")));
+            warnings.push_back(fmt::format("{}: these flags have no effect{}, because zabd does not run on a JVM: {}",
+                                           place, has_jaas ? " except in the JAAS file" : "", fmt::join(names, " ")));
         }
     }
 
 private:
     void add(const JvmFlag& flag) {
-        const auto equals = std::min(flag.text.find('='), flag.text.size());
-        const auto shown = printable(flag.text.substr(0, equals));  // a value may be secret
-        const auto name = flag.text.starts_with("-D") ? flag.text.substr(2, equals - 2) : std::string();
-        const auto value = flag.text.substr(std::min(equals + 1, flag.text.size()));
+        const auto shown = printable(flag.text.substr(0, flag.text.find('=')));  // a value may be secret
+        const auto [name, value] = name_and_value(flag.text);
         const bool prefixed = name.starts_with(kPropertyPrefix);
         const auto key = prefixed ? name.substr(kPropertyPrefix.size()) : name;
         if (!prefixed && !is_unprefixed_property(name)) return for_the_jvm_[flag.place].push_back(shown);
-        const auto warn = [&](std::string_view why) {
-            warnings_.push_back(fmt::format("{}: {} has no effect{}. Set {} in zoo.cfg instead", flag.place, shown, why,
-                                            printable(key)));
-        };
-        if (value.find_first_of("$`") != value.npos) {
-            return warn(": only a shell can evaluate its value");
+        if (prefixed && is_ignored_as_flag(key)) {
+            return warnings_.push_back(fmt::format("{}: {} has no effect, as in ZooKeeper. Set {} in zoo.cfg instead",
+                                                   flag.place, shown, printable(key)));
         }
-        if (prefixed && is_ignored_as_flag(key)) return warn(", as in ZooKeeper");
         auto& lines = prefixed ? below_file : above_file;
         lines.push_back({key, value, flag.place, prefixed ? "-Dzookeeper." : "-D"});
     }
@@ -74,13 +76,41 @@ std::string Line::key_shown() const { return before + printable(key); }
 
 std::vector<Line> effective_lines(const std::vector<Property>& properties, const std::string& name,
                                   std::span<const JvmFlag> flags, std::vector<std::string>& warnings) {
-    SortedFlags sorted(flags, warnings);
+    const bool has_jaas = std::ranges::count(properties, kJaasKey, &Property::key) != 0 ||
+                          java_properties({}, flags).contains(std::string(kJaasKey));
+    SortedFlags sorted(flags, has_jaas, warnings);
     auto lines = std::move(sorted.below_file);
     for (const auto& property : properties) {
         lines.push_back({property.key, property.value, fmt::format("{}:{}", name, property.line), {}});
     }
     lines.insert(lines.end(), sorted.above_file.begin(), sorted.above_file.end());
     return last_of_each(lines);
+}
+
+std::map<std::string, std::string> java_properties(const std::vector<Property>& properties,
+                                                   std::span<const JvmFlag> flags) {
+    std::map<std::string, std::string> all;
+    for (const auto& flag : flags) {
+        auto [name, value] = name_and_value(flag.text);
+        if (!flag.certain)
+            all.erase(name);
+        else if (!name.empty())
+            all[name] = std::move(value);
+    }
+    for (const auto& property : properties) all[std::string(kPropertyPrefix) + property.key] = property.value;
+    return all;
+}
+
+bool bears_on_zabd(std::string_view flag) {
+    const auto name = name_and_value(flag).first;
+    if (!name.starts_with(kPropertyPrefix)) return is_unprefixed_property(name) || names_file_of_flags(flag);
+    const auto bare = std::string_view(name).substr(kPropertyPrefix.size());
+    const auto* key = find_config_key(bare);
+    return key != nullptr && key->apply != nullptr && !is_ignored_as_flag(bare);
+}
+
+bool names_file_of_flags(std::string_view flag) {
+    return flag.starts_with('@') || flag.starts_with("-XX:VMOptionsFile");
 }
 
 }  // namespace zabd::server

@@ -4,6 +4,7 @@
 #include "base/properties.hpp"
 #include "server/config/jvm_flags.hpp"
 
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@ namespace zabd::server {
 
 /// ZooKeeper's prefix for the Java property of a key.
 inline constexpr std::string_view kPropertyPrefix = "zookeeper.";
+inline constexpr std::string_view kJaasKey = "java.security.auth.login.config";
 
 struct Line {
     std::string key;
@@ -28,5 +30,13 @@ struct Line {
 /// effect.
 [[nodiscard]] std::vector<Line> effective_lines(const std::vector<Property>& properties, const std::string& name,
                                                 std::span<const JvmFlag> flags, std::vector<std::string>& warnings);
+
+/// The system properties that ZooKeeper would have: of the flags that are certain, and each line with the prefix.
+[[nodiscard]] std::map<std::string, std::string> java_properties(const std::vector<Property>& properties,
+                                                                 std::span<const JvmFlag> flags);
+
+/// Whether a flag of the JVM, such as "-Dzookeeper.skipACL=", can change what zabd does.
+[[nodiscard]] bool bears_on_zabd(std::string_view flag);
+[[nodiscard]] bool names_file_of_flags(std::string_view flag);
 
 }  // namespace zabd::server

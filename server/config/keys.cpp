@@ -113,6 +113,7 @@ constexpr ConfigKey kKeys[] = {
     {"secureClientPortAddress", set_secure_address},
     {"client.portUnification", set_flag<&Config::client_port_unified>},
     {"X509AuthenticationProvider.superUser", set_super_certificate},
+    {"com.sun.net.ssl.checkRevocation", keep_flag},
     {"client.certReload", set_reload<&Config::client_tls>},
     {"sslQuorumReloadCertFiles", set_reload<&Config::quorum_tls>},
     {"dataDir", set_data_dir},
@@ -161,6 +162,7 @@ constexpr ConfigKey kKeys[] = {
     {"SASLAuthenticationProvider.superPassword", set_super_password},
     {"kerberos.removeHostFromPrincipal", keep_flag},
     {"kerberos.removeRealmFromPrincipal", keep_flag},
+    {"security.auth_to_local", keep_text},
     {"quorum.auth.enableSasl", keep_bool},
     {"quorum.auth.learnerRequireSasl", keep_bool},
     {"quorum.auth.serverRequireSasl", keep_bool},
@@ -230,7 +232,6 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.takeOverTimeoutMs", set_milliseconds<&Config::take_over_timeout, 100, From::kParser>},
 
     // Checked only: zabd works in one way.
-    {"security.auth_to_local", keep_text},
     {"electionAlg", check_election},
     {"leaderServes", check_leader_serves},
     {"serverCnxnFactory", check_connection_factory},

@@ -36,7 +36,8 @@ struct ConfigDraft {
     bool admin_tls_wanted = false;
     std::map<std::string, std::string> sasl_passwords;  // by user, apart from the JAAS file's
     std::string sasl_super_password;
-    GivenValues given;  // keys with an effect that the file or a flag sets
+    std::map<std::string, std::string> java_properties;  // as ZooKeeper's JVM would have them; secret
+    GivenValues given;                                   // keys with an effect that the file or a flag sets
 
     /// For messages: the place of a key, such as "zoo.cfg:12", or `otherwise` if the key is not set.
     [[nodiscard]] std::string place(std::string_view key, const std::string& otherwise) const {

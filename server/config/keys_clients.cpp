@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "server/config/key_values.hpp"
+#include "server/config/word_names.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <algorithm>
@@ -46,8 +47,12 @@ KeyOutcome set_backlog(ConfigDraft& draft, std::string_view value) {
 }
 
 KeyOutcome set_words(ConfigDraft& draft, std::string_view value) {
-    for (auto& word : comma_list(value)) draft.config.words.insert(std::move(word));
-    return accepted();
+    std::string unknown;
+    for (auto& word : comma_list(value)) {
+        if (word != "*" && !std::ranges::binary_search(kFourLetterWords, word)) unknown += " '" + printable(word) + "'";
+        draft.config.words.insert(std::move(word));
+    }
+    return unknown.empty() ? accepted() : warning("has words that do not exist:" + unknown);
 }
 
 KeyOutcome set_read_only_mode(ConfigDraft& draft, std::string_view value) {

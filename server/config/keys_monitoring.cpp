@@ -240,10 +240,11 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
     if (is_loopback(admin.address)) return {};
     const auto shown = printable(admin.address);
     if (!admin.has_credentials()) {
-        return refuse(
-            fmt::format("admin.serverAddress={} accepts connections from other machines, which needs credentials. Set "
-                        "{}, or listen only on 127.0.0.1",
-                        shown, kCredentialKeys));
+        draft.config.warnings.push_back(
+            fmt::format("{}: admin.serverAddress={} accepts connections from other machines and has no credentials, so "
+                        "it answers only health checks. Set {}, or listen only on 127.0.0.1",
+                        name, shown, kCredentialKeys));
+        return {};
     }
     if (admin.reader_token.empty() && admin.readers.empty() && !admin.needs_certificate) {
         draft.config.warnings.push_back(fmt::format(

@@ -1,7 +1,9 @@
 #include "server/config/keys_sasl.hpp"
 
 #include "sasl/jaas.hpp"
+#include "server/config/key_sources.hpp"
 #include "server/config/key_values.hpp"
+#include "server/config/name_rules.hpp"
 
 #include <fmt/format.h>
 
@@ -12,7 +14,7 @@
 namespace zabd::server {
 namespace {
 
-constexpr std::string_view kJaasKey = "java.security.auth.login.config";
+constexpr std::string_view kRulesKey = "security.auth_to_local";
 
 class SaslKeys {
 public:
@@ -20,17 +22,21 @@ public:
         : name_(name), draft_(draft), sasl_(draft.config.sasl), jaas_(std::move(jaas)) {}
 
     Result<void> complete_clients() {
-        auto clients = server_in(draft_.value("sasl.serverconfig", "Server"));
+        auto found = server_in(draft_.value("sasl.serverconfig", "Server"));
+        if (!found) return std::unexpected(found.error());
+        auto& clients = *found;
         for (const auto& [user, password] : draft_.sasl_passwords) clients.passwords[user] = password;
         if (!draft_.sasl_super_password.empty() && !clients.passwords.empty())
             clients.passwords["super"] = draft_.sasl_super_password;
-        if (clients.kerberos && draft_.value("security.auth_to_local", "DEFAULT") != "DEFAULT")
-            return refuse("security.auth_to_local",
-                          "has rules, but zabd knows only DEFAULT: ids would not match the ACLs");
         if (knows_anybody(clients)) sasl_.clients = std::move(clients);
         sasl_.may_fail = flag("allowSaslFailedClients");
         sasl_.ids = {.removes_host = flag("kerberos.removeHostFromPrincipal"),
                      .removes_realm = flag("kerberos.removeRealmFromPrincipal")};
+        if (sasl_.clients) {
+            auto rules = parse_name_rules(draft_.value(kRulesKey, "DEFAULT"));
+            if (!rules) return refuse(kRulesKey, rules.error().where);
+            sasl_.ids.short_name = std::move(*rules);
+        }
         auto& enforced = draft_.config.enforced_schemes;
         const bool required = flag("sessionRequireClientSASLAuth");
         if (required) enforced = {"sasl"};
@@ -49,13 +55,17 @@ public:
         if (is_true(kLogsIn) && !is_true(kEnabled)) return refuse(kLogsIn, fmt::format("needs {}=true", kEnabled));
         if (!is_true(kEnabled)) return {};
         const auto server = draft_.value("quorum.auth.server.saslLoginContext", "QuorumServer");
-        sasl_.members = server_in(server);
+        auto members = server_in(server);
+        if (!members) return std::unexpected(members.error());
+        sasl_.members = std::move(*members);
         sasl_.members->port = sasl::Port::kQuorum;
         sasl_.members_must_log_in = is_true(kRequired);
         if (!knows_anybody(*sasl_.members)) return needs_section(kEnabled, server);
         if (!is_true(kLogsIn)) return {};
         const auto learner = draft_.value("quorum.auth.learner.saslLoginContext", "QuorumLearner");
-        auto& login = sasl_.own_login.emplace(jaas_[learner].for_client());
+        const auto section = jaas_[learner].expanded(draft_.java_properties);
+        if (!section) return std::unexpected(section.error());
+        auto& login = sasl_.own_login.emplace(section->for_client());
         login.port = sasl::Port::kQuorum;
         login.server_principal = draft_.value("quorum.auth.kerberos.servicePrincipal", "zkquorum/localhost");
         return login.kerberos || !login.user.empty() ? Result<void>{} : needs_section(kLogsIn, learner);
@@ -68,8 +78,10 @@ private:
     [[nodiscard]] bool flag(std::string_view key) const { return flag_of(draft_.value(key)).on; }
     [[nodiscard]] bool is_true(std::string_view key) const { return boolean(draft_.value(key)) == true; }
 
-    sasl::ServerOptions server_in(const std::string& section) {
-        auto server = jaas_[section].for_server();
+    Result<sasl::ServerOptions> server_in(const std::string& name) {
+        const auto section = jaas_[name].expanded(draft_.java_properties);
+        if (!section) return std::unexpected(section.error());
+        auto server = section->for_server();
         server.replay_cache = draft_.config.data_dir / "kerberos-replays";  // /var/tmp may be read-only
         return server;
     }
@@ -117,12 +129,22 @@ Result<void> complete_sasl(const std::string& name, ConfigDraft& draft) {
     draft.config.sasl.kerberos_file = draft.value("java.security.krb5.conf");
     const auto file = draft.value(kJaasKey);
     auto jaas = file.empty() ? sasl::Jaas() : sasl::read_jaas(file);
-    if (!jaas)  // an error follows if logins are required
-        draft.config.warnings.push_back(
-            fmt::format("{}: nobody can log in by {}: {}", draft.place(kJaasKey, name), kJaasKey, jaas.error().where));
-    SaslKeys keys(name, draft, jaas.value_or(sasl::Jaas()));
-    auto clients = keys.complete_clients();
-    return clients ? keys.complete_members() : clients;
+    const auto key = fmt::format("{}: {}", draft.place(kJaasKey, name), kJaasKey);
+    if (jaas && jaas->empty() && !file.empty())
+        jaas = failure(ErrorKind::kBadConfig, printable(file) + ": has no section");
+    if (!jaas) {
+        return failure(
+            ErrorKind::kBadConfig,
+            fmt::format("{}: {}. Correct the file, or do not name it if nobody logs in", key, jaas.error().where));
+    }
+    SaslKeys keys(name, draft, std::move(*jaas));
+    auto complete = keys.complete_clients();
+    if (complete) complete = keys.complete_members();
+    if (complete && !file.empty() && !draft.config.sasl.clients && !draft.config.sasl.members) {
+        draft.config.warnings.push_back(fmt::format("{} has no effect: the file has no users in a section {}", key,
+                                                    printable(draft.value("sasl.serverconfig", "Server"))));
+    }
+    return complete;
 }
 
 }  // namespace zabd::server

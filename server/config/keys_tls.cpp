@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "server/config/key_values.hpp"
+#include "tls/endpoint.hpp"
 
 #include <fmt/format.h>
 
@@ -22,21 +23,19 @@ KeyOutcome unknown_tls_key() {
     return with_secret_value(warning("has no effect: it is for Java's side of TLS, or zabd does not know it"));
 }
 
-/// Only the first line counts, as people end the file with a line break.
-KeyOutcome read_password(std::string& password, std::string_view file) {
-    std::ifstream stream{std::string(file)};
-    if (!stream || !std::getline(stream, password)) return warning("cannot be read, or is empty");
-    if (password.ends_with('\r')) password.pop_back();
-    return accepted();
+KeyOutcome set_password_file(tls::Store& store, std::string_view file) {
+    if (file.empty()) return accepted();
+    if (!std::ifstream(std::string(file))) return warning("cannot be read");
+    return store.password_file = file, accepted();
 }
 
 KeyOutcome set_store(tls::Store& store, std::string_view part, std::string_view value) {
     if (part == "location") return store.location = value, accepted();
     if (part == "password") return store.password = value, with_secret_value(accepted());
-    if (part == "passwordPath") return value.empty() ? accepted() : read_password(store.password, value);
+    if (part == "passwordPath") return set_password_file(store, value);
     if (part != "type") return unknown_tls_key();
     const bool known = std::ranges::any_of(kStoreTypes, [&](auto type) { return equal_but_for_case(type, value); });
-    return known ? accepted() : warning("is not supported: use a store of the type PEM or PKCS12");
+    return known ? accepted() : warning("is not supported: use a store of the type PEM, PKCS12 or JKS");
 }
 
 KeyOutcome set_client_certificate(ClientCertificate& wanted, std::string_view value) {
@@ -105,8 +104,30 @@ KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value) {
 
 namespace {
 
-Result<void> complete_client_tls(const std::string& name, const ConfigDraft& draft) {
-    const auto& config = draft.config;
+/// Refuses what would restrict access in ZooKeeper in a way that zabd cannot follow. `prefix`: "ssl." or "ssl.quorum.".
+Result<void> check_understood(const std::string& name, const std::string& prefix, const ConfigDraft& draft) {
+    const auto refuse = [&](const std::string& key, const std::string& why) {
+        return failure(ErrorKind::kBadConfig, fmt::format("{}: {} {}", draft.place(key, name), key, why));
+    };
+    if (const auto key = prefix + "context.supplier.class"; draft.given.contains(key))
+        return refuse(key, "names a Java class that decides whom to trust. Remove it to trust the trust store");
+    const std::string revocation = "com.sun.net.ssl.checkRevocation";
+    if (flag_of(draft.value(revocation)).on && !draft.given.contains(prefix + "crl"))
+        return refuse(revocation, "acts only in some versions of ZooKeeper. Set " + prefix + "crl to true or false");
+    return {};
+}
+
+void warn_of_untrusted(const tls::Options& options, const std::string& place, std::vector<std::string>& warnings) {
+    for (const auto& subject : tls::untrusted_authorities(options)) {
+        warnings.push_back(fmt::format(
+            "{}: {} has the authority {}, but not as a trusted entry, so its certificates are refused. keytool "
+            "-importcert makes it one",
+            place, printable(options.trust_store.location.string()), printable(subject)));
+    }
+}
+
+Result<void> complete_client_tls(const std::string& name, ConfigDraft& draft) {
+    auto& config = draft.config;
     if (!config.serves_tls()) return {};
     const auto* key = config.secure_port ? "secureClientPort" : "client.portUnification";
     const auto refuse = [&](std::string_view why) {
@@ -121,14 +142,18 @@ Result<void> complete_client_tls(const std::string& name, const ConfigDraft& dra
             "needs ssl.trustStore.location, to verify the clients' certificates. Set ssl.clientAuth=none to serve "
             "clients without certificates");
     }
-    return {};
+    warn_of_untrusted(config.client_tls, draft.place("ssl.trustStore.location", name), config.warnings);
+    return check_understood(name, "ssl.", draft);
 }
 
-Result<void> complete_quorum_tls(const std::string& name, const ConfigDraft& draft) {
-    const auto& config = draft.config;
+Result<void> complete_quorum_tls(const std::string& name, ConfigDraft& draft) {
+    auto& config = draft.config;
     if (!config.has_quorum_tls()) return {};
     const auto& tls = config.quorum_tls;
-    if (!tls.key_store.location.empty() && !tls.trust_store.location.empty()) return {};
+    if (!tls.key_store.location.empty() && !tls.trust_store.location.empty()) {
+        warn_of_untrusted(tls, draft.place("ssl.quorum.trustStore.location", name), config.warnings);
+        return check_understood(name, "ssl.quorum.", draft);
+    }
     const auto* key = config.ssl_quorum ? "sslQuorum" : "portUnification";
     return failure(
         ErrorKind::kBadConfig,
@@ -138,6 +163,16 @@ Result<void> complete_quorum_tls(const std::string& name, const ConfigDraft& dra
 }
 
 }  // namespace
+
+void close_unusable_secure_port(const std::string& name, ConfigDraft& draft) {
+    auto& config = draft.config;
+    if (!config.secure_port || !config.client_tls.key_store.location.empty()) return;
+    config.secure_port.reset();
+    config.warnings.push_back(draft.place("secureClientPort", name) +
+                              ": secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and "
+                              "certificate");
+    draft.given.erase("secureClientPort");
+}
 
 Result<void> complete_tls(const std::string& name, ConfigDraft& draft) {
     auto& config = draft.config;

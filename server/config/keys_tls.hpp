@@ -16,6 +16,8 @@ KeyOutcome set_quorum_tls(ConfigDraft& draft, std::string_view value);
 /// metricsProvider.ssl.*
 KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value);
 
+/// Templates name a secure port that nobody uses. For a server that has a plain one.
+void close_unusable_secure_port(const std::string& name, ConfigDraft& draft);
 /// After the last line: what one key needs of another.
 Result<void> complete_tls(const std::string& name, ConfigDraft& draft);
 

@@ -215,11 +215,10 @@ def test_a_super_user_alone_opens_reading_to_no_other_machine(tmp_path: pathlib.
 
 
 def test_other_machines_need_credentials(tmp_path):
-    server = harness.zabd(tmp_path, config=admin_config(harness.free_port(), tokens=False) |
-                          {"admin.serverAddress": "0.0.0.0"})
-    server.launch()
-    assert server.process.wait(20) == EXIT_USAGE
-    assert "zabd.admin.operatorToken" in server.log_text()
+    with admin_server(tmp_path, tokens=False, config={"admin.serverAddress": "0.0.0.0"}) as server:
+        assert "answers only health checks. Set zabd.admin.operatorToken" in server.log_text()
+        assert {server.http("GET", path, token=None).status for path in ("/livez", "/readyz", "/commands/ruok")} == {200}
+        assert {server.http("GET", path, token=token).status for path in READABLE for token in (None, READER)} == {403}
 
     with admin_server(tmp_path / "with", config={"admin.serverAddress": "0.0.0.0"}) as server:
         assert server.get(WHO)[0] == 200
@@ -347,7 +346,7 @@ def test_secrets_are_told_nowhere(tmp_path):
     wrong = {"zabd.admin.operatorToken": "hush!", "zabd.admin.readers": "ann:hush!",
              "DigestAuthenticationProvider.superDigest": "hush!", "zabd.admin.operatortoken": "hush!"}
     for number, (key, value) in enumerate(wrong.items()):
-        broken = harness.zabd(tmp_path / f"wrong{number}", config={key: value, "secureClientPort": "1"})
+        broken = harness.zabd(tmp_path / f"wrong{number}", config={key: value, "tickTime": "0"})
         broken.launch()
         assert broken.process.wait(20) == EXIT_USAGE
         told.append(broken.log_text())

@@ -35,7 +35,7 @@ READ_ALIKE = (
 # ZooKeeper starts, or not; zabd never does, and says which line is to be changed.
 REFUSED = (
     "tickTime=", "tickTime=0", "clientPort=http", "clientPortAddress=127.0.0.1:2181", "reconfigEnabled=perhaps",
-    "maxCnxns=many", "electionAlg=1", "peerType=leader", "secureClientPort=2281", "localSessionsEnabled=true",
+    "maxCnxns=many", "electionAlg=1", "peerType=leader", "client.portUnification=true", "localSessionsEnabled=true",
     "server.1=127.0.0.1", "server.one=127.0.0.1:2888:3888", "zookeeper.skipACL=yes", "dataLogDir=",
     "authProvider.1=com.example.Provider", "clientPort=2181 # a comment",
 )

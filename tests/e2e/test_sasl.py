@@ -20,6 +20,7 @@ import wire
 from admin import admin_server
 from realm import Realm
 from secured import JAAS, digest_section, written, zabctl, zkcli
+from small_disk import SmallDisk
 from wire import Err, Op
 
 PROVIDERS = "org.apache.zookeeper.server.auth."
@@ -137,6 +138,28 @@ def test_what_fails_with_kerberos_is_named(realm: Realm, kerberos: dict[str, str
     server.write_config(**{JAAS: written(tmp_path / "wrong.jaas", section)})
     check = subprocess.run([harness.zabd_binary(), "--check", server.config_file], capture_output=True, text=True)
     assert check.returncode == 2 and "nobody/localhost" in check.stderr
+
+
+def test_kerberos_on_a_full_disk_admits_each_ticket_once(realm: Realm, kerberos: dict[str, str], tmp_path: pathlib.Path,
+                                                         monkeypatch: pytest.MonkeyPatch) -> None:
+    if not SmallDisk.available(tmp_path / "data"):
+        pytest.skip("needs root, to mount a small disk")
+    for variable, value in realm.kinit("ann").items():
+        monkeypatch.setenv(variable, value)
+    before, while_full = (wire.buffer(SASLClient("localhost", "zookeeper", "GSSAPI").process()) for _ in range(2))
+
+    def answer(ticket: bytes) -> Err:
+        with wire.open_session(server) as link:
+            return link.call(Op.SASL, ticket).err
+
+    with SmallDisk(tmp_path / "data", 48) as disk, harness.zabd(tmp_path, kerberos) as server:
+        disk.fill()
+        assert "ann@ZABD.TEST" in zabctl(f"localhost:{server.port}", "--kerberos", "whoami")[1]
+        assert [answer(while_full), answer(while_full)] == [Err.OK, Err.AUTH_FAILED]
+        disk.empty()
+        assert [answer(while_full), answer(before)] == [Err.AUTH_FAILED, Err.OK]
+        server.restart()
+        assert answer(before) == Err.AUTH_FAILED
 
 
 def test_logins_side_by_side_stay_apart(users: dict[str, str], tmp_path: pathlib.Path) -> None:

@@ -133,12 +133,14 @@ def test_new_certificates_without_a_restart(only_zabd: None, certificates: Certi
 
 
 @pytest.mark.parametrize("settings, error", [
-    ({"ssl.keyStore.location": ""}, "needs ssl.keyStore.location"),
+    ({"ssl.keyStore.location": "", "client.portUnification": "true"}, "needs ssl.keyStore.location"),
+    ({"ssl.context.supplier.class": "com.example.Own"}, "names a Java class that decides whom to trust"),
+    ({"com.sun.net.ssl.checkRevocation": "true"}, "Set ssl.crl to true or false"),
     ({"ssl.trustStore.location": ""}, "needs ssl.trustStore.location"),
     ({"ssl.keyStore.location": "/none.pem"}, "/none.pem: cannot be read"),
     ({"ssl.keyStore.location": "AUTHORITY"}, "has no private key"),
     ({"ssl.keyStore.location": "P12", "ssl.keyStore.password": "wrong"}, "its password is wrong"),
-    ({"ssl.keyStore.location": "JKS"}, "keytool -importkeystore"),
+    ({"ssl.keyStore.location": "JCEKS"}, "keytool -importkeystore"),
     ({"ssl.clientAuth": "perhaps"}, "is none of need, want and none"),
     ({"ssl.ciphersuites": "TLS_NONE"}, "unknown cipher suites"),
     ({"ssl.enabledProtocols": "SSLv3"}, "zabd has TLSv1.2 and TLSv1.3"),
@@ -146,9 +148,9 @@ def test_new_certificates_without_a_restart(only_zabd: None, certificates: Certi
 def test_settings_that_cannot_work(only_zabd: None, certificates: Certificates, tmp_path: pathlib.Path,
                                    settings: dict[str, str], error: str) -> None:
     """A start and --check say the same."""
-    (tmp_path / "old.jks").write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
+    (tmp_path / "old.jks").write_bytes(b"\xce\xce\xce\xce\0\0\0\2")
     files = {"AUTHORITY": certificates.authority.certificate, "P12": certificates.server.p12,
-             "JKS": tmp_path / "old.jks"}
+             "JCEKS": tmp_path / "old.jks"}
     given = {key: str(files.get(value, value)) for key, value in settings.items()}
     server = harness.zabd(tmp_path / "server", {**secure_settings(certificates), **given})
     with pytest.raises(harness.ServerFailed, match=error):
@@ -157,6 +159,12 @@ def test_settings_that_cannot_work(only_zabd: None, certificates: Certificates, 
     check = subprocess.run([harness.zabd_binary(), "--check", server.directory / "zoo.cfg"], capture_output=True,
                            text=True, timeout=20)
     assert check.returncode == 2 and error in check.stdout + check.stderr
+
+
+def test_a_secure_port_without_a_key_store_stays_closed(only_zabd: None, tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path, {"secureClientPort": harness.free_port()}) as server:
+        server.await_in_log("secureClientPort stays closed")
+        assert not harness.listens(server.pid, secure_port(server))
 
 
 @pytest.mark.full

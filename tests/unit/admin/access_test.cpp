@@ -148,7 +148,6 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     if ((given & 16u) != 0) config.super_digest = kSuper;
     CAPTURE(address, given);
     const bool others_reach_it = address != "127.0.0.1" && address != "::1";
-    if (given == 0 && others_reach_it) return;  // the configuration's reader refuses that
 
     Access access{config};
     const auto status = [&](const std::string& method, const std::string& authorization) {
@@ -159,6 +158,12 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
         const auto* refusal = std::get_if<Refused>(&decision);
         return refusal ? refusal->response.status : 200u;
     };
+    if (given == 0 && others_reach_it) {
+        CHECK(status("GET", "") == 403);
+        CHECK(status("GET", "Bearer wrong") == 403);
+        CHECK(status("PUT", "") == 403);
+        return;
+    }
     CHECK(status("GET", "") == (readers || others_reach_it ? 401 : 200));
     CHECK(status("PUT", "") == (given == 0 ? 403 : 401));
     CHECK(status("GET", "Bearer wrong") == (given == 0 ? 200 : 401));

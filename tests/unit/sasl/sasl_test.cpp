@@ -28,6 +28,21 @@ TEST_CASE("an error in a JAAS file names the line and no password", "[sasl]") {
     CHECK(parse_jaas(text, "jaas").error().where == error);
 }
 
+TEST_CASE("properties in a JAAS file are filled in as Java does it", "[sasl]") {
+    const auto [written, meant] = GENERATE(table<std::string, std::string>({
+        {"${a}", "${b}"},
+        {"x${b}${/}${b}y${empty}", "x2/2y"},
+        {"$b ${{b}} ${b} ${b", "$b ${{b}} 2 ${b"},
+        {"\\101\\618", "A18"},
+        {"", ""},
+        {"${unset}", "jaas:2: user_a has a ${name} that is not set. Set it with the flag -Dname=value"},
+        {"${empty}", "jaas:2: user_a has a ${name} that is empty"},
+    }));
+    const auto jaas = parse_jaas("Server {\n M required user_a=\"" + written + "\"; };", "jaas").value();
+    const auto section = jaas.at("Server").expanded({{"a", "${b}"}, {"b", "2"}, {"empty", ""}});
+    CHECK((section ? section->for_server().passwords.at("a") : section.error().where) == meant);
+}
+
 TEST_CASE("only principals of the own realm are shortened, or members", "[sasl]") {
     const auto [user, id, member] = GENERATE(table<std::string, std::string, bool>({
         {"zk/DB1@HERE", "zk", true},

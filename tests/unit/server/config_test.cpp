@@ -194,8 +194,11 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
         std::string line, error;
     };
     const auto c = GENERATE(values<Case>({
-        {"secureClientPort=2281",
-         "zoo.cfg:3: secureClientPort needs ssl.keyStore.location: the server's key and certificate"},
+        {"client.portUnification=true",
+         "zoo.cfg:3: client.portUnification needs ssl.keyStore.location: the server's key and certificate"},
+        {"java.security.auth.login.config==file:/none",
+         "zoo.cfg:3: java.security.auth.login.config: /none: cannot be read by this user, or does not exist. Correct "
+         "the file, or do not name it if nobody logs in"},
         {"secureClientPort=2281\nssl.keyStore.location=/tls/key.pem",
          "zoo.cfg:3: secureClientPort needs ssl.trustStore.location, to verify the clients' certificates. Set "
          "ssl.clientAuth=none to serve clients without certificates"},
@@ -256,9 +259,10 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
         {"authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider",
          "zoo.cfg:3: authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider has no effect: zabd "
          "does not support this scheme yet, so no client will match ACLs that use it"},
-        {"java.security.auth.login.config==file:/none",
-         "zoo.cfg:3: nobody can log in by java.security.auth.login.config: /none: cannot be read by this user, or does "
-         "not exist"},
+        {"secureClientPort=2281",
+         "zoo.cfg:3: secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and certificate"},
+        {"4lw.commands.whitelist=stat, rouk,mntr conf,*",
+         "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has words that do not exist: 'rouk' 'mntr conf'"},
         {"admin.portUnification=true\nssl.quorum.keyStore.location=/none",
          "zoo.cfg: admin.portUnification has no effect: /none: cannot be read by this user, or does not exist"},
         {"observerMasterPort=2191",
@@ -311,6 +315,8 @@ TEST_CASE("a file needs a data directory and a client port", "[server][config]")
           "zoo.cfg: dataDir is missing. Set the directory for the data, such as dataDir=/var/lib/zabd");
     CHECK(parse_config("dataDir=/d", "zoo.cfg").error().where ==
           "zoo.cfg: clientPort is missing. Set the port for clients, usually clientPort=2181");
+    CHECK(parse_config("dataDir=/d\nsecureClientPort=2281", "zoo.cfg").error().where ==
+          "zoo.cfg:2: secureClientPort needs ssl.keyStore.location: the server's key and certificate");
     CHECK(parse_config("dataDir=/d\nserver.1=a:1:2;2183", "zoo.cfg")->client_port == 2183);
     CHECK(parse_config("dataDir=/d\nserver.1=a:1:2:participant;0.0.0.0:2184", "zoo.cfg")->client_port == 2184);
 }
@@ -330,7 +336,7 @@ TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[server][con
         {"-Dzookeeper.maxCnxns=9", "java.env:3"},
         {"-Dzookeeper.maxCnxns=7", "SERVER_JVMFLAGS"},
         {"-Dzookeeper.nio.numWorkerThreads=3", "java.env:4"},
-        {"-Dzookeeper.skipACL=$SKIP", "java.env:5"},
+        {"-Dzookeeper.ssl.keyStore.password=pa$$`word", "java.env:5"},
         {"-Dzookeeper.tickTime=9", "java.env:6"},
     };
     const auto text = std::string(kLeast) + "snapCount=10\njute.maxbuffer=10\n";
@@ -339,11 +345,9 @@ TEST_CASE("flags of ZooKeeper's JVM count like lines of the file", "[server][con
     CHECK(config.checkpoint.transactions == 10);
     CHECK(config.connections_max == 7);
     CHECK(config.tick == 3s);
-    CHECK_FALSE(config.skip_acl);
+    CHECK(config.client_tls.key_store.password == "pa$$`word");
     CHECK(config.warnings ==
           Strings{
-              "java.env:5: -Dzookeeper.skipACL has no effect: only a shell can evaluate its value. Set skipACL in "
-              "zoo.cfg instead",
               "java.env:6: -Dzookeeper.tickTime has no effect, as in ZooKeeper. Set tickTime in zoo.cfg instead",
               "java.env:1: these flags have no effect, because zabd does not run on a JVM: -Xmx1g -Dx.password",
               "java.env:4: -Dzookeeper.nio.numWorkerThreads has no effect: it is for internals of the Java server",

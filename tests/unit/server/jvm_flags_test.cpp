@@ -3,6 +3,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
+#include <filesystem>
 #include <fstream>
 #include <map>
 #include <string>
@@ -21,16 +22,38 @@ struct Installation {
     void write(const std::string& name, const std::string& text) const {
         std::ofstream{directory.path() / name} << text;
     }
-    [[nodiscard]] Strings flags() const {
-        Strings found;
+    [[nodiscard]] zabd::Result<std::vector<JvmFlag>> read(Scripts scripts = Scripts::kRead) const {
         const auto get = [&](const char* name) {
             const auto variable = environment.find(name);
             return variable == environment.end() ? nullptr : variable->second.c_str();
         };
-        for (const auto& flag : read_jvm_flags(directory.path(), get)) found.push_back(flag.place + " " + flag.text);
+        return read_jvm_flags(directory.path(), get, scripts);
+    }
+    /// The certain ones with their places, or the error.
+    [[nodiscard]] Strings flags() const {
+        const auto all = read();
+        if (!all) return {all.error().where};
+        Strings found;
+        for (const auto& flag : *all)
+            if (flag.certain) found.push_back(flag.place + " " + flag.text);
+        return found;
+    }
+    [[nodiscard]] Strings zookeepers_flags(Scripts scripts) const {
+        const auto all = read(scripts);
+        if (!all) return {all.error().where};
+        Strings found;
+        for (const auto& flag : *all)
+            if (flag.text.starts_with("-Dzookeeper.ssl.")) found.push_back(flag.text.substr(16));
         return found;
     }
 };
+
+/// In these scripts, ZK stands for the beginning of a flag that restricts access.
+std::string with_prefixes(std::string script) {
+    for (auto at = script.find("ZK"); at != script.npos; at = script.find("ZK"))
+        script.replace(at, 2, "-Dzookeeper.ssl.");
+    return script;
+}
 
 }  // namespace
 
@@ -48,13 +71,114 @@ TEST_CASE("flags stand in scripts as people write them", "[server][jvm_flags]") 
         {"JVMFLAGS=-Da\nJVMFLAGS=\"$JVMFLAGS -Db\"\nJVMFLAGS+=\" -Dc\"",
          {"java.env:1 -Da", "java.env:2 -Db", "java.env:3 -Dc"}},
         {"JVMFLAGS=-Da; JVMFLAGS=-Db", {"java.env:1 -Db"}},
-        {"if [ -z \"$X\" ]; then\n  JVMFLAGS=\"${JVMFLAGS:-} -Da=$X\"\nfi", {"java.env:2 -Da=$X"}},
-        {"JVMFLAGS=\"-Da", {"java.env:1 -Da"}},
+        {"\xef\xbb\xbfJVMFLAGS=\"-Da \\\r\n -Db\"\r\nKAFKA_OPTS=-Dc\r\n",
+         {"java.env:1 -Da", "java.env:1 -Db", "java.env:3 -Dc"}},
+        {"JVMFLAGS=\"-Da=1 -Db=1 -Dc=$(date)\"\n[ -n \"$X\" ] && JVMFLAGS+=' -Da=2'", {"java.env:1 -Db=1"}},
     }));
     CAPTURE(c.script);
     Installation installation;
     installation.write("java.env", c.script);
     CHECK(installation.flags() == c.flags);
+}
+
+TEST_CASE("what is read without a shell is what bash makes of it", "[server][jvm_flags]") {
+    const auto [script, flags] = GENERATE(table<std::string, Strings>({
+        {"LOGIN='ZKa=1 ZKb=2'\nexport SERVER_JVMFLAGS=\"$SERVER_JVMFLAGS $LOGIN\"", {"a=1", "b=2"}},
+        {"D=/etc; F=${D}/k\nJVMFLAGS=ZKa=$F.p12; D=/other", {"a=/etc/k.p12"}},
+        {". \"$ZOOCFGDIR/more.env\" 2>/dev/null\nJVMFLAGS+=\" $MORE\"", {"more=1"}},
+        {"JVMFLAGS='ZKa=p$w`d' KAFKA_OPTS=\"ZKb=\\$x\\y$\"", {"a=p$w`d", "b=$x\\y$"}},
+        {"E=; JVMFLAGS=\"ZKa=${E:-1} ZKb=x${E-1} ZKc=${NOT_SET-${E:-2}}\"", {"a=1", "b=x", "c=2"}},
+        {"JVMFLAGS=ZKa=1\nunset JVMFLAGS\ndeclare -x PULSAR_EXTRA_OPTS=ZKb=2#3", {"b=2#3"}},
+        {"JVMFLAGS=\"-Xmx$((2 * (1 + 1)))m -Xloggc:gc-$(echo \")\").log ZKa=1 -Dzookeeper.log.dir=$LOGS\"", {"a=1"}},
+        {"JVMFLAGS=ZKa=1\nif [[ -n $X && $X =~ ^(a|b)$ ]]; then\n GC=-Xa\nelse GC='-Xb -Dc=d'; fi\nJVMFLAGS+=\" $GC\"",
+         {"a=1"}},
+        {"case $X in a|b) JVMFLAGS+=' -Xa' ;; (c) ;; *) JVMFLAGS=-Xb ;; esac\nJVMFLAGS+=' ZKa=1'", {"a=1"}},
+        {"for j in a b; do P=$j:$P; done\nf() { echo \"$1\" >&2; }\nulimit -c 0\nJVMFLAGS=ZKa=1", {"a=1"}},
+        {"[ -f /no/such.env ] && . /no/such.env\n[ -d / ] || exit 1\nJVMFLAGS=ZKa=1", {"a=1"}},
+    }));
+    CAPTURE(script);
+    Installation installation;
+    installation.write("java.env", with_prefixes(script));
+    installation.write("more.env", with_prefixes("MORE=ZKmore=1\n"));
+    CHECK(installation.zookeepers_flags(Scripts::kRead) == flags);
+    CHECK(installation.zookeepers_flags(Scripts::kRun) == flags);
+}
+
+TEST_CASE("what could set one of ZooKeeper's flags is refused with its line, or left to bash", "[server][jvm_flags]") {
+    const auto [script, error, flags] = GENERATE(table<std::string, std::string, Strings>({
+        {"if true; then\n JVMFLAGS=ZKa=1\nfi", "java.env:2: it sets a variable under a condition", {"a=1"}},
+        {"JVMFLAGS=ZKa=1\nfalse ||\n JVMFLAGS=-Xmx1g", "java.env:3: it sets a variable under a condition", {}},
+        {"V=1\ntrue && V=2\nJVMFLAGS=ZKa=$V", "java.env:2: it sets a variable under a condition", {"a=2"}},
+        {"true && V=-x\nJVMFLAGS=ZKa=$V", "java.env:1: it sets a variable under a condition", {"a=-x"}},
+        {"JVMFLAGS=ZKa=1 true", "java.env:1: it sets a variable under a condition", {}},
+        {"(JVMFLAGS=ZKa=1)", "java.env:1: it sets a variable under a condition", {}},
+        {"JVMFLAGS=ZKa=1 | cat", "java.env:1: it sets a variable under a condition", {}},
+        {"true && return\nJVMFLAGS=ZKa=1", "java.env:2: it sets a variable under a condition", {}},
+        {"[ -f $ZOOCFGDIR/more.env ] && . $ZOOCFGDIR/more.env", "more.env:1: it sets a variable under", {"more=1"}},
+        {"JVMFLAGS=$(echo ZKa=1)", "java.env:1: it computes a value, so the flags in JVMFLAGS", {"a=1"}},
+        {"\nKAFKA_OPTS=ZKa=`echo 1`", "java.env:2: it computes a value, so the flags in KAFKA_OPTS", {"a=1"}},
+        {"N=$(echo zookeeper.ssl.a)\nJVMFLAGS=-D$N=1", "java.env:1: it computes a value", {"a=1"}},
+        {": ${JVMFLAGS:=ZKa=1}", "java.env:1: it computes a value", {"a=1"}},
+        {"JVMFLAGS=ZKa=$NOT_SET", "java.env:1: NOT_SET is not set", {"a="}},
+        {"for f in ZKa=1; do JVMFLAGS=$f; done", "java.env:1: it sets a variable in a loop", {"a=1"}},
+        {"f() {\n JVMFLAGS=$X; }\nJVMFLAGS=; X=ZKa=1; f", "java.env:2: it sets a variable in a loop, a fun", {"a=1"}},
+        {"function f\n{ JVMFLAGS=ZKa=1; }\nunset JVMFLAGS; f", "java.env:2: it sets a variable in a loop", {"a=1"}},
+        {"JVMFLAGS=(ZKa ZKb)", "java.env:1: it sets a variable in a loop, a function or an array", {"a"}},
+        {"eval JVM'FLAGS=ZKa=1'", "java.env:1: it runs eval", {"a=1"}},
+        {"E=eval; $E JVMFLAGS=ZKa=1", "java.env:1: it runs a command that is not known", {"a=1"}},
+        {"export $(echo JVMFLAGS=ZKa=1)", "java.env:1: it declares a variable in a way", {"a=1"}},
+        {"printf -v JVMFLAGS %s ZKa=1", "java.env:1: it runs printf", {"a=1"}},
+        {"read JVMFLAGS <<END\nZKa=1\nEND", "java.env:1: it has a here-document", {"a=1"}},
+        {". \"$(dirname \"$BASH_SOURCE\")/more.env\"", "java.env:1: it reads a file whose whole path", {"more=1"}},
+    }));
+    CAPTURE(script);
+    Installation installation;
+    installation.write("java.env", with_prefixes(script));
+    installation.write("more.env", with_prefixes("JVMFLAGS=ZKmore=1\n"));
+    const auto read = installation.read();
+    REQUIRE_FALSE(read);
+    CHECK(read.error().where.substr(0, error.size()) == error);
+    CHECK(read.error().where.contains("--run-scripts"));
+    CHECK(installation.zookeepers_flags(Scripts::kRun) == flags);
+}
+
+TEST_CASE("a script whose flags may be missing is an error, also if bash would go on", "[server][jvm_flags]") {
+    const auto [script, when_read, when_run] = GENERATE(table<std::string, std::string, std::string>({
+        {"JVMFLAGS=\"-Da", "java.env:1: a quote is not closed", "unexpected EOF"},
+        {"if true; then X=1", "java.env:1: a compound command is not closed", "syntax error"},
+        {". /no/such.env", "java.env:1: /no/such.env does not exist", "/no/such.env: No such file"},
+        {"JVMFLAGS=$(no-such-vault read)", "java.env:1: it computes", "no-such-vault: command not found"},
+        {"exec true", "java.env:1: it runs exec", "java.env: has ended the shell"},
+        {"JVMFLAGS=@/flags", "java.env:1: @/flags names a file of flags", "JVMFLAGS: @/flags names a file"},
+        {"JVMFLAGS='ZKa=\"1\"'", "java.env:1: -Dzookeeper.ssl.a has quotes", "-Dzookeeper.ssl.a has quotes"},
+        {"JVMFLAGS=\"'ZKa=1'\"", "java.env:1: '-Dzookeeper.ssl.a has quotes", "-Dzookeeper.ssl.a has quotes"},
+    }));
+    CAPTURE(script);
+    Installation installation;
+    installation.write("java.env", with_prefixes(script));
+    for (const auto scripts : {Scripts::kRead, Scripts::kRun}) {
+        const auto read = installation.read(scripts);
+        REQUIRE_FALSE(read);
+        CAPTURE(read.error().where);
+        CHECK(read.error().where.contains(scripts == Scripts::kRead ? when_read : when_run));
+    }
+}
+
+TEST_CASE("reading a script runs nothing, and ends whatever it says", "[server][jvm_flags]") {
+    Installation installation;
+    installation.write("java.env", "touch $ZOOCFGDIR/ran; X=$(touch $ZOOCFGDIR/ran)");
+    CHECK(installation.flags().empty());
+    CHECK_FALSE(std::filesystem::exists(installation.directory.path() / "ran"));
+
+    installation.write("java.env", ". $ZOOCFGDIR/java.env");
+    CHECK(installation.flags().at(0).starts_with("java.env:1: it reads too many files"));
+    std::string doubling = "JVMFLAGS=-Xa;";
+    for (int i = 0; i < 60; ++i) doubling += "JVMFLAGS=\"$JVMFLAGS $JVMFLAGS\";";
+    installation.write("java.env", doubling);
+    CHECK(installation.flags().at(0).starts_with("java.env:1: its value is too long"));
+
+    std::filesystem::create_symlink("/no/such.env", installation.directory.path() / "zookeeper-env.sh");
+    CHECK(installation.flags().at(0).contains("zookeeper-env.sh is a link to a file that does not exist"));
 }
 
 TEST_CASE("the environment comes before the scripts, which may go on with it", "[server][jvm_flags]") {
@@ -65,4 +189,12 @@ TEST_CASE("the environment comes before the scripts, which may go on with it", "
     installation.write("environment", "JAVA_OPTS=-Df\n");
     CHECK(installation.flags() ==
           Strings{"java.env:1 -De", "SERVER_JVMFLAGS -Da", "SERVER_JVMFLAGS -Db", "environment:1 -Df"});
+}
+
+TEST_CASE("the variables of Kafka, Pulsar and the JVM count, and a $ in them is text", "[server][jvm_flags]") {
+    const std::string name =
+        GENERATE("KAFKA_OPTS", "PULSAR_EXTRA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+    Installation installation;
+    installation.environment = {{name, "-Dzookeeper.ssl.keyStore.password=pa$$word"}};
+    CHECK(installation.flags() == Strings{name + " -Dzookeeper.ssl.keyStore.password=pa$$word"});
 }

@@ -155,10 +155,6 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
         {"admin.needClientAuth=true",
          "zoo.cfg: admin.needClientAuth=true needs a certificate: set ssl.quorum.keyStore.location, "
          "ssl.keyStore.location or zabd.admin.tlsCertificate"},
-        {"admin.serverAddress=0.0.0.0",
-         "zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, which needs credentials. Set "
-         "zabd.admin.operatorToken, zabd.admin.readerToken, zabd.admin.operators or zabd.admin.readers, or listen only "
-         "on 127.0.0.1"},
         {"zabd.audit.fileMaxMiB=0", "zoo.cfg:3: zabd.audit.fileMaxMiB=0 is out of range (1 to 1048576)"},
         {"zabd.logFormat=JSON", "zoo.cfg:3: zabd.logFormat=JSON is neither text nor json"},
         {"zabd.slowRequestMs=-1", "zoo.cfg:3: zabd.slowRequestMs=-1 is out of range (0 to 2147483647)"},
@@ -200,6 +196,14 @@ TEST_CASE("a superDigest lets nobody read from other machines, which is worth a 
     CHECK(config.warnings ==
           Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines, so reading needs "
                   "credentials too. Set zabd.admin.readerToken for programs that read /metrics and /commands"});
+}
+
+TEST_CASE("an endpoint for other machines without credentials starts with a warning", "[server][config]") {
+    CHECK(
+        parsed_keys("admin.serverAddress=0.0.0.0").warnings ==
+        Strings{"zoo.cfg: admin.serverAddress=0.0.0.0 accepts connections from other machines and has no credentials, "
+                "so it answers only health checks. Set zabd.admin.operatorToken, zabd.admin.readerToken, "
+                "zabd.admin.operators or zabd.admin.readers, or listen only on 127.0.0.1"});
 }
 
 TEST_CASE("an endpoint that is off may say what it wants", "[server][config]") {
@@ -278,6 +282,7 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "sessionRequireClientSASLAuth",
                                              "dynamicConfigFile",
                                              "electionAlg",
+                                             "com.sun.net.ssl.checkRevocation",
                                              "leaderServes",
                                              "forceSync",
                                              "quorum.auth.enableSasl",

@@ -1,0 +1,65 @@
+// The variables of shell scripts that are read and not run: what is certain about each value, and what is not.
+//
+// Doubts    The output of a command is unknown, and so is what a branch, a loop or a function assigns. That matters only
+//           if it ends up where one of ZooKeeper's flags could be. So `-Xmx$(...)` is no obstacle, nor is a branch that
+//           only adds or replaces flags of the JVM itself.
+// Unset     A variable that is not set is empty between flags. Within one of ZooKeeper's flags it is a doubt, because
+//           ZooKeeper's own scripts may have set it.
+#pragma once
+
+#include "base/result.hpp"
+#include "server/config/jvm_flags.hpp"
+#include "server/config/shell_tokens.hpp"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace zabd::server {
+
+/// How often a command runs, in the order of growing doubt.
+enum class Runs { kOnce, kPerhaps, kAtAnyTime };
+
+class ScriptVariables {
+public:
+    explicit ScriptVariables(GetEnvironment environment) : environment_(std::move(environment)) {}
+
+    /// `place`: "java.env:3".
+    void assign(const std::string& name, std::span<const ShellPart> value, Runs runs, const std::string& place);
+    void append(const std::string& name, std::span<const ShellPart> value, Runs runs, const std::string& place);
+    void unset(const std::string& name, Runs runs, const std::string& place);
+
+    /// nullopt: it is not certain.
+    [[nodiscard]] std::optional<std::string> text_of(std::span<const ShellPart> word) const;
+    /// The words of a variable. Fails, with the place and the doubt, if one of ZooKeeper's flags is not certain. Flags
+    /// of the JVM that are not certain are left out, or cut where the doubt begins.
+    [[nodiscard]] Result<std::vector<JvmFlag>> flags_in(const std::string& name) const;
+
+private:
+    struct Piece {
+        enum class Kind { kText, kGap, kUnknown };  // kGap: nothing, or flags for the JVM itself
+        Kind kind = Kind::kText;
+        std::string text;  // or why it is not known
+        std::string place;
+    };
+    using Value = std::vector<Piece>;
+    struct Word;
+
+    [[nodiscard]] static std::vector<Word> words_of(const Value& value);
+    [[nodiscard]] std::optional<Value> find(const std::string& name) const;
+    [[nodiscard]] Value expanded(std::span<const ShellPart> parts, const std::string& place) const;
+    [[nodiscard]] Value expanded(const ShellPart& part, const std::string& place) const;
+    [[nodiscard]] Value either(const Value& before, const Value& after, const std::string& place);
+    void store(const std::string& name, Value value, Runs runs, const std::string& place);
+
+    GetEnvironment environment_;
+    std::map<std::string, std::optional<Value>> values_;  // hide the environment's. nullopt: unset
+    std::set<std::string> set_at_any_time_;               // unknown for good
+    std::set<std::string> properties_in_doubt_;           // "-Dapp.password=", of branches
+};
+
+}  // namespace zabd::server
