@@ -33,6 +33,9 @@ source_script "$ZOOCFGDIR/zookeeper-env.sh"
 source_script "$ZOOCFGDIR/java.env"
 directory=$ZOOCFGDIR action=${1:-} given_file=${2:-}
 flags=("SERVER_JVMFLAGS=${SERVER_JVMFLAGS:-}" "JVMFLAGS=${JVMFLAGS:-} ${JAVA_OPTS:-}" ZABD_SCRIPTS_ARE_SOURCED=true)
+for name in KAFKA_OPTS PULSAR_EXTRA_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do
+    if [[ -v $name ]]; then flags+=("$name=${!name}"); fi
+done
 
 file=${given_file:-${ZOOCFG:-zoo.cfg}}
 [[ $file == */* ]] || file=$directory/$file

@@ -13,6 +13,7 @@ import harness
 import mixed
 from histories import Load
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
+from secured import JAAS, digest_section, written
 
 pytestmark = [mixed.needs_java, mixed.second_try]
 
@@ -208,3 +209,18 @@ def test_what_is_not_wise_is_refused_with_a_reason(ensemble, operator, what):
               "same": "already runs ZooKeeper", "sasl": "SASL"}[what]
     assert refused.returncode == 1 and re.search(reason, refused.stderr), refused.stderr
     assert ensemble[number].running()
+
+
+def test_flags_that_restrict_access_must_reach_zabd(server_kind, tmp_path):
+    if server_kind != ZABD:
+        pytest.skip("one of the servers is always zabd")
+    jaas = written(tmp_path / "jaas.conf", digest_section("Server", user_app="secret"))
+    with MixedEnsemble(tmp_path / "ensemble", {n: ZOOKEEPER for n in (1, 2, 3)}, config={JAAS: jaas}) as ensemble:
+        member = ensemble[ensemble.followers()[0]]
+        command = [sys.executable, SCRIPT, TO[ZABD], member.config_file, "--zabd", harness.zabd_binary(),
+                   "--stop", "false", "--start", "false"]
+        refused = subprocess.run(command, capture_output=True, text=True, timeout=SCRIPT_SECONDS)
+        assert refused.returncode == 1 and f"flags that zabd would not get: {JAAS}" in refused.stderr
+        written(member.directory / "java.env", f"for file in {jaas}; do KAFKA_OPTS=-D{JAAS}=$file; done\n")
+        told = harness.run(*command)
+        assert "start zabd with --run-scripts" in told and f"{JAAS} on its command line" not in told

@@ -48,3 +48,29 @@ def test_an_upgrade_keeps_data_sessions_and_configuration(release: pathlib.Path,
                 link.result(Op.CLOSE_SESSION)
             assert "/leased" not in tree_of(server)
             assert machine.run("program 127.0.0.1:2181") == (release / "program.expected").read_text()
+
+
+def test_the_check_and_the_successor_of_0_2_0_get_the_flags_of_a_restart() -> None:
+    """0.2.0 takes no notice of the script, and the JAAS file is named in the service's environment alone."""
+    old, new = next((REPOSITORY / "tests/releases/0.2.0").glob("zabd_*.deb")), package("zabd")
+    files = {
+        "etc/zabd/jaas.conf": 'Server { DigestLoginModule required user_app="secret"; };',
+        "etc/zabd/java.env": "if true; then LOGIN=$(echo -Dzookeeper.sessionRequireClientSASLAuth=true); fi\n"
+                             'JVMFLAGS="$LOGIN"\n',
+        "etc/systemd/system/zabd.service.d/flags.conf":
+            "[Service]\nEnvironment=KAFKA_OPTS=-Djava.security.auth.login.config=/etc/zabd/jaas.conf\n",
+        "root/app": "sasl-user=app\nsasl-password=secret\n"}
+    as_app = "zabctl --config /root/app"
+    only_app_gets_in = f"until {as_app} ls /; do sleep 0.1; done; {as_app} whoami | grep sasl && ! zabctl ls /"
+    with DebianTree() as tree:
+        tree.fetch(old, new)
+        with tree.booted() as machine:
+            machine.install(old)
+            for name, text in files.items():
+                (tree.root / name).parent.mkdir(exist_ok=True)
+                (tree.root / name).write_text(text)
+            machine.run(f"systemctl daemon-reload; systemctl restart zabd; {AWAIT_SERVICE}")
+            machine.install(new)
+            assert "took over clients=" in machine.run("journalctl -u zabd")
+            machine.run(only_app_gets_in)
+            machine.run(f"systemctl restart zabd; {only_app_gets_in}")
