@@ -58,6 +58,7 @@ class Bench : public Command {
         const auto begin = Clock::now();
         const auto end = begin + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds_));
         std::vector<asio::awaitable<void>> sessions;
+        sessions.reserve(clients_);
         for (std::size_t i = 0; i < clients_; ++i) sessions.push_back(load(context, end));
         co_await all(std::move(sessions));
         report(context.output, std::chrono::duration<double>(Clock::now() - begin).count());

@@ -23,6 +23,7 @@ constexpr int kWaitForPidfd = 3;  // P_PIDFD
 
 int spawn(std::vector<std::string>& words) {
     std::vector<char*> arguments;
+    arguments.reserve(words.size() + 1);
     for (auto& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
     pid_t process = 0;

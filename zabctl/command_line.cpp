@@ -141,6 +141,7 @@ Failure CommandLine::unknown_command(const std::vector<std::string>& words, std:
         }
     }
     std::vector<std::string> names;
+    names.reserve(parsers_.size());
     for (const auto* parser : parsers_) names.push_back(parser->get_name());
     const auto meant = suggest_command(name, names);
     const auto question = meant.empty() ? std::string() : fmt::format("; did you mean `{}`?", meant);

@@ -21,6 +21,7 @@ constexpr client::Millis kDiagnosis{1'000};
 asio::awaitable<Failure> explain(std::string server, client::Millis timeout) {
     const auto parsed = parse_server(server);
     std::vector<asio::awaitable<client::WordAnswer>> questions;
+    questions.reserve(parsed.hosts.size());
     for (const auto& host : parsed.hosts)
         questions.push_back(client::ask_word(host, "srvr", std::min(timeout, kDiagnosis)));
     const auto answers = co_await all(std::move(questions));
@@ -72,8 +73,8 @@ asio::awaitable<client::Client*> Context::ready(client::Client& client, bool& id
     if (settings.sasl || client_options().tls) co_await connected_securely(client, settings.timeout);
     const auto [error] = co_await client.connected(settings.timeout, kAsValue);
     if (error == client::Errc::kOperationTimeout || error == client::Errc::kNotSent) {
-        const auto failure = co_await explain(settings.server, settings.timeout);
-        throw failure;
+        auto failure = co_await explain(settings.server, settings.timeout);
+        throw Failure(std::move(failure));
     }
     if (error) throw failure_of(error, settings.server);
     if (!std::exchange(identities_sent, true)) {

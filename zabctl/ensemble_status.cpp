@@ -86,10 +86,10 @@ asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeou
 std::string health_text(const EnsembleConfiguration& configuration, const std::vector<ServerStatus>& servers) {
     if (!configuration.membership) return {};
     std::map<ServerId, zab::MemberHealth> members;
-    for (const auto& [id, member] : configuration.members) {
-        const auto found =
-            std::ranges::find_if(servers, [&](const auto& server) { return is_member(server, id, member); });
-        if (found != servers.end()) members[id] = health_of(*found);
+    for (const auto& member : configuration.members) {
+        const auto found = std::ranges::find_if(
+            servers, [&](const auto& server) { return is_member(server, member.first, member.second); });
+        if (found != servers.end()) members[member.first] = health_of(*found);
     }
     return zab::ensemble_health(*configuration.membership, members).text;
 }
