@@ -61,7 +61,9 @@ Result<void> limit_protocols(SSL_CTX* context, const std::vector<std::string>& p
     const bool only_obsolete = std::ranges::all_of(protocols, is_obsolete);
     for (const auto& protocol : protocols) {
         const bool known = protocol == "TLSv1.2" || protocol == "TLSv1.3" || protocol == "TLS" || is_obsolete(protocol);
-        if (!known || only_obsolete) return refused(protocol + " is not supported: zabd has TLSv1.2 and TLSv1.3");
+        if (!known || only_obsolete)
+            return refused("enabledProtocols or protocol: " + protocol +
+                           " is not supported: zabd has TLSv1.2 and TLSv1.3");
     }
     const auto excludes = [&](std::string_view protocol) {
         return !protocols.empty() && std::ranges::find(protocols, "TLS") == protocols.end() &&

@@ -63,7 +63,7 @@ Result<StoreContents> parse_pkcs12(std::string_view bytes, const std::string& pa
         // Programs derive the keys of an empty password in two ways.
         if (password.empty() && ::PKCS12_verify_mac(file.get(), nullptr, 0) == 1) decryption.password = nullptr;
         if (::PKCS12_verify_mac(file.get(), decryption.password, decryption.password_bytes) != 1)
-            return failure(ErrorKind::kBadConfig, "its password is wrong");
+            return failure(ErrorKind::kBadConfig, password.empty() ? "needs a password" : "its password is wrong");
     }
 
     const Owned<STACK_OF(PKCS7), free_safes> safes(::PKCS12_unpack_authsafes(file.get()));

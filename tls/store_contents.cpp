@@ -18,20 +18,23 @@ int give_password(char* buffer, int size, int, void* password) {
     return static_cast<int>(text.copy(buffer, static_cast<std::size_t>(size)));
 }
 
-/// `read` is one of OpenSSL's functions, which skip the blocks of other kinds.
+/// `read` is one of OpenSSL's functions, which skip the blocks of other kinds. False: it stopped before the end.
 template <class Object>
-std::vector<Object> all_in_pem(std::string_view text, std::string password, auto read) {
-    std::vector<Object> objects;
+bool read_all(std::string_view text, std::string password, auto read, std::vector<Object>& objects) {
     const auto bytes = memory_bio(text);
     while (Object one{read(bytes.get(), nullptr, give_password, &password)}) objects.push_back(std::move(one));
-    return objects;
+    return ERR_GET_REASON(::ERR_peek_last_error()) == PEM_R_NO_START_LINE;
 }
 
-StoreContents parse_pem(std::string_view text, const std::string& password) {
-    return {.keys = all_in_pem<Key>(text, password, ::PEM_read_bio_PrivateKey),
-            .certificates = all_in_pem<Certificate>(text, password, ::PEM_read_bio_X509_AUX),
-            .trusted = all_in_pem<Certificate>(text, password, ::PEM_read_bio_X509_AUX),
-            .revocations = all_in_pem<RevocationList>(text, password, ::PEM_read_bio_X509_CRL)};
+Result<StoreContents> parse_pem(std::string_view text, const std::string& password) {
+    StoreContents contents;
+    read_all(text, password, ::PEM_read_bio_PrivateKey, contents.keys);
+    // A list of revoked certificates that is cut off must not pass for none.
+    if (!read_all(text, password, ::PEM_read_bio_X509_AUX, contents.certificates) ||
+        !read_all(text, password, ::PEM_read_bio_X509_CRL, contents.revocations))
+        return failure(ErrorKind::kBadConfig, "has a PEM block that is damaged or cut short");
+    for (const auto& certificate : contents.certificates) contents.trusted.push_back(shared(certificate));
+    return contents;
 }
 
 Result<StoreContents> parse_by_form(std::string_view bytes, const std::string& password) {

@@ -23,17 +23,18 @@ source_script() {
     trap "echo ${1@Q}': has ended the shell, so the server does not start' >&2; exit 2" EXIT
     set +euo pipefail
     # shellcheck disable=SC1090  # the user's
-    . "$1" >&2
+    . "$1" start-foreground >&2
     trap - EXIT
 }
 
 # As ZooKeeper's script does. They count wherever zoo.cfg is.
 unset JAVA_OPTS
 source_script "$ZOOCFGDIR/zookeeper-env.sh"
+[[ ${ZOOCFG:=zoo.cfg} == */* ]] || ZOOCFG=$ZOOCFGDIR/$ZOOCFG
 source_script "$ZOOCFGDIR/java.env"
 directory=$ZOOCFGDIR action=${1:-} given_file=${2:-}
 flags=("SERVER_JVMFLAGS=${SERVER_JVMFLAGS:-}" "JVMFLAGS=${JVMFLAGS:-} ${JAVA_OPTS:-}" ZABD_SCRIPTS_ARE_SOURCED=true)
-for name in KAFKA_OPTS PULSAR_EXTRA_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do
+for name in KAFKA_{,HEAP_,JVM_PERFORMANCE_,JMX_}OPTS EXTRA_ARGS PULSAR_EXTRA_OPTS {JAVA_TOOL,JDK_JAVA,_JAVA}_OPTIONS; do
     if [[ -v $name ]]; then flags+=("$name=${!name}"); fi
 done
 

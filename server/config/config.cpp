@@ -183,7 +183,7 @@ ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides
         return {.config = failure(ErrorKind::kBadConfig, file.string() + ": cannot be read: " + std::strerror(errno)),
                 .warnings_before_error = {}};
     }
-    const auto flags = read_jvm_flags(file.parent_path(), environment, scripts);
+    const auto flags = read_jvm_flags(file, environment, scripts);
     if (!flags) return {.config = std::unexpected(flags.error()), .warnings_before_error = {}};
     auto reading = parse_with_flags(text.str(), file.filename().string(), overrides, *flags);
     if (reading.config) reading.config->file = file;

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <array>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -18,8 +19,18 @@ namespace {
 
 constexpr const char* kServiceDirectory = "/etc/zabd";
 constexpr std::array kScriptNames{"zookeeper-env.sh", "java.env", "environment"};  // in ZooKeeper's order
-constexpr std::array kFlagVariables{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS",   "JVMFLAGS",
-                                    "JAVA_OPTS",         "KAFKA_OPTS",       "PULSAR_EXTRA_OPTS", "_JAVA_OPTIONS"};
+constexpr std::array kFlagVariables{"JAVA_TOOL_OPTIONS",
+                                    "JDK_JAVA_OPTIONS",
+                                    "SERVER_JVMFLAGS",
+                                    "JVMFLAGS",
+                                    "JAVA_OPTS",
+                                    "KAFKA_HEAP_OPTS",
+                                    "KAFKA_JVM_PERFORMANCE_OPTS",
+                                    "KAFKA_JMX_OPTS",
+                                    "KAFKA_OPTS",
+                                    "EXTRA_ARGS",
+                                    "PULSAR_EXTRA_OPTS",
+                                    "_JAVA_OPTIONS"};
 
 using Flags = std::vector<JvmFlag>;
 
@@ -46,16 +57,18 @@ Result<Flags> flags_of(const ScriptVariables& variables) {
     return all;
 }
 
-Result<Flags> flags_by_running(std::span<const std::filesystem::path> scripts) {
-    const auto values = run_scripts(scripts, kFlagVariables);
+Result<Flags> flags_by_running(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file) {
+    const auto values = run_scripts({.configuration = file, .scripts = scripts, .variables = kFlagVariables});
     if (!values) return std::unexpected(values.error());
     return flags_of(ScriptVariables([&](const char* name) { return values->at(name).c_str(); }));
 }
 
-Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, const std::filesystem::path& directory,
+Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, const std::filesystem::path& file,
                                const GetEnvironment& environment) {
+    const auto directory = file.parent_path();
     ScriptVariables variables([&](const char* name) -> const char* {
         if (std::string_view(name) == "JAVA_OPTS") return nullptr;  // only Debian's script means ZooKeeper by it
+        if (std::string_view(name) == "ZOOCFG") return file.c_str();
         return std::string_view(name) == "ZOOCFGDIR" ? directory.c_str() : environment(name);
     });
     Result<void> followed;
@@ -67,6 +80,24 @@ Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, c
                    flags.error().where +
                        ". zabd does not guess ZooKeeper's flags: start it with --run-scripts to "
                        "let bash run the script, or set the keys in zoo.cfg and remove the line");
+}
+
+/// If zoo.cfg is a link into ZooKeeper's directory, that has scripts too. They count only if they are linked as well.
+Result<void> check_no_script_is_left_behind(const std::filesystem::path& file) {
+    std::error_code error;
+    const auto target = std::filesystem::canonical(file, error);
+    for (const auto* name : kScriptNames) {
+        if (error || std::filesystem::exists(file.parent_path() / name, error)) continue;
+        const std::array script{target.parent_path() / name};
+        const auto flags = flags_by_reading(script, target, [](const char*) { return nullptr; });
+        if (flags && std::ranges::none_of(*flags, bears_on_zabd, &JvmFlag::text)) continue;
+        return failure(
+            ErrorKind::kBadConfig,
+            fmt::format("{} is a link, and {} beside its target may set ZooKeeper's flags. Link that too, or "
+                        "put an empty {} beside the link",
+                        printable(file.string()), printable(script.front().string()), name));
+    }
+    return {};
 }
 
 /// What a JVM would read in another way than as it stands.
@@ -87,14 +118,16 @@ Result<void> check_plain(const JvmFlag& flag) {
 
 }  // namespace
 
-Result<Flags> read_jvm_flags(const std::filesystem::path& directory, const GetEnvironment& environment,
+Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const GetEnvironment& environment,
                              Scripts scripts) {
     std::error_code ignored;
-    const auto whole = std::filesystem::absolute(directory.empty() ? "." : directory, ignored);
-    const auto files = scripts_in(whole, environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
-    if (!files) return std::unexpected(files.error());
-    const bool runs = scripts == Scripts::kRun || std::filesystem::equivalent(whole, kServiceDirectory, ignored);
-    auto flags = runs && !files->empty() ? flags_by_running(*files) : flags_by_reading(*files, whole, environment);
+    const auto file = std::filesystem::absolute(configuration, ignored);
+    if (const auto whole = check_no_script_is_left_behind(file); !whole) return std::unexpected(whole.error());
+    const auto found = scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
+    if (!found) return std::unexpected(found.error());
+    const bool runs =
+        scripts == Scripts::kRun || std::filesystem::equivalent(file.parent_path(), kServiceDirectory, ignored);
+    auto flags = runs && !found->empty() ? flags_by_running(*found, file) : flags_by_reading(*found, file, environment);
     if (!flags) return flags;
     for (const auto& flag : *flags)
         if (const auto plain = check_plain(flag); !plain) return std::unexpected(plain.error());

@@ -29,8 +29,8 @@ using GetEnvironment = std::function<const char*(const char* name)>;
 
 enum class Scripts { kRead, kRun };
 
-/// In the order in which the JVM gets them. If a flag is repeated, the last one wins.
-[[nodiscard]] Result<std::vector<JvmFlag>> read_jvm_flags(const std::filesystem::path& directory,
+/// `configuration`: the path of zoo.cfg. In the order in which the JVM gets them. If a flag is repeated, the last one wins.
+[[nodiscard]] Result<std::vector<JvmFlag>> read_jvm_flags(const std::filesystem::path& configuration,
                                                           const GetEnvironment& environment,
                                                           Scripts scripts = Scripts::kRead);
 

@@ -17,7 +17,7 @@ namespace {
 bool is_unprefixed_property(std::string_view name) {
     return name == "jute.maxbuffer" || name == "readonlymode.enabled" || name == "fsync.warningthresholdms" ||
            name.starts_with("znode.container.") || name == kJaasKey || name == "java.security.krb5.conf" ||
-           name == "com.sun.net.ssl.checkRevocation";
+           name == "java.security.properties" || name == "com.sun.net.ssl.checkRevocation";
 }
 
 /// Of -Dname=value. The name of any other flag is empty.

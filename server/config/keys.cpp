@@ -113,6 +113,7 @@ constexpr ConfigKey kKeys[] = {
     {"secureClientPortAddress", set_secure_address},
     {"client.portUnification", set_flag<&Config::client_port_unified>},
     {"X509AuthenticationProvider.superUser", set_super_certificate},
+    {"java.security.properties", keep_text},
     {"com.sun.net.ssl.checkRevocation", keep_flag},
     {"client.certReload", set_reload<&Config::client_tls>},
     {"sslQuorumReloadCertFiles", set_reload<&Config::quorum_tls>},

@@ -1,6 +1,7 @@
 #include "server/config/keys_tls.hpp"
 
 #include "base/host_port.hpp"
+#include "base/properties.hpp"
 #include "server/config/key_values.hpp"
 #include "tls/endpoint.hpp"
 
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <utility>
 
 namespace zabd::server {
@@ -104,6 +106,18 @@ KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value) {
 
 namespace {
 
+/// The first key in a file of Java's security properties that switches off protocols, ciphers or keys. Empty: none.
+std::string java_restriction_in(std::string file) {
+    for (const std::string_view prefix : {"=", "file:"})
+        if (file.starts_with(prefix)) file.erase(0, prefix.size());
+    std::ostringstream text;
+    text << std::ifstream(file).rdbuf();
+    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+        if (property.key.starts_with("jdk.") && property.key.contains(".disabled") && !property.value.empty())
+            return property.key;
+    return {};
+}
+
 /// Refuses what would restrict access in ZooKeeper in a way that zabd cannot follow. `prefix`: "ssl." or "ssl.quorum.".
 Result<void> check_understood(const std::string& name, const std::string& prefix, const ConfigDraft& draft) {
     const auto refuse = [&](const std::string& key, const std::string& why) {
@@ -111,6 +125,13 @@ Result<void> check_understood(const std::string& name, const std::string& prefix
     };
     if (const auto key = prefix + "context.supplier.class"; draft.given.contains(key))
         return refuse(key, "names a Java class that decides whom to trust. Remove it to trust the trust store");
+    const std::string security = "java.security.properties";
+    if (const auto key = java_restriction_in(draft.value(security)); !key.empty()) {
+        return refuse(security,
+                      fmt::format("restricts TLS by {0}, which zabd cannot follow. Set {1}enabledProtocols and "
+                                  "{1}ciphersuites instead, and remove the flag",
+                                  printable(key), prefix));
+    }
     const std::string revocation = "com.sun.net.ssl.checkRevocation";
     if (flag_of(draft.value(revocation)).on && !draft.given.contains(prefix + "crl"))
         return refuse(revocation, "acts only in some versions of ZooKeeper. Set " + prefix + "crl to true or false");

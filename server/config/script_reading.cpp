@@ -10,6 +10,7 @@
 #include <fstream>
 #include <initializer_list>
 #include <iterator>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -42,6 +43,13 @@ std::optional<Assignment> assignment_in(const ShellToken& word) {
     Assignment assignment{std::string(name), appends, word.parts};
     assignment.value.front().text.erase(0, name.size() + (appends ? 2 : 1));
     return assignment;
+}
+
+bool mentions_any(std::span<const ShellPart> parts, const std::set<std::string>& variables) {
+    return std::ranges::any_of(parts, [&](const ShellPart& part) {
+        return part.kind != ShellPart::Kind::kText &&
+               (variables.contains(part.text) || mentions_any(part.otherwise, variables));
+    });
 }
 
 /// Where a script is within its compound commands, and so how often the next command runs.
@@ -118,7 +126,11 @@ private:
         if (sign == "|" || sign == "&") runs = std::max(runs, Runs::kPerhaps);
         if (sign.starts_with('(') && !words.empty()) {
             runs = Runs::kAtAnyTime;  // an array
-            if (!assignment_in(words.back())) words = {}, nesting_.expect_function();
+            if (!assignment_in(words.back())) {
+                if (sign != "()" || words.size() != 1) return refuse("it has a ( that is not understood");
+                words = {};
+                nesting_.expect_function();
+            }
         }
         if (auto done = run(words, runs); !done) return done;
         if (sign == "(") nesting_.open(")", Runs::kPerhaps);
@@ -197,7 +209,11 @@ private:
     }
 
     Result<void> declare(ShellCommand arguments, Runs runs) {
+        std::set<std::string> assigned;
         for (const auto& word : arguments) {
+            if (mentions_any(word.parts, assigned))  // bash expands all words before it assigns the first
+                return refuse("it uses a variable in the command that sets it");
+            if (const auto assignment = assignment_in(word)) assigned.insert(assignment->name);
             const auto text = word.literal().value_or("?");
             if (!assign(word, runs) && leading_name(text) != text && !is_one_of(word, {"-x", "-r", "-g"}))
                 return refuse("it declares a variable in a way that is not known");
@@ -207,6 +223,7 @@ private:
 
     Result<void> unset(ShellCommand arguments, Runs runs) {
         for (const auto& word : arguments) {
+            if (word.literal() == "-f") break;  // functions
             if (!word.literal()) return refuse("it unsets a variable that is not known");
             shared_.variables.unset(std::string(*word.literal()), runs, place());
         }

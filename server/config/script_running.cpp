@@ -14,27 +14,37 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
+#include <iterator>
 #include <sstream>
 #include <string_view>
+#include <thread>
+#include <utility>
 #include <vector>
 
 namespace zabd::server {
 namespace {
 
 constexpr int kAnswerDescriptor = 3;
+constexpr int kTraceDescriptor = 4;
 constexpr std::size_t kAnswerBytesMax = 4 << 20;
+constexpr std::chrono::milliseconds kShellPoll{2};
 constexpr std::string_view kGraveMessages[] = {"Permission denied", "No such file or directory", "command not found",
                                                "syntax error", "unexpected EOF"};
+constexpr std::string_view kReadingCommands[] = {".", "source", "'['", "[[", "test", "cat"};  // as bash traces them
 
 // Before each script, a name tells where the shell is. The values follow the last one.
 constexpr std::string_view kSourcing = R"(
-export LC_ALL=C ZOOCFGDIR=${1%/*}
+export LC_ALL=C
+ZOOCFG=$1 ZOOCFGDIR=${1%/*} BASH_XTRACEFD=4 PS4='+ '
 unset JAVA_OPTS
+shift
 for zabd_script; do
     printf '%s\0' "$zabd_script" >&3
     "$BASH" -n "$zabd_script" || exit
-    . "$zabd_script" 3>&-
+    set -x
+    . "$zabd_script" start-foreground 3>&-
 done
 printf '%s\0' >&3)";
 
@@ -55,8 +65,13 @@ std::vector<std::string> items_in(const net::Descriptor& file, char end) {
     return items;
 }
 
-/// Returns 0 or the value of errno.
-int run_bash(std::vector<std::string> arguments, int answer, int messages) {
+struct ShellOutputs {
+    net::Descriptor messages = file_in_memory();
+    net::Descriptor answer = file_in_memory();
+    net::Descriptor trace = file_in_memory();  // the last, so that no dup2() overwrites one that is still needed
+};
+
+Result<pid_t> start_bash(std::vector<std::string> arguments, const ShellOutputs& outputs) {
     std::vector<char*> pointers;
     pointers.reserve(arguments.size() + 1);
     for (auto& argument : arguments) pointers.push_back(argument.data());
@@ -64,51 +79,97 @@ int run_bash(std::vector<std::string> arguments, int answer, int messages) {
 
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
-    ::posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
-    ::posix_spawn_file_actions_adddup2(&actions, answer, kAnswerDescriptor);
+    ::posix_spawn_file_actions_adddup2(&actions, outputs.messages.get(), STDERR_FILENO);
+    ::posix_spawn_file_actions_adddup2(&actions, outputs.answer.get(), kAnswerDescriptor);
+    ::posix_spawn_file_actions_adddup2(&actions, outputs.trace.get(), kTraceDescriptor);
     ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
     ::posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    ::posix_spawn_file_actions_addclosefrom_np(&actions, kAnswerDescriptor + 1);
+    ::posix_spawn_file_actions_addclosefrom_np(&actions, kTraceDescriptor + 1);
     pid_t process = 0;
-    const int error = ::posix_spawnp(&process, pointers.front(), &actions, nullptr, pointers.data(), environ);
+    const bool has_files = outputs.messages.valid() && outputs.answer.valid() && outputs.trace.valid();
+    const int error =
+        has_files ? ::posix_spawnp(&process, pointers.front(), &actions, nullptr, pointers.data(), environ) : EMFILE;
     ::posix_spawn_file_actions_destroy(&actions);
-    while (error == 0 && ::waitpid(process, nullptr, 0) < 0 && errno == EINTR) continue;
-    return error;
+    if (error == 0) return process;
+    return failure(ErrorKind::kBadConfig, fmt::format("bash cannot be started: {}", std::strerror(error)));
 }
 
-bool is_grave(const std::string& message) {
-    return std::ranges::any_of(kGraveMessages, [&](std::string_view grave) { return message.contains(grave); });
+/// False: it was killed after that time.
+bool await_bash(pid_t process, std::chrono::milliseconds time_max) {
+    const auto deadline = std::chrono::steady_clock::now() + time_max;
+    while (::waitpid(process, nullptr, WNOHANG) == 0) {
+        if (std::chrono::steady_clock::now() > deadline) {
+            ::kill(process, SIGKILL);
+            return ::waitpid(process, nullptr, 0), false;
+        }
+        std::this_thread::sleep_for(kShellPoll);
+    }
+    return true;
+}
+
+/// "/etc/zabd/java.env: line 3: /etc/more: Permission denied". Empty: the message is harmless.
+std::string grave_part_of(const std::string& message) {
+    const auto* grave =
+        std::ranges::find_if(kGraveMessages, [&](std::string_view one) { return message.contains(one); });
+    if (grave == std::end(kGraveMessages)) return {};
+    std::string text;
+    std::istringstream parts(message);
+    for (std::string part; std::getline(parts >> std::ws, part, ':');)
+        if ((part.starts_with('/') || part.starts_with("line ")) && !part.contains('=')) text += printable(part) + ": ";
+    return text.append(*grave);
+}
+
+/// "/etc/more: Permission denied", of a line such as "++ . /etc/more". Empty: the command needs no such file.
+std::string forbidden_file_in(const std::string& traced) {
+    std::istringstream words(traced);
+    std::string depth, word;
+    words >> depth >> word;
+    if (!depth.starts_with('+') || std::ranges::find(kReadingCommands, word) == std::end(kReadingCommands)) return {};
+    std::error_code ignored;
+    while (words >> word) {
+        const bool forbidden = word.starts_with('/') && ::access(word.c_str(), R_OK) != 0 && errno == EACCES;
+        if (forbidden && !std::filesystem::is_directory(word, ignored)) return printable(word) + ": Permission denied";
+    }
+    return {};
+}
+
+/// Empty: all went well, as far as the outputs tell.
+std::string first_trouble_in(const ShellOutputs& outputs) {
+    for (const auto& message : items_in(outputs.messages, '\n'))
+        if (auto grave = grave_part_of(message); !grave.empty()) return grave;
+    for (const auto& traced : items_in(outputs.trace, '\n'))
+        if (auto forbidden = forbidden_file_in(traced); !forbidden.empty()) return forbidden;
+    return {};
 }
 
 }  // namespace
 
-Result<std::map<std::string, std::string>> run_scripts(std::span<const std::filesystem::path> scripts,
-                                                       std::span<const char* const> names) {
-    ZABD_ASSERT(!scripts.empty());
-    const auto refuse = [](const std::string& text) { return failure(ErrorKind::kBadConfig, text); };
+Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run) {
+    ZABD_ASSERT(!run.scripts.empty());
+    const auto refuse = [&](const std::string& why) {
+        return failure(ErrorKind::kBadConfig, fmt::format("the scripts in {} fail, so flags may be missing: {}",
+                                                          printable(run.configuration.parent_path().string()), why));
+    };
     std::string program(kSourcing);
-    for (const auto* name : names) program += fmt::format(R"( "${{{}-}}")", name);
-    std::vector<std::string> arguments{"bash", "-c", program, "bash"};
-    arguments.insert(arguments.end(), scripts.begin(), scripts.end());
+    for (const auto* name : run.variables) program += fmt::format(R"( "${{{}-}}")", name);
+    std::vector<std::string> arguments{"bash", "-c", program, "bash", run.configuration};
+    arguments.insert(arguments.end(), run.scripts.begin(), run.scripts.end());
 
-    const auto answer = file_in_memory(), messages = file_in_memory();
-    if (const int error =
-            answer.valid() && messages.valid() ? run_bash(arguments, answer.get(), messages.get()) : errno)
-        return refuse(
-            fmt::format("{}: bash cannot be started for it: {}", scripts.front().string(), std::strerror(error)));
+    const ShellOutputs outputs;
+    const auto process = start_bash(std::move(arguments), outputs);
+    if (!process) return refuse(process.error().where);
+    const bool in_time = await_bash(*process, run.time_max);
+    if (const auto trouble = first_trouble_in(outputs); !trouble.empty())
+        return refuse(trouble + ". Correct that, or remove the line");
 
-    const auto items = items_in(answer, '\0');
-    const auto said = items_in(messages, '\n');
-    if (const auto grave = std::ranges::find_if(said, is_grave); grave != said.end()) {
-        return refuse(fmt::format("the scripts in {} fail, so flags may be missing: {}. Correct or remove that line",
-                                  scripts.front().parent_path().string(), printable(*grave)));
-    }
-    if (items.size() != scripts.size() + names.size()) {
-        const auto& last = scripts[std::clamp<std::size_t>(items.size(), 1, scripts.size()) - 1];
-        return refuse(last.string() + ": has ended the shell, so its flags are not known. Remove the exit");
+    const auto items = items_in(outputs.answer, '\0');
+    if (items.size() != run.scripts.size() + run.variables.size()) {
+        const auto last = run.scripts[std::clamp<std::size_t>(items.size(), 1, run.scripts.size()) - 1].filename();
+        return refuse(last.string() + (in_time ? " has ended the shell, by exit, exec or set -e"
+                                               : fmt::format(" has not ended within {} ms", run.time_max.count())));
     }
     std::map<std::string, std::string> values;
-    for (std::size_t i = 0; i < names.size(); ++i) values[names[i]] = items[scripts.size() + i];
+    for (std::size_t i = 0; i < run.variables.size(); ++i) values[run.variables[i]] = items[run.scripts.size() + i];
     return values;
 }
 

@@ -25,13 +25,14 @@ std::string property_in(const std::string& flag) {
 struct ScriptVariables::Word {
     std::string text;  // up to the doubt
     std::string place;
-    std::string doubt{};  // "java.env:3: it runs a command". Empty: the word is certain
+    std::string doubt{};     // "java.env:3: it runs a command". Empty: the word is certain
+    bool may_go_on = false;  // the doubt may end this word and begin others
 
     bool operator==(const Word&) const = default;
 
     [[nodiscard]] bool may_be_zookeepers() const {
         const bool name_is_open = text.empty() || text == "-" || (text.starts_with("-D") && !text.contains('='));
-        return (!doubt.empty() && name_is_open) || bears_on_zabd(text);
+        return may_go_on || (!doubt.empty() && name_is_open) || bears_on_zabd(text);
     }
     /// Other words, such as a path, may become a part of any flag.
     [[nodiscard]] bool is_for_the_jvm() const { return text.starts_with('-') && !may_be_zookeepers(); }
@@ -47,7 +48,8 @@ std::vector<ScriptVariables::Word> ScriptVariables::words_of(const Value& value)
     };
     for (const auto& piece : value) {
         if (piece.kind != Piece::Kind::kText) {
-            if (word.doubt.empty()) word.doubt = piece.place + ": " + piece.text;
+            const bool goes_on = piece.kind == Piece::Kind::kUnknown && !std::exchange(word.may_go_on, true);
+            if (word.doubt.empty() || goes_on) word.doubt = piece.place + ": " + piece.text;
             only_gaps &= piece.kind == Piece::Kind::kGap;
             continue;
         }
@@ -65,6 +67,25 @@ std::vector<ScriptVariables::Word> ScriptVariables::words_of(const Value& value)
 }
 
 // --- reading values --------------------------------------------------------------------------------------------------
+
+bool ScriptVariables::may_have_blanks(const Value& value) {
+    return std::ranges::any_of(value, [](const Piece& piece) {
+        return piece.kind == Piece::Kind::kUnknown ||
+               (piece.kind == Piece::Kind::kText && piece.text.find_first_of(" \t\r\n") != piece.text.npos);
+    });
+}
+
+bool ScriptVariables::may_give_blanks(std::string_view expansion) const {
+    if (expansion.contains("-D") || expansion.starts_with("$'") ||
+        (expansion.starts_with("${") && expansion.contains(' ')))
+        return true;
+    while (!expansion.empty()) {
+        const auto name = leading_name(expansion);
+        if (!name.empty() && may_have_blanks(find(std::string(name)).value_or(Value()))) return true;
+        expansion.remove_prefix(std::max<std::size_t>(name.size(), 1));
+    }
+    return false;
+}
 
 std::optional<ScriptVariables::Value> ScriptVariables::find(const std::string& name) const {
     if (const auto known = values_.find(name); known != values_.end()) return known->second;
@@ -88,13 +109,17 @@ ScriptVariables::Value ScriptVariables::expanded(std::span<const ShellPart> part
 
 ScriptVariables::Value ScriptVariables::expanded(const ShellPart& part, const std::string& place) const {
     using enum ShellPart::Kind;
-    const Value computed{{Piece::Kind::kUnknown, "it computes a value", place}};
+    const auto computed = [&] {
+        return Value{
+            {may_give_blanks(part.source) ? Piece::Kind::kUnknown : Piece::Kind::kPart, "it computes a value", place}};
+    };
     if (part.kind == kText) return {{Piece::Kind::kText, part.text, place}};
-    if (part.kind == kComputed || part.kind == kAssigningDefault) return computed;
+    if (part.kind == kComputed || part.kind == kAssigningDefault) return computed();
     auto value = find(part.text);
     if (part.otherwise.empty()) return value.value_or(Value{{Piece::Kind::kGap, part.text + " is not set", place}});
     if (!value) return expanded(part.otherwise, place);
-    if (!std::ranges::all_of(*value, [](const Piece& one) { return one.kind == Piece::Kind::kText; })) return computed;
+    if (!std::ranges::all_of(*value, [](const Piece& one) { return one.kind == Piece::Kind::kText; }))
+        return computed();
     const bool empty = std::ranges::all_of(*value, [](const Piece& one) { return one.text.empty(); });
     return empty && part.kind == kDefaultIfEmpty ? expanded(part.otherwise, place) : std::move(*value);
 }
@@ -164,7 +189,8 @@ ScriptVariables::Value ScriptVariables::either(const Value& before, const Value&
     doubt_properties(differs.in1, words_before.end());
     doubt_properties(differs.in2, words_after.end());
     for (auto* words : {&words_before, &words_after}) std::erase_if(*words, std::mem_fn(&Word::is_for_the_jvm));
-    if (words_before != words_after) return {{Piece::Kind::kUnknown, kWhy, place}};
+    const auto kind = may_have_blanks(before) || may_have_blanks(after) ? Piece::Kind::kUnknown : Piece::Kind::kPart;
+    if (words_before != words_after) return {{kind, kWhy, place}};
 
     // The gaps at both ends are a doubt in any flag of which this value becomes a part.
     const Piece gap{Piece::Kind::kGap, kWhy, place}, blank{Piece::Kind::kText, " ", place};

@@ -3,6 +3,7 @@
 // Doubts    The output of a command is unknown, and so is what a branch, a loop or a function assigns. That matters only
 //           if it ends up where one of ZooKeeper's flags could be. So `-Xmx$(...)` is no obstacle, nor is a branch that
 //           only adds or replaces flags of the JVM itself.
+// Blanks    A computed value is taken to have none, unless its expression shows some: a -D, or a variable with blanks.
 // Unset     A variable that is not set is empty between flags. Within one of ZooKeeper's flags it is a doubt, because
 //           ZooKeeper's own scripts may have set it.
 #pragma once
@@ -17,6 +18,8 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 namespace zabd::server {
@@ -41,7 +44,12 @@ public:
 
 private:
     struct Piece {
-        enum class Kind { kText, kGap, kUnknown };  // kGap: nothing, or flags for the JVM itself
+        enum class Kind {
+            kText,
+            kGap,      // nothing, or flags for the JVM itself
+            kPart,     // some text without blanks
+            kUnknown,  // anything, also whole flags
+        };
         Kind kind = Kind::kText;
         std::string text;  // or why it is not known
         std::string place;
@@ -50,6 +58,8 @@ private:
     struct Word;
 
     [[nodiscard]] static std::vector<Word> words_of(const Value& value);
+    [[nodiscard]] static bool may_have_blanks(const Value& value);
+    [[nodiscard]] bool may_give_blanks(std::string_view expansion) const;
     [[nodiscard]] std::optional<Value> find(const std::string& name) const;
     [[nodiscard]] Value expanded(std::span<const ShellPart> parts, const std::string& place) const;
     [[nodiscard]] Value expanded(const ShellPart& part, const std::string& place) const;

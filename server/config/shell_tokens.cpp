@@ -19,7 +19,9 @@ public:
     std::optional<ShellToken> next() {
         while (skip_blanks(), !rest_.empty()) {
             ShellToken token{.line = line_};
-            if (rest_.starts_with("&>") || rest_.front() == '<' || rest_.front() == '>') {
+            if (depth_ == 0 && (rest_.starts_with("<(") || rest_.starts_with(">("))) {
+                fail(line_, "it has a command in place of a file");
+            } else if (rest_.starts_with("&>") || rest_.front() == '<' || rest_.front() == '>') {
                 skip_redirection();
             } else if (token.sign = take_sign(); !token.sign.empty()) {
                 return token;
@@ -113,6 +115,13 @@ private:
     /// `quoted`: between double quotes.
     void add_part(Parts& parts, bool quoted) {
         if (skip("\\\n") || skip("\\\r\n")) return;
+        const auto before = rest_;
+        add_part_of_any_kind(parts, quoted);
+        const bool expands = before.starts_with('$') || before.starts_with('`');
+        if (expands && !parts.empty() && parts.back().kind != kText)
+            parts.back().source = before.substr(0, before.size() - rest_.size());
+    }
+    void add_part_of_any_kind(Parts& parts, bool quoted) {
         const bool value_begins = parts.empty() || (parts.back().kind == kText && parts.back().text.ends_with('='));
         const char c = take();
         if (c == '\\' && !rest_.empty() && (!quoted || std::string_view("$`\"\\").contains(rest_.front())))

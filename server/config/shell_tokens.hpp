@@ -1,7 +1,7 @@
 // Splits a script of bash into words and operators. Quotes and comments are removed, and nothing is expanded.
 //
 // Left out  Redirections, and tests in [[ ]]: they set no variable.
-// Errors    "12: a quote is not closed". Also for a here-document and for (( )), which have a syntax of their own.
+// Errors    "12: a quote is not closed". Also for a here-document, <( ) and (( )), which have a syntax of their own.
 #pragma once
 
 #include "base/result.hpp"
@@ -26,6 +26,7 @@ struct ShellPart {
     Kind kind = Kind::kText;
     std::string text{};  // or the variable's name
     std::vector<ShellPart> otherwise{};
+    std::string source{};  // of an expansion, as the script has it
 };
 
 struct ShellToken {

@@ -70,7 +70,7 @@ def test_a_script_that_this_user_cannot_read_stops_the_start(login, tmp_path):
         pytest.skip("needs root, to take a file away from the server")
     server = harness.zabd(tmp_path)
     powerless = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", harness.zabd_binary(), "--check"]
-    written(tmp_path / "java.env", ". $ZOOCFGDIR/secure.env\n")
+    written(tmp_path / "java.env", "[ -r $ZOOCFGDIR/secure.env ] && . $ZOOCFGDIR/secure.env 2>/dev/null\n")
     for name in ("secure.env", "zookeeper-env.sh"):
         shutil.chown(written(tmp_path / name, f"JVMFLAGS='{login}'\n"), "nobody")
         (tmp_path / name).chmod(0o600)

@@ -15,7 +15,7 @@ import wire
 from certificates import PASSWORD, Authority, Certificate, openssl
 from ensemble import Ensemble
 from mixed import needs_java
-from secured import Certificates, context, secure_session, secure_settings, zabctl
+from secured import Certificates, context, secure_session, secure_settings, written, zabctl
 
 NETTY = {"serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory"}
 both_kinds = pytest.mark.parametrize("kind", ["zabd", "zookeeper"])
@@ -170,3 +170,17 @@ def test_obsolete_protocols_in_a_list_stay_off(certificates, tmp_path):
         old = subprocess.run(["openssl", "s_client", "-tls1_1", "-cipher", "ALL:@SECLEVEL=0", "-connect",
                               f"127.0.0.1:{settings['secureClientPort']}"], input="", capture_output=True, text=True)
         assert "alert protocol version" in old.stderr
+
+
+def test_a_pem_file_that_is_cut_short_is_refused(certificates, tmp_path):
+    trusted = tmp_path / "trusted.pem"
+    trusted.write_bytes(certificates.authority.certificate.read_bytes() + certificates.authority.revocation_list()[:90])
+    refused = checked(tmp_path, secure_settings(certificates, **{"ssl.trustStore.location": str(trusted)}))
+    assert refused.returncode == 2 and "trusted.pem: has a PEM block that is damaged or cut short" in refused.stderr
+
+
+@pytest.mark.parametrize("line, code", [("networkaddress.cache.ttl=5", 0), ("jdk.tls.disabledAlgorithms=TLSv1.2", 2)])
+def test_javas_own_restrictions_are_not_dropped(line, code, certificates, tmp_path):
+    settings = secure_settings(certificates, **{"java.security.properties": written(tmp_path / "security", line)})
+    done = checked(tmp_path, settings)
+    assert done.returncode == code and ("restricts TLS by jdk.tls.disabledAlgorithms" in done.stderr) == bool(code)

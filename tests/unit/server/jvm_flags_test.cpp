@@ -1,8 +1,11 @@
 #include "server/config/jvm_flags.hpp"
 
+#include "server/config/script_running.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
+#include <array>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -27,7 +30,7 @@ struct Installation {
             const auto variable = environment.find(name);
             return variable == environment.end() ? nullptr : variable->second.c_str();
         };
-        return read_jvm_flags(directory.path(), get, scripts);
+        return read_jvm_flags(directory.path() / "zoo.cfg", get, scripts);
     }
     /// The certain ones with their places, or the error.
     [[nodiscard]] Strings flags() const {
@@ -94,6 +97,8 @@ TEST_CASE("what is read without a shell is what bash makes of it", "[server][jvm
          {"a=1"}},
         {"case $X in a|b) JVMFLAGS+=' -Xa' ;; (c) ;; *) JVMFLAGS=-Xb ;; esac\nJVMFLAGS+=' ZKa=1'", {"a=1"}},
         {"for j in a b; do P=$j:$P; done\nf() { echo \"$1\" >&2; }\nulimit -c 0\nJVMFLAGS=ZKa=1", {"a=1"}},
+        {"JVMFLAGS=ZKa=1; unset -f JVMFLAGS", {"a=1"}},
+        {"H=1g; [ -d /no ] && H=2g\nEXTRA_ARGS=\"-Xmx$H ZKa=1 -Xloggc:${HOSTNAME%%.*}.log\"", {"a=1"}},
         {"[ -f /no/such.env ] && . /no/such.env\n[ -d / ] || exit 1\nJVMFLAGS=ZKa=1", {"a=1"}},
     }));
     CAPTURE(script);
@@ -110,6 +115,12 @@ TEST_CASE("what could set one of ZooKeeper's flags is refused with its line, or 
         {"JVMFLAGS=ZKa=1\nfalse ||\n JVMFLAGS=-Xmx1g", "java.env:3: it sets a variable under a condition", {}},
         {"V=1\ntrue && V=2\nJVMFLAGS=ZKa=$V", "java.env:2: it sets a variable under a condition", {"a=2"}},
         {"true && V=-x\nJVMFLAGS=ZKa=$V", "java.env:1: it sets a variable under a condition", {"a=-x"}},
+        {"true && S=' ZKa=1'\nJVMFLAGS=-Xmx1g$S", "java.env:1: it sets a variable under a condition", {"a=1"}},
+        {"JVMFLAGS=\"-Xmx1g$(echo ' ZKa=1')\"", "java.env:1: it computes a value", {"a=1"}},
+        {"S=ZKa=1\nJVMFLAGS=\"-Xmx1g${S:+ $S}\"", "java.env:2: it computes a value", {"a=1"}},
+        {"case $1 in start*) JVMFLAGS=ZKa=${ZOOCFG##*/};; esac", "java.env:1: it sets a variable", {"a=zoo.cfg"}},
+        {"source <(cat $ZOOCFGDIR/more.env)", "java.env:1: it has a command in place of a file", {"more=1"}},
+        {"export A=ZKa=1 JVMFLAGS=$A", "java.env:1: it uses a variable in the command that sets it", {}},
         {"JVMFLAGS=ZKa=1 true", "java.env:1: it sets a variable under a condition", {}},
         {"(JVMFLAGS=ZKa=1)", "java.env:1: it sets a variable under a condition", {}},
         {"JVMFLAGS=ZKa=1 | cat", "java.env:1: it sets a variable under a condition", {}},
@@ -147,8 +158,9 @@ TEST_CASE("a script whose flags may be missing is an error, also if bash would g
         {"JVMFLAGS=\"-Da", "java.env:1: a quote is not closed", "unexpected EOF"},
         {"if true; then X=1", "java.env:1: a compound command is not closed", "syntax error"},
         {". /no/such.env", "java.env:1: /no/such.env does not exist", "/no/such.env: No such file"},
-        {"JVMFLAGS=$(no-such-vault read)", "java.env:1: it computes", "no-such-vault: command not found"},
-        {"exec true", "java.env:1: it runs exec", "java.env: has ended the shell"},
+        {"JVMFLAGS=$(no-such-vault read)", "java.env:1: it computes", "java.env: line 1: command not found"},
+        {"JVMFLAGS=-Xa ZKpassword=hush", "java.env:1: it runs a command", "java.env: line 1: command not found"},
+        {"exec true", "java.env:1: it runs exec", "java.env has ended the shell"},
         {"JVMFLAGS=@/flags", "java.env:1: @/flags names a file of flags", "JVMFLAGS: @/flags names a file"},
         {"JVMFLAGS='ZKa=\"1\"'", "java.env:1: -Dzookeeper.ssl.a has quotes", "-Dzookeeper.ssl.a has quotes"},
         {"JVMFLAGS=\"'ZKa=1'\"", "java.env:1: '-Dzookeeper.ssl.a has quotes", "-Dzookeeper.ssl.a has quotes"},
@@ -161,6 +173,7 @@ TEST_CASE("a script whose flags may be missing is an error, also if bash would g
         REQUIRE_FALSE(read);
         CAPTURE(read.error().where);
         CHECK(read.error().where.contains(scripts == Scripts::kRead ? when_read : when_run));
+        CHECK_FALSE(read.error().where.contains("hush"));
     }
 }
 
@@ -181,6 +194,27 @@ TEST_CASE("reading a script runs nothing, and ends whatever it says", "[server][
     CHECK(installation.flags().at(0).contains("zookeeper-env.sh is a link to a file that does not exist"));
 }
 
+TEST_CASE("bash gets only so much time", "[server][jvm_flags]") {
+    Installation installation;
+    installation.write("java.env", "kill -STOP $$");
+    const std::array scripts{installation.directory.path() / "java.env"};
+    const std::array variables{"JVMFLAGS"};
+    const auto run = run_scripts({"/zoo.cfg", scripts, variables, std::chrono::milliseconds(10)});
+    CHECK(run.error().where.ends_with("java.env has not ended within 10 ms"));
+}
+
+TEST_CASE("a link to zoo.cfg does not leave its flags behind", "[server][jvm_flags]") {
+    Installation site, service;
+    site.write("zoo.cfg", "");
+    site.write("environment", "JAVA_OPTS=-Xmx1g");
+    std::filesystem::create_symlink(site.directory.path() / "zoo.cfg", service.directory.path() / "zoo.cfg");
+    CHECK(service.flags().empty());
+    site.write("java.env", with_prefixes("JVMFLAGS=ZKa=1"));
+    CHECK(service.flags().at(0).contains("java.env beside its target may set ZooKeeper's flags"));
+    std::filesystem::create_symlink(site.directory.path() / "java.env", service.directory.path() / "java.env");
+    CHECK(service.zookeepers_flags(Scripts::kRead) == Strings{"a=1"});
+}
+
 TEST_CASE("the environment comes before the scripts, which may go on with it", "[server][jvm_flags]") {
     Installation installation;
     installation.environment = {{"SERVER_JVMFLAGS", "-Da -Db"}, {"JVMFLAGS", "-Dc"}, {"JAVA_OPTS", "-Dd"}};
@@ -192,8 +226,8 @@ TEST_CASE("the environment comes before the scripts, which may go on with it", "
 }
 
 TEST_CASE("the variables of Kafka, Pulsar and the JVM count, and a $ in them is text", "[server][jvm_flags]") {
-    const std::string name =
-        GENERATE("KAFKA_OPTS", "PULSAR_EXTRA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+    const std::string name = GENERATE("KAFKA_OPTS", "KAFKA_JMX_OPTS", "EXTRA_ARGS", "PULSAR_EXTRA_OPTS",
+                                      "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
     Installation installation;
     installation.environment = {{name, "-Dzookeeper.ssl.keyStore.password=pa$$word"}};
     CHECK(installation.flags() == Strings{name + " -Dzookeeper.ssl.keyStore.password=pa$$word"});

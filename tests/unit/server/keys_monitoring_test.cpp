@@ -283,6 +283,7 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "dynamicConfigFile",
                                              "electionAlg",
                                              "com.sun.net.ssl.checkRevocation",
+                                             "java.security.properties",
                                              "leaderServes",
                                              "forceSync",
                                              "quorum.auth.enableSasl",
