@@ -48,6 +48,7 @@ class Status : public Command {
     asio::awaitable<std::vector<ServerStatus>> ask(std::vector<client::Host> hosts,
                                                    const std::optional<client::Tls>& tls) {
         std::vector<asio::awaitable<ServerStatus>> questions;
+        questions.reserve(hosts.size());
         for (const auto& host : hosts) questions.push_back(status_of(host, timeout_, tls));
         co_return co_await all(std::move(questions));
     }

@@ -14,7 +14,6 @@
 namespace zabd::zabctl {
 namespace {
 
-namespace asio = boost::asio;
 namespace fs = std::filesystem;
 
 constexpr int kHistoryLines = 1000;

@@ -24,6 +24,7 @@ public:
         try {
             loop_.complete(read_line(line));
         } catch (const boost::system::system_error&) {  // a signal or a read error: end of the input
+            return std::nullopt;
         }
         return line;
     }

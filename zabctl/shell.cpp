@@ -37,7 +37,7 @@ int Shell::run() {
         if (!line) break;
         const auto begin = line->find_first_not_of(" \t\r");
         const bool comment = begin != std::string::npos && (*line)[begin] == '#';
-        if (begin != std::string::npos && !comment) run_line(*std::move(line));
+        if (begin != std::string::npos && !comment) run_line(*line);
     }
     return source_->interactive() ? kOk : context_.exit_code;
 }
@@ -51,7 +51,7 @@ void Shell::connect() {
     }
 }
 
-void Shell::run_line(std::string line) {
+void Shell::run_line(const std::string& line) {
     // Do not write credentials to the history file.
     const bool secret = line.starts_with(' ') || line.find("addauth") != std::string::npos;
     if (!secret) source_->remember(line);

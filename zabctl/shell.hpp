@@ -39,7 +39,7 @@ public:
 
 private:
     void connect();
-    void run_line(std::string line);
+    void run_line(const std::string& line);
     [[nodiscard]] std::string prompt() const;
 
     EventLoop& loop_;

@@ -71,7 +71,8 @@ std::vector<std::string> siblings_of(EventLoop& loop, Context& context, std::str
     if (!client) return paths;
     try {
         loop.complete_within(kCompletionTimeout, list_children(*client, parent_of(path), paths));
-    } catch (const boost::system::system_error&) {  // timeout: no candidates
+    } catch (const boost::system::system_error&) {  // timeout
+        return {};
     }
     return paths;
 }
@@ -88,7 +89,7 @@ std::vector<std::string> siblings_of(EventLoop& loop, const std::vector<std::str
                         CommandLine(CommandLine::Place::kProcess, {}).parse(settings).settings);
         loop.complete_within(kCompletionTimeout, connect_and_list(context, parent_of(path), paths));
         loop.complete_within(kCompletionTimeout, context.close());
-    } catch (const std::exception&) {  // no server, or a wrong setting: no candidates
+    } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): no server, or a wrong setting
     }
     return paths;
 }
