@@ -138,6 +138,7 @@ private:
 
 }  // namespace
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it takes values, as the coroutines beside it must
 asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, std::string path, std::string data,
                                           CreateOptions options, ProtectedName form) {
     return ProtectedCreate::run(ProtectedCreate(std::move(engine), path, options, form), std::move(data));

@@ -35,6 +35,7 @@ Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 
 }  // namespace
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed, and make_strand() only copies
 Engine::Engine(Executor executor, std::string_view connection_string, const Options& options)
     : executor_(asio::make_strand(executor)),
       options_(options),

@@ -51,6 +51,7 @@ MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> path
 
 asio::awaitable<MultiGrant> MultiLock::acquire() {
     std::vector<Grant> grants;
+    grants.reserve(locks_.size());
     for (auto& lock : locks_) grants.push_back(co_await lock.acquire());
     co_return MultiGrant(std::move(grants));
 }

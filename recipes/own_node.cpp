@@ -56,7 +56,7 @@ asio::awaitable<void> OwnNode::remove() {
     if (!removal) co_return;
     // Spawned, not awaited: the caller may be cancelled, even before the first step, but the node must be deleted.
     const auto gone = std::make_shared<asio::steady_timer>(executor_, asio::steady_timer::time_point::max());
-    asio::co_spawn(executor_, removal(), [gone](std::exception_ptr) { gone->expires_after(client::Millis{0}); });
+    asio::co_spawn(executor_, removal(), [gone](const std::exception_ptr&) { gone->expires_after(client::Millis{0}); });
     co_await gone->async_wait(as_value);
 }
 

@@ -28,7 +28,8 @@ std::string lock_path(const std::string& path, Flavor flavor) {
 
 }  // namespace
 
-Semaphore::Semaphore(const Handle& client, std::string path, std::size_t leases_max, ContestOptions options)
+Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t leases_max,
+                     const ContestOptions& options)
     : client_(client),
       options_(options),
       leases_max_(leases_max),

@@ -21,7 +21,8 @@ namespace zabd::recipes {
 
 class Semaphore {
 public:
-    Semaphore(const client::Handle& client, std::string path, std::size_t leases_max, ContestOptions options = {});
+    Semaphore(const client::Handle& client, const std::string& path, std::size_t leases_max,
+              const ContestOptions& options = {});
 
     boost::asio::awaitable<Grant> acquire();
     /// nullopt if there was no lease within `limit`, which includes the time of all requests.

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <utility>
+
 namespace zabd::recipes {
 
 namespace {
@@ -14,7 +16,7 @@ Json or_null(const std::optional<std::int32_t>& number) { return number ? Json(*
 template <class T>
 T value_of(const Json& object, const char* name, T absent) {
     const auto found = object.find(name);
-    return found == object.end() || found->is_null() ? absent : found->get<T>();
+    return found == object.end() || found->is_null() ? std::move(absent) : found->get<T>();
 }
 
 std::optional<std::int32_t> number_of(const Json& object, const char* name) {
