@@ -31,9 +31,9 @@ std::optional<std::string> filled_in(std::string_view form, const std::vector<st
             const auto number = digit_at(++at) ? static_cast<std::size_t>(form[at] - '0') : values.size();
             if (number >= values.size() || (!has_escapes && digit_at(at + 1))) return std::nullopt;
             text += values[number];
-        } else if (has_escapes && form[at] == '\\' && ++at == form.size()) {
-            return std::nullopt;
         } else {
+            if (has_escapes && form[at] == '\\') ++at;
+            if (at == form.size()) return std::nullopt;
             text += form[at];
         }
     }

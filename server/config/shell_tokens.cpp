@@ -23,12 +23,11 @@ public:
                 fail(line_, "it has a command in place of a file");
             } else if (rest_.starts_with("&>") || rest_.front() == '<' || rest_.front() == '>') {
                 skip_redirection();
-            } else if (token.sign = take_sign(); !token.sign.empty()) {
-                return token;
-            } else if (token.parts = word(); token.literal() == "[[") {
-                skip_test();
             } else {
-                return token;
+                token.sign = take_sign();
+                if (token.sign.empty()) token.parts = word();
+                if (token.literal() != "[[") return token;
+                skip_test();
             }
         }
         return std::nullopt;
