@@ -71,6 +71,6 @@ def test_the_check_and_the_successor_of_0_2_0_get_the_flags_of_a_restart() -> No
                 (tree.root / name).write_text(text)
             machine.run(f"systemctl daemon-reload; systemctl restart zabd; {AWAIT_SERVICE}")
             machine.install(new)
-            assert "took over clients=" in machine.run("journalctl -u zabd")
+            assert "took over clients=" in machine.run("journalctl --sync; journalctl -u zabd")
             machine.run(only_app_gets_in)
             machine.run(f"systemctl restart zabd; {only_app_gets_in}")

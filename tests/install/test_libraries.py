@@ -53,7 +53,7 @@ def printed_by(tree: DebianTree, *programs: str) -> list[str]:
     """With a server of the package."""
     return tree.run(f"""
         zabd --port 2181 --data-dir /tmp/data >/tmp/log 2>&1 &
-        until grep -q 'listens on' /tmp/log; do kill -0 $! || exit; sleep 0.1; done
+        until grep -qs 'listens on' /tmp/log; do kill -0 $! || exit; sleep 0.1; done
         for program in {' '.join(programs)}; do {PROJECTS}/$program; done
         """).splitlines()
 

@@ -14,7 +14,7 @@ def test_a_first_use_on_arm64() -> None:
         printed = tree.run("""
             emulator=qemu-aarch64-static
             $emulator /usr/bin/zabd /etc/zabd/zoo.cfg >/tmp/log 2>&1 &
-            until grep "listens on" /tmp/log; do kill -0 $! || exit; sleep 0.1; done
+            until grep -s "listens on" /tmp/log; do kill -0 $! || exit; sleep 0.1; done
             $emulator /usr/bin/zabctl create /hello world
             $emulator /usr/bin/zabctl get /hello
             kill $!
