@@ -191,10 +191,11 @@ Result<Jaas> read_jaas(std::string file) {
     for (const std::string_view prefix : {"=", "file:"})  // both are usual in Java's flag
         if (file.starts_with(prefix)) file.erase(0, prefix.size());
     const std::ifstream in(file);
-    if (!in) return failure(ErrorKind::kBadConfig, file + ": cannot be read by this user, or does not exist");
+    if (!in)
+        return failure(ErrorKind::kBadConfig, printable(file) + ": cannot be read by this user, or does not exist");
     std::ostringstream text;
     text << in.rdbuf();
-    return parse_jaas(text.str(), file);
+    return parse_jaas(text.str(), printable(file));
 }
 
 }  // namespace zabd::sasl
