@@ -144,7 +144,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
 
     void shake_hands(const Accepted& made) {
         tls.endpoint->connect(made.descriptor, host, timeout,
-                              [self = shared_from_this(), made](tls::Handshake handshake) {
+                              [self = shared_from_this(), made](const tls::Handshake& handshake) {
                                   asio::post(self->resolver.get_executor(),
                                              [self, made, handshake] { self->on_handshake(made, handshake); });
                               });
