@@ -187,9 +187,14 @@ Result<Jaas> parse_jaas(std::string_view text, const std::string& name) {
     return sections;
 }
 
+std::string file_named_by(std::string flag_value) {
+    for (const std::string_view prefix : {"=", "file:"})
+        if (flag_value.starts_with(prefix)) flag_value.erase(0, prefix.size());
+    return flag_value;
+}
+
 Result<Jaas> read_jaas(std::string file) {
-    for (const std::string_view prefix : {"=", "file:"})  // both are usual in Java's flag
-        if (file.starts_with(prefix)) file.erase(0, prefix.size());
+    file = file_named_by(std::move(file));
     const std::ifstream in(file);
     if (!in)
         return failure(ErrorKind::kBadConfig, printable(file) + ": cannot be read by this user, or does not exist");

@@ -37,4 +37,7 @@ using Jaas = std::map<std::string, JaasSection>;
 [[nodiscard]] Result<Jaas> parse_jaas(std::string_view text, const std::string& name);
 [[nodiscard]] Result<Jaas> read_jaas(std::string file);
 
+/// The path in one of Java's flags java.security.*, where a second = and "file:" are usual before it.
+[[nodiscard]] std::string file_named_by(std::string flag_value);
+
 }  // namespace zabd::sasl

@@ -1,5 +1,6 @@
 #include "zabctl/child_process.hpp"
 
+#include "base/arguments.hpp"
 #include "zabctl/command_failure.hpp"
 
 #include <boost/asio/use_awaitable.hpp>
@@ -22,10 +23,7 @@ namespace {
 constexpr int kWaitForPidfd = 3;  // P_PIDFD
 
 int spawn(std::vector<std::string>& words) {
-    std::vector<char*> arguments;
-    arguments.reserve(words.size() + 1);
-    for (auto& word : words) arguments.push_back(word.data());
-    arguments.push_back(nullptr);
+    const auto arguments = argument_pointers(words);
     pid_t process = 0;
     const int error = ::posix_spawnp(&process, arguments[0], nullptr, nullptr, arguments.data(), environ);
     if (error) throw Failure(kCannotRun, fmt::format("cannot run {}: {}", words.front(), std::strerror(error)));

@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/properties.hpp"
+#include "sasl/jaas.hpp"
 #include "server/config/key_values.hpp"
 #include "tls/endpoint.hpp"
 
@@ -107,9 +108,7 @@ KeyOutcome set_metrics_tls(ConfigDraft& draft, std::string_view value) {
 namespace {
 
 /// The first key in a file of Java's security properties that switches off protocols, ciphers or keys. Empty: none.
-std::string java_restriction_in(std::string file) {
-    for (const std::string_view prefix : {"=", "file:"})
-        if (file.starts_with(prefix)) file.erase(0, prefix.size());
+std::string java_restriction_in(const std::string& file) {
     std::ostringstream text;
     text << std::ifstream(file).rdbuf();
     for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
@@ -126,7 +125,7 @@ Result<void> check_understood(const std::string& name, const std::string& prefix
     if (const auto key = prefix + "context.supplier.class"; draft.given.contains(key))
         return refuse(key, "names a Java class that decides whom to trust. Remove it to trust the trust store");
     const std::string security = "java.security.properties";
-    if (const auto key = java_restriction_in(draft.value(security)); !key.empty()) {
+    if (const auto key = java_restriction_in(sasl::file_named_by(draft.value(security))); !key.empty()) {
         return refuse(security,
                       fmt::format("restricts TLS by {0}, which zabd cannot follow. Set {1}enabledProtocols and "
                                   "{1}ciphersuites instead, and remove the flag",

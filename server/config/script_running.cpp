@@ -1,5 +1,6 @@
 #include "server/config/script_running.hpp"
 
+#include "base/arguments.hpp"
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "net/descriptor.hpp"
@@ -72,10 +73,7 @@ struct ShellOutputs {
 };
 
 Result<pid_t> start_bash(std::vector<std::string> arguments, const ShellOutputs& outputs) {
-    std::vector<char*> pointers;
-    pointers.reserve(arguments.size() + 1);
-    for (auto& argument : arguments) pointers.push_back(argument.data());
-    pointers.push_back(nullptr);
+    const auto pointers = argument_pointers(arguments);
 
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);

@@ -1,5 +1,6 @@
 #include "server/takeover/processes.hpp"
 
+#include "base/arguments.hpp"
 #include "storage/data_dir_check.hpp"
 
 #include <fmt/format.h>
@@ -67,10 +68,7 @@ std::string why_irreplaceable(pid_t process) {
 Result<pid_t> begin_successor(std::vector<std::string> arguments) {
     if (std::ranges::find(arguments, "--take-over") == arguments.end())
         arguments.emplace(arguments.begin() + 1, "--take-over");
-    std::vector<char*> pointers;
-    pointers.reserve(arguments.size() + 1);
-    for (auto& argument : arguments) pointers.push_back(argument.data());
-    pointers.push_back(nullptr);
+    const auto pointers = argument_pointers(arguments);
 
     posix_spawn_file_actions_t actions;
     ::posix_spawn_file_actions_init(&actions);
