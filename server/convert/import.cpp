@@ -63,10 +63,30 @@ private:
             if (!damage_) damage_ = {snapshot.zxid, loaded.error()};
         }
         if (damage_) return std::unexpected(damage_->second);
-        return failure(
-            ErrorKind::kBadConfig,
-            (options_.from / storage::kZookeeperVersion).string() +
-                ": contains no complete snapshot. A log alone cannot be imported: copy the snapshot files too");
+        return begin_without_snapshot();
+    }
+
+    /// ZooKeeper 3.4 writes none until snapCount is reached.
+    Result<void> begin_without_snapshot() {
+        if (std::ranges::any_of(found_.snapshots, [](const auto& one) { return one.zxid != Zxid{}; }))
+            return lacks_snapshot();
+        state_ = std::make_unique<core::ImportedState>();
+        state_->load(znode::State(), session::Table(), Zxid{});
+        const auto first = found_.logs.empty() ? Zxid{} : found_.logs.front().zxid;
+        return first.counter() == 1 && first.epoch() <= 1 ? Result<void>() : lacks_snapshot();
+    }
+
+    /// Between two epochs no log shows a gap, and a member may have got what lies there in a snapshot.
+    [[nodiscard]] bool log_alone_is_whole() const {
+        return report_.transactions != 0 && state_->zxid().epoch() == found_.logs.front().zxid.epoch();
+    }
+
+    [[nodiscard]] std::unexpected<Error> lacks_snapshot() const {
+        return failure(ErrorKind::kBadConfig,
+                       (options_.from / storage::kZookeeperVersion).string() +
+                           ": contains no complete snapshot, and the log may lack transactions. Copy the snapshot "
+                           "files too. If ZooKeeper 3.4 has written none, start it with snapCount=2 and let it run "
+                           "until it has");
     }
 
     Result<void> load(const ZookeeperFile& snapshot) {
@@ -154,6 +174,7 @@ private:
     }
 
     Result<void> check_end() {
+        if (report_.snapshot.empty() && !log_alone_is_whole()) return lacks_snapshot();
         if (auto compared = compare(digest_last_); !compared) return compared;
         const auto last = state_->zxid();
         if (damage_ && last < damage_->first) {
@@ -244,7 +265,7 @@ std::string text_of(const ImportReport& report) {
         "imported zxid={} nodes={} sessions={} acceptedEpoch={} currentEpoch={}\n"
         "from {} and {} transactions in the log after it\n",
         hex(report.zxid), report.nodes, report.sessions, report.accepted_epoch, report.current_epoch,
-        report.snapshot.string(), report.transactions);
+        report.snapshot.empty() ? "an empty tree" : report.snapshot.string(), report.transactions);
     for (const auto& note : report.notes) text += "note: " + note + "\n";
     return text;
 }

@@ -34,7 +34,7 @@ struct ImportReport {
     Epoch current_epoch = 0;
     std::size_t nodes = 0;
     std::size_t sessions = 0;
-    std::filesystem::path snapshot;
+    std::filesystem::path snapshot;    // empty: the log has everything
     std::uint64_t transactions = 0;    // from the log after the snapshot
     std::vector<std::string> notes{};  // about skipped files and records, and accepted differences
 };

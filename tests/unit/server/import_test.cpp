@@ -368,13 +368,37 @@ TEST_CASE("neither a target that holds anything nor a source that is none is tak
         CHECK(report.error().code == ErrorKind::kBadConfig);
         CHECK(work.untouched());
     }
-    SECTION("the source has no snapshot") {
+    SECTION("the source has no snapshot, and perhaps not the whole log") {
         fs::remove(work.file("snapshot.0"));
         fs::remove(work.file("snapshot.31"));
+        SECTION("its beginning is gone") { fs::remove(work.file("log.1")); }
+        SECTION("a snapshot is cut short") { write(work.file("snapshot.31"), "ZKSN"); }
+        SECTION("it is empty") {
+            fs::remove(work.file("log.32"));
+            write(work.file("log.1"), "");
+        }
         const auto report = work.import();
         REQUIRE_FALSE(report);
         CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("no complete snapshot"));
     }
+}
+
+TEST_CASE("the whole log needs no snapshot, as ZooKeeper 3.4 writes none at first", "[server][import]") {
+    const ImportWork work("standalone");
+    fs::remove(work.file("snapshot.0"));
+    fs::remove(work.file("snapshot.31"));
+    REQUIRE(work.import());
+    check_tree(work.to, archived_trees()["standalone"]);
+}
+
+TEST_CASE("a log of several epochs needs its snapshot, which may hold what lies between them", "[server][import]") {
+    const ImportWork work("ensemble-reconfig");
+    REQUIRE(fs::exists(work.file("log.100000001")));
+    for (const auto& file : fs::directory_iterator(work.file("")))
+        if (file.path().filename().string().starts_with("snapshot.")) fs::remove(file);
+    const auto report = work.import();
+    REQUIRE_FALSE(report);
+    CHECK_THAT(report.error().where, Catch::Matchers::ContainsSubstring("no complete snapshot"));
 }
 
 TEST_CASE("what an attempt left that was cut short is no data directory, and no hindrance", "[server][import]") {
