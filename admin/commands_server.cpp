@@ -37,16 +37,23 @@ CommandJson sizes(std::int64_t last, std::int64_t min, std::int64_t max) {
     return {{"last_buffer_size", last}, {"min_buffer_size", min}, {"max_buffer_size", max}};
 }
 
-/// ZooKeeper's format for an address that may have several hosts; here it always has one.
-CommandJson addresses(const std::string& host, std::uint16_t port) {
-    const auto address = host_and_port(host, port);
+CommandJson address_list(const std::vector<Endpoint>& endpoints) {
+    auto list = CommandJson::array();
+    for (const auto& [host, port] : endpoints) list.push_back(host_and_port(host, port));
+    return list;
+}
+
+/// ZooKeeper's format for a port that may have several addresses.
+CommandJson addresses(const std::vector<Endpoint>& endpoints) {
     CommandJson fields;
     fields["empty"] = false;
-    fields["all_addresses"] = CommandJson::array({address});
-    fields["one"] = address;
-    fields["wildcard_addresses"] = CommandJson::array({host_and_port("0.0.0.0", port)});
-    fields["all_ports"] = CommandJson::array({port});
-    fields["all_host_strings"] = CommandJson::array({host});
+    fields["all_addresses"] = address_list(endpoints);
+    fields["one"] = host_and_port(endpoints.front().host, endpoints.front().port);
+    for (const auto& [host, port] : endpoints) {
+        fields["wildcard_addresses"].push_back(host_and_port("0.0.0.0", port));
+        fields["all_ports"].push_back(port);
+        fields["all_host_strings"].push_back(host);
+    }
     return fields;
 }
 
@@ -196,8 +203,8 @@ CommandAnswer voting_view_command(Services& services) {
         for (const auto& [id, server] : services.config.ensemble->servers) {
             if (server.observer) continue;
             CommandJson fields;
-            fields["server_addresses"] = CommandJson::array({host_and_port(server.host, server.quorum_port)});
-            fields["election_addresses"] = CommandJson::array({host_and_port(server.host, server.election_port)});
+            fields["server_addresses"] = address_list(server.quorum_endpoints());
+            fields["election_addresses"] = address_list(server.election_endpoints());
             fields["client_address"] = client_address(services.config, id);
             fields["learner_type"] = "participant";
             view[std::to_string(static_cast<int>(id))] = std::move(fields);
@@ -221,8 +228,8 @@ CommandAnswer zab_state_command(Services& services) {
     const auto& own = ensemble.own();
     fields["myid"] = static_cast<int>(ensemble.self);
     fields["is_leader"] = state.status.state == core::ServerState::kLeading;
-    fields["quorum_address"] = addresses(own.host, own.quorum_port);
-    fields["election_address"] = addresses(own.host, own.election_port);
+    fields["quorum_address"] = addresses(own.quorum_endpoints());
+    fields["election_address"] = addresses(own.election_endpoints());
     fields["client_address"] = client_address(services.config, ensemble.self);
     fields["voting"] = ensemble.membership.votes(ensemble.self);
     fields["last_zxid"] = hex(state.status.zxid_applied);

@@ -66,6 +66,9 @@ inline constexpr std::uint8_t kNoSessionByte = 0xff;
 
 /// Top byte of the ids of sessions that this server opens. It must not be kNoSessionByte.
 [[nodiscard]] constexpr std::uint8_t session_byte(ServerId server) { return static_cast<std::uint8_t>(server); }
+[[nodiscard]] constexpr bool began_at(SessionId session, ServerId server) {
+    return static_cast<std::uint64_t>(session) >> 56 == session_byte(server);
+}
 
 /// Number of a znode in the checkpoint. Numbers are given in order of creation and never reused, so a parent's number
 /// is always lower than those of its children. 0: none; 1: the root.

@@ -188,7 +188,7 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     }
     Asker asker{.session = request->session, .xid = request->xid, .time = core_.now.wall};
     if (from.packet.identities) asker.identities = *from.packet.identities;
-    const auto error = refusal_of(*request, from.from);
+    const auto error = refusal_of(*request, from);
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
@@ -206,7 +206,7 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     core_.pipeline.submit_error(asker, error, out);
 }
 
-ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, ServerId member) {
+ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from) {
     const auto& pipeline = core_.pipeline;
     if (request.op == OpCode::kCreateSession) {
         if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
@@ -214,8 +214,14 @@ ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, ServerId mem
         if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
         return pipeline.has_room(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
     }
-    if (!pipeline.accepts(request.session)) return ErrorCode::kSessionExpired;
-    if (attachments_.elsewhere(request.session, member)) return ErrorCode::kSessionMoved;
+    if (!pipeline.accepts(request.session)) {
+        const auto& zab = core_.zab();
+        const bool may_be_local =
+            learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !pipeline.knows(request.session);
+        if (!may_be_local || !local_sessions_.admits(request, from.from, zab.members().joint()))
+            return ErrorCode::kSessionExpired;
+    }
+    if (attachments_.elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
     if (!is_write(request.op)) return ErrorCode::kUnimplemented;
     if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
     return pipeline.has_room(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;

@@ -13,9 +13,9 @@ namespace {
 Peers::Bounds packet_bounds(const Options& options) {
     // A path of one letter takes three times its own length, with the length before it.
     const auto session_end = 3 * options.prepare.ephemeral_bytes_per_session_max;
-    return {.of_learner = options.packet_bytes_max,
-            .of_leader = options.packet_bytes_max + session_end,
-            .of_snapshot_element = options.packet_bytes_max};
+    // That also leaves room for a leader with a higher jute.maxbuffer: what it has committed, we must take.
+    const auto of_leader = options.packet_bytes_max + session_end;
+    return {.of_learner = options.packet_bytes_max, .of_leader = of_leader, .of_snapshot_element = of_leader};
 }
 
 std::string number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
@@ -35,7 +35,8 @@ Member::Member(const CoreContext& core, ClientsSide clients)
       clients_(std::move(clients)),
       peers_(packet_bounds(core.options),
              [this](const zab::Input& input, Outputs& out) { core_.pipeline.step_zab(input, out); }),
-      sessions_(core.options.tick) {}
+      sessions_(core.options.tick),
+      local_sessions_(core.options.tick * core.options.sync_limit) {}
 
 // --- links -----------------------------------------------------------------------------------------------------------
 
@@ -44,7 +45,11 @@ void Member::on(const ElectionFrame& frame, Outputs& out) {
     if (const auto report = wire::cut_report(payload))
         core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
     auto notification = wire::decode_notification(payload);
-    if (notification) core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification)}, out);
+    if (!notification) return;
+    if (!notification->too_old())
+        return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification)}, out);
+    out.items.emplace_back(Event{Event::Kind::kPeerRefused, SessionId::kNone, core_.zxid_applied(),
+                                 zab::server_name(frame.from) + " " + zab::kTooOld});
 }
 
 void Member::on(const Inherited& inherited, Outputs& out) {
@@ -182,6 +187,7 @@ void Member::stop_serving() {
     core_.pipeline.discard_proposals();
     sessions_.stop();
     attachments_.discard_proposals();
+    local_sessions_.clear();
     syncs_.clear();
     forwarded_.clear();
     changing_members_ = false;
@@ -225,6 +231,8 @@ void Member::applied(const wire::TxnHeader& header, Outputs& out) {
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
         attachments_.remove(header.session);
+        if (serving_ && leads() && core_.zab().hard_state().mixed())
+            local_sessions_.note_end(header.session, core_.now.monotonic);
     } else if (header.type != wire::OpCode::kError) {
         leader_refuses_ = false;
     } else if (open.is_open(header.session)) {

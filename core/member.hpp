@@ -15,6 +15,7 @@
 #include "core/context.hpp"
 #include "core/inspect.hpp"
 #include "core/learners.hpp"
+#include "core/local_sessions.hpp"
 #include "core/outputs.hpp"
 #include "core/peers.hpp"
 #include "core/shared_sessions.hpp"
@@ -166,7 +167,7 @@ private:
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
     [[nodiscard]] bool grant(const wire::Revalidation& question, ServerId member, Outputs& out);
     void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
-    [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, ServerId member);
+    [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
 
     // Leader (reconfig.cpp).
     void propose_reconfig(const Asker& asker, std::string_view body, Outputs& out);
@@ -176,6 +177,7 @@ private:
     Peers peers_;
     SharedSessions sessions_;
     Attachments attachments_;
+    LocalSessions local_sessions_;
     Syncs syncs_;
     Learners learners_;
 

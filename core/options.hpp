@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "session/credentials.hpp"
+#include "wire/txn_dialect.hpp"
 #include "zab/participant.hpp"
 #include "znode/limit_rules.hpp"
 #include "znode/prepare.hpp"
@@ -66,8 +67,13 @@ struct Options {
 
     // The ensemble. Without other members this server is standalone, and leads.
     zab::Membership membership{{ServerId{1}}};
-    std::string config_text;     // the membership as text, for peers and /zookeeper/config. Empty: standalone
-    std::size_t voters_min = 2;  // after a reconfig
+    std::string config_text;         // the membership as text, for peers and /zookeeper/config. Empty: standalone
+    std::size_t voters_min = 2;      // after a reconfig
+    bool standalone_enabled = true;  // false: a single voter is an ensemble
+    bool multi_address = false;      // a reconfig may give a server several addresses
+    /// False: sessions that began on this server cannot create ephemerals, like ZooKeeper's local ones without upgrades.
+    bool own_sessions_make_ephemerals = true;
+    wire::ZookeeperDialect zookeeper;  // holds while a ZooKeeper server is a member
     std::uint8_t leader_priority = 0;
     bool may_form_ensemble = true;  // this server may form a new ensemble with others if none of them has a history
     int init_limit = 10;            // ticks

@@ -121,6 +121,7 @@ struct Event {
         kUnserved,  // clients are not served. `detail` says why
         kSlowRequest,
         kReconfigRefused,  // `detail` says why
+        kPeerRefused,      // `detail` says which server, and why. May come for each of its messages
         kCompacted,        // the tree has freed memory, which can go back to the system
     } kind;
     SessionId session = SessionId::kNone;

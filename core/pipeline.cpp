@@ -32,6 +32,9 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
                     return sessions.without_zookeeper_password() != 0 ? time : Millis(0);
                 },
             .reconfigurable = options.reconfig_enabled && !options.config_text.empty(),
+            .standalone_enabled = options.standalone_enabled,
+            .multi_address = options.multi_address,
+            .zookeeper = options.zookeeper,
             .priority = options.leader_priority,
             .repairs = options.repairs,
             .repaired_at = options.repaired_at};
@@ -71,6 +74,7 @@ bool Pipeline::knows(SessionId session) const {
 void Pipeline::submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
     auto context = begin_txn(asker);
     context.room_bytes = state_room_.left(state_bytes() + in_flight_.growth_bytes());
+    if (zab_.hard_state().mixed()) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(op, body, context, txn_);
     if (op == wire::OpCode::kMulti) work_.add(body.size());  // an operation takes about as many units as it has bytes
     if (prepared.limit)
@@ -252,8 +256,6 @@ void Pipeline::apply_next(Outputs& out) {
     if (!znode::apply(header, in.rest(), state_, changes_, committed.fit))
         fatal("cannot decode transaction " + hex(header.zxid) + ": was it written by a newer version?");
     collect_images();
-    if (committed.fit == znode::Fit::kFuzzy && header.type == wire::OpCode::kCreateSession)
-        sessions_.close(header.session);  // a fuzzy snapshot may already hold it
     apply_to_sessions(header, in.rest());
     finish_txn(header, out);
 }
@@ -306,6 +308,8 @@ void Pipeline::apply_to_sessions(const wire::TxnHeader& header, std::string_view
         const auto created = wire::decoded<wire::CreateSessionTxn>(body);
         ZABD_ASSERT(created);
         const bool zookeeper = zab_.hard_state().mixed_since(header.zxid);
+        // A fuzzy snapshot may hold it already, and a ZooKeeper leader may upgrade a local session twice.
+        if (sessions_.is_open(header.session)) sessions_.close(header.session);
         sessions_.open(header.session, Millis(created->timeout_ms), zookeeper);
         in_flight_.opening.erase(header.session);
         images_.sessions.push_back(SessionImage::open(header.session, created->timeout_ms, zookeeper));

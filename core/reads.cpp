@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -126,7 +127,9 @@ ErrorCode get_all_children_number(const ReadContext& context, const wire::PathRe
 
 ErrorCode get_ephemerals(const ReadContext& context, const wire::NullablePathRequest& request, wire::Encoder& out) {
     const auto prefix = request.path.value_or("");
-    const bool all = prefix == "/" || std::ranges::all_of(prefix, [](char c) { return c > '\0' && c <= ' '; });
+    // As in ZooKeeper, blanks and control characters do not count around nothing or "/", but they do around a name.
+    auto bare = prefix | std::views::filter([](char c) { return c < '\0' || c > ' '; });
+    const bool all = bare.empty() || std::ranges::equal(bare, std::string_view("/"));
     const auto owned = context.state.tree.ephemerals_of(context.client.session);
     context.work.add(owned.size() * Work::kPathListed);
     wire::NamesReply reply;

@@ -3,6 +3,7 @@
 #include "wire/requests.hpp"
 #include "zab/configuration.hpp"
 
+#include <algorithm>
 #include <expected>
 #include <string>
 #include <utility>
@@ -14,6 +15,22 @@ struct ReconfigRefusal {
     wire::ErrorCode error;
     std::string why{};  // for the log, as a reply has no room for it. Empty: the code says all
 };
+
+/// Why a member might not read `next`; empty: all can.
+std::string why_unreadable(const CoreContext& core, const wire::EnsembleLines& next) {
+    const auto& members = core.zab().members().committed().lines;
+    if (!next.has_further_addresses() || members.has_further_addresses()) return "";
+    const auto learners = core.zab().learners();
+    for (const auto& [server, line] : members.servers) {
+        const auto learner = std::ranges::find(learners, server, &zab::LearnerStatus::server);
+        const bool reads = server == core.options.server ? core.options.multi_address
+                                                         : learner != learners.end() && learner->multi_address;
+        if (!reads && next.servers.contains(server))
+            return "a line has several addresses, but " + zab::server_name(server) +
+                   " lacks multiAddress.enabled=true, runs an older version, or is not connected";
+    }
+    return "";
+}
 
 std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContext& core, std::string_view body,
                                                                 bool in_progress) {
@@ -37,6 +54,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
     if (!next)
         return refuse(next.error().code == ErrorKind::kMalformed ? kMarshallingError : kBadArguments,
                       next.error().where);
+    if (auto why = why_unreadable(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)
         return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
     if (const auto why = zab.why_unable(next->membership); !why.empty())

@@ -20,6 +20,10 @@ using wire::OpCode;
 /// same xid as a request of its client.
 bool may_become(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == op; }
 
+bool lacks_ephemerals(const Options& options, SessionId session) {
+    return !options.own_sessions_make_ephemerals && began_at(session, options.server);
+}
+
 /// The front of the queue can be answered at once.
 bool is_turn_next(const Client& client) {
     using enum Waiting::For;
@@ -86,6 +90,12 @@ void ClientSessions::handle_write(Client& client, const Request& request, Output
     }
     if (member_.may_follow_zookeeper() && !znode::zookeeper_can_parse(op, request.body))
         return refuse_write(client, request, ErrorCode::kMarshallingError, out);
+    if (core_.zab().hard_state().mixed() && request.frame.size() > core_.options.zookeeper.request_bytes_max) {
+        out.items.emplace_back(client.hit(Limit::kTransactionBytes));
+        return refuse_write(client, request, ErrorCode::kMarshallingError, out);
+    }
+    if (lacks_ephemerals(core_.options, client.session) && !znode::ephemerals_asked_for(op, request.body).empty())
+        return refuse_write(client, request, ErrorCode::kEphemeralOnLocalSession, out);
     if (!tenants_.admits_write(client, request, out))
         return refuse_write(client, request, ErrorCode::kSystemError, out);
     Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};

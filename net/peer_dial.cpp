@@ -1,5 +1,6 @@
 #include "net/peer_dial.hpp"
 
+#include "base/assert.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "net/peer_login.hpp"
@@ -48,84 +49,104 @@ PeerWarning unreachable(ServerId server, const DialOutcome& outcome) {
 }
 
 struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
-    Impl(asio::io_context& io_context, KnownAddresses& known_addresses, std::string dialled_host,
-         std::uint16_t dialled_port, std::chrono::milliseconds timeout_of_all, const PeerTls& peer_tls, OnDone on_done)
+    struct Way {
+        tcp::endpoint endpoint;
+        std::string host;  // that has led to it
+    };
+
+    Impl(asio::io_context& io_context, KnownAddresses& known_addresses, std::vector<wire::Endpoint> dialled,
+         std::chrono::milliseconds timeout_of_all, const PeerTls& peer_tls, OnDone on_done)
         : io(io_context),
           resolver(io),
           deadline(io),
           timer(io),
+          patience(io),
           known(known_addresses),
-          host(std::move(dialled_host)),
-          port(dialled_port),
+          targets(std::move(dialled)),
           timeout(timeout_of_all),
           tls(peer_tls),
-          done(std::move(on_done)) {}
+          done(std::move(on_done)) {
+        ZABD_ASSERT(!targets.empty());
+    }
 
     void start() {
-        deadline.start(timeout, [this] { on_deadline(); });
-        error_code not_numeric;
-        const auto address = asio::ip::make_address(host, not_numeric);
-        if (!not_numeric) {
-            endpoints.emplace_back(address, port);
-            return asio::post(resolver.get_executor(), [self = shared_from_this()] { self->try_next(); });
-        }
-        if (known.resolved.contains(host)) timer.start(timeout / kResolveShare, [this] { try_known(); });
+        deadline.start(timeout, [this] { give_up(); });
         look_up();
+        for (const auto& target : targets) {
+            const bool numeric = is_ip_address(target.host);
+            if (numeric) add_ways(target);
+            if (awaited != 0 && (numeric || known.resolved.contains(target.host)))
+                patience.start(timeout / kResolveShare, [this] { do_without_names(); });
+        }
+        if (!ways.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
     }
 
     void look_up() {
-        resolver.async_resolve(host, std::to_string(port),
-                               [self = shared_from_this()](const error_code& error, const auto& entries) {
-                                   self->on_resolved(error, entries);
-                               });
+        for (const auto& target : targets) {
+            if (is_ip_address(target.host)) continue;
+            ++awaited;
+            resolver.async_resolve(target.host, std::to_string(target.port),
+                                   [self = shared_from_this(), &target](const error_code& error, const auto& entries) {
+                                       self->on_resolved(target, error, entries);
+                                   });
+        }
     }
 
-    void on_resolved(const error_code& error, const tcp::resolver::results_type& entries) {
+    void on_resolved(const wire::Endpoint& target, const error_code& error,
+                     const tcp::resolver::results_type& entries) {
         if (!done) return;
-        if (error) name_error = error.message();
+        --awaited;
+        if (error) name_error = "the name " + target.host + " does not resolve: " + error.message();
         if (!error && !entries.empty()) {
-            auto& addresses = known.resolved[host];
+            auto& addresses = known.resolved[target.host];
             addresses.clear();
             for (const auto& entry : entries) addresses.push_back(entry.endpoint().address().to_string());
         }
-        try_known();
+        add_ways(target);
+        try_next();
     }
 
-    void try_known() {
-        std::vector<std::string> addresses;
-        if (const auto found = known.resolved.find(host); found != known.resolved.end()) addresses = found->second;
-        if (const auto found = known.dialled_from.find(host); found != known.dialled_from.end())
-            addresses.push_back(found->second);
-        for (const auto& address : addresses) {
-            const tcp::endpoint endpoint{asio::ip::make_address(address), port};
-            if (std::ranges::find(endpoints, endpoint) == endpoints.end()) endpoints.push_back(endpoint);
-        }
-        if (endpoints.empty()) return finish({.socket = {}, .error = unresolved()});
+    void do_without_names() {
+        patient = false;
+        for (const auto& target : targets) add_ways(target);
         try_next();
+    }
+
+    void add_ways(const wire::Endpoint& target) {
+        std::vector<std::string> addresses;
+        if (is_ip_address(target.host)) {
+            addresses.push_back(target.host);
+        } else {
+            if (known.resolved.contains(target.host)) addresses = known.resolved.at(target.host);
+            if (known.dialled_from.contains(target.host)) addresses.push_back(known.dialled_from.at(target.host));
+        }
+        for (const auto& address : addresses) {
+            const tcp::endpoint endpoint{asio::ip::make_address(address), target.port};
+            if (std::ranges::count(ways, endpoint, &Way::endpoint) == 0) ways.push_back({endpoint, target.host});
+        }
     }
 
     /// The attempts that run go on.
     void try_next() {
         if (!done || connected) return;
-        if (tried == endpoints.size()) {
-            if (!is_ip_address(host)) timer.start(kLookAgain, [this] { look_up(); });
-            return;
-        }
-        const auto endpoint = endpoints[tried++];
+        if (failed == ways.size() && (awaited == 0 || !patient)) return give_up();
+        if (tried == ways.size()) return timer.start(kLookAgain, [this] { look_up(); });
+        const auto way = ways[tried++];
         timer.start(kHeadStart, [this] { try_next(); });
         auto& socket = sockets.emplace_back(resolver.get_executor());
-        socket.async_connect(endpoint, [self = shared_from_this(), endpoint, &socket](error_code error) {
+        socket.async_connect(way.endpoint, [self = shared_from_this(), way, &socket](error_code error) {
             if (!self->done || self->connected) return;
             if (!error && connected_to_itself(socket)) error = asio::error::connection_refused;
-            if (error) return self->on_failure(endpoint, error);
-            self->on_connected(endpoint, socket);
+            if (error) return self->on_failure(way.endpoint, error);
+            self->host = way.host;
+            self->on_connected(way.endpoint, socket);
         });
     }
 
     void on_failure(const tcp::endpoint& endpoint, const error_code& error) {
         refused = refused || error == asio::error::connection_refused;
         last_error = text_of(endpoint) + ": " + error.message();
-        if (++failed == endpoints.size()) return finish({.socket = {}, .refused = refused, .error = last_error});
+        ++failed;
         try_next();
     }
 
@@ -169,13 +190,10 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         login->log_in(host, hello);
     }
 
-    void on_deadline() {
-        if (endpoints.empty()) return finish({.socket = {}, .error = unresolved()});
-        if (last_error.empty()) last_error = text_of(endpoints.front()) + ": no answer";
+    void give_up() {
+        if (last_error.empty()) last_error = ways.empty() ? name_error : text_of(ways.front().endpoint) + ": no answer";
         finish({.socket = {}, .refused = refused, .error = last_error});
     }
-
-    [[nodiscard]] std::string unresolved() const { return "the name " + host + " does not resolve: " + name_error; }
 
     void finish(const DialOutcome& outcome) {
         const auto callback = std::exchange(done, {});
@@ -189,6 +207,7 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         login.reset();
         deadline.stop();
         timer.stop();
+        patience.stop();
         resolver.cancel();
         for (auto& socket : sockets) socket.close(ignored);
     }
@@ -196,29 +215,32 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     asio::io_context& io;
     tcp::resolver resolver;
     PeerTimer deadline;
-    PeerTimer timer;        // for the name lookup, then for each head start
+    PeerTimer timer;        // for each head start, then for the next lookup
+    PeerTimer patience;     // with the first lookups
     KnownAddresses& known;  // not to be used after `done`: its owner may be gone
-    const std::string host;
-    const std::uint16_t port;
+    const std::vector<wire::Endpoint> targets;
     const std::chrono::milliseconds timeout;
     const PeerTls& tls;
     OnDone done;
     const PeerLinksOptions* login_options = nullptr;
     std::string hello;
     std::unique_ptr<PeerLogin> login;
-    std::vector<tcp::endpoint> endpoints;
-    std::list<tcp::socket> sockets;  // one for each endpoint that was tried
+    std::vector<Way> ways;
+    std::list<tcp::socket> sockets;  // one for each way that was tried
+    std::size_t awaited = 0;         // lookups
+    bool patient = true;             // they may still bring a way
     std::size_t tried = 0;
     std::size_t failed = 0;
     bool refused = false;
     bool connected = false;  // and perhaps in the TLS handshake
-    std::string name_error = "no answer";
+    std::string host;        // at which it is connected
+    std::string name_error = "the name " + targets.front().host + " does not resolve: no answer";
     std::string last_error;
 };
 
-PeerDial::PeerDial(asio::io_context& io, KnownAddresses& known, const std::string& host, std::uint16_t port,
+PeerDial::PeerDial(asio::io_context& io, KnownAddresses& known, std::vector<wire::Endpoint> targets,
                    std::chrono::milliseconds timeout, const PeerTls& tls, OnDone done)
-    : impl_(std::make_shared<Impl>(io, known, host, port, timeout, tls, std::move(done))) {
+    : impl_(std::make_shared<Impl>(io, known, std::move(targets), timeout, tls, std::move(done))) {
     impl_->start();
 }
 

@@ -1,4 +1,4 @@
-// One attempt to connect to a server: resolves its host name, then tries its addresses, each with a short head start
+// One attempt to connect to a server: resolves its host names, then tries its addresses, each with a short head start
 // before the next one is tried as well.
 //
 // Names     are resolved for every attempt, and again every second while no address answers, because a server may have
@@ -14,7 +14,6 @@
 #include "net/peer_links.hpp"
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -44,8 +43,8 @@ public:
 
     /// `done` is called once, never from within the constructor. Destroying the object cancels the attempt, and `done`
     /// is then not called. `known` must outlive the object. With `tls` the connection is encrypted, and the server must
-    /// show a certificate for its host.
-    PeerDial(boost::asio::io_context& io, KnownAddresses& known, const std::string& host, std::uint16_t port,
+    /// show a certificate for the host at which it has answered. There is at least one target.
+    PeerDial(boost::asio::io_context& io, KnownAddresses& known, std::vector<wire::Endpoint> targets,
              std::chrono::milliseconds timeout, const PeerTls& tls, OnDone done);
     ~PeerDial();
 

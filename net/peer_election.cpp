@@ -30,14 +30,18 @@ namespace asio = boost::asio;
 using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-/// Where the sender of a hello listens for elections; nullopt: it does not say.
-std::optional<PeerAddress> address_in(const wire::Hello& hello) {
-    const auto server = server_id(hello.server);
-    const auto parts = hello.addresses.empty() ? std::nullopt : split_host_port(hello.addresses.front());
-    if (!server || !parts || parts->size() != 2 || parts->front() != printable(parts->front())) return std::nullopt;
-    const auto port = config_number(parts->back()).value_or(0);
-    if (port == 0 || !std::in_range<std::uint16_t>(port) || wire::is_wildcard(parts->front())) return std::nullopt;
-    return PeerAddress{.server = *server, .host = parts->front(), .election_port = static_cast<std::uint16_t>(port)};
+/// Where the sender of a hello listens for elections. `anywhere` stands for a wildcard; empty: that is left out.
+std::vector<wire::Endpoint> endpoints_in(const wire::Hello& hello, const std::string& anywhere) {
+    std::vector<wire::Endpoint> endpoints;
+    for (const auto& address : hello.addresses) {
+        const auto parts = split_host_port(address);
+        if (!parts || parts->size() != 2 || parts->front() != printable(parts->front())) continue;
+        const auto& host = wire::is_wildcard(parts->front()) ? anywhere : parts->front();
+        const auto port = config_number(parts->back()).value_or(0);
+        if (!host.empty() && port != 0 && std::in_range<std::uint16_t>(port) && endpoints.size() < wire::kAddressesMax)
+            endpoints.push_back({host, static_cast<std::uint16_t>(port)});
+    }
+    return endpoints;
 }
 
 }  // namespace
@@ -53,7 +57,7 @@ struct PeerElection::Impl {
 
     void follow_options();
     Peer& peer_at(const PeerAddress& address);
-    void admit(const wire::Hello& received);
+    void admit(const wire::Hello& received, const std::string& from);
     void accept(const Accepted& accepted);
     void on_hello(Incoming& incoming, const wire::Hello& hello, const std::string& rest);
     void drop(Incoming& incoming);
@@ -198,9 +202,8 @@ void PeerElection::Impl::Peer::connect() {
     if (link_ || dial_ || pause_timer_.running() || (!next_message_ && !call_back_due_)) return;
     if (guest() && !std::exchange(call_back_due_, false)) return next_message_.reset();
     if (!mesh_.reachable()) return connect_later();
-    dial_ = std::make_unique<PeerDial>(mesh_.io, mesh_.known, address_.host, address_.election_port,
-                                       mesh_.options.election_dial_timeout, mesh_.options.tls,
-                                       [this](const DialOutcome& outcome) { on_dialled(outcome); });
+    dial_ = std::make_unique<PeerDial>(mesh_.io, mesh_.known, address_.election, mesh_.options.election_dial_timeout,
+                                       mesh_.options.tls, [this](const DialOutcome& outcome) { on_dialled(outcome); });
     if (mesh_.logs_in()) dial_->log_in(mesh_.options, mesh_.hello);
 }
 
@@ -245,7 +248,7 @@ void PeerElection::Impl::Peer::call_back() {
 }
 
 void PeerElection::Impl::Peer::move_to(const PeerAddress& address) {
-    if (address.host == address_.host && address.election_port == address_.election_port) return;
+    if (address.election == address_.election) return;
     address_ = address;
     dial_.reset();
     connect();
@@ -253,7 +256,7 @@ void PeerElection::Impl::Peer::move_to(const PeerAddress& address) {
 
 void PeerElection::Impl::Peer::note_address(const std::string& address) {
     if (guest()) return;
-    auto& dialled_from = mesh_.known.dialled_from[address_.host];
+    auto& dialled_from = mesh_.known.dialled_from[address_.election.front().host];
     if (std::exchange(dialled_from, address) != address) dial_.reset();  // it may be waiting for the old address
 }
 
@@ -324,8 +327,9 @@ void PeerElection::Impl::follow_options() {
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
         if (address.server == options.self) {
-            hello =
-                wire::encoded_hello({.server = id, .addresses = {host_port_text(address.host, address.election_port)}});
+            wire::Hello own{.server = id, .addresses = {}};
+            for (const auto& [host, port] : address.election) own.addresses.push_back(host_port_text(host, port));
+            hello = wire::encoded_hello(own);
         } else {
             peer_at(address).move_to(address);
         }
@@ -340,12 +344,15 @@ PeerElection::Impl::Peer& PeerElection::Impl::peer_at(const PeerAddress& address
 }
 
 /// The sender may be a member, or have moved, by a change that we have missed.
-void PeerElection::Impl::admit(const wire::Hello& received) {
-    const auto address = address_in(received);
-    if (!address) return;
+void PeerElection::Impl::admit(const wire::Hello& received, const std::string& from) {
+    const auto server = server_id(received.server);
+    if (!server) return;
+    const bool member = std::ranges::count(options.peers, *server, &PeerAddress::server) != 0;
+    const PeerAddress address{.server = *server, .election = endpoints_in(received, member ? "" : from)};
+    if (address.election.empty()) return;
     std::erase_if(peers, [](const auto& entry) { return entry.second->guest() && entry.second->idle(); });
     if (peers.contains(received.server) || peers.size() < options.peers.size() + options.incoming_max)
-        peer_at(*address).move_to(*address);
+        peer_at(address).move_to(address);
 }
 
 PeerElection::Impl::~Impl() = default;
@@ -366,7 +373,7 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
                  "this server has the same id: check the myid files of both");
         return drop(one);
     }
-    if (options.admits_guests) admit(received);
+    if (options.admits_guests) admit(received, one.address());
     const auto found = peers.find(received.server);
     if (found == peers.end()) {
         one.warn(PeerWarning::Kind::kNotConfigured, "server=" + std::to_string(received.server),

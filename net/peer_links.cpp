@@ -1,13 +1,13 @@
 #include "net/peer_links.hpp"
 
-#include "base/assert.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "net/listener.hpp"
+#include "net/observer_relays.hpp"
 #include "net/peer_election.hpp"
+#include "net/peer_listeners.hpp"
 #include "net/peer_login.hpp"
 #include "net/peer_quorum.hpp"
-#include "net/peer_timer.hpp"
 #include "tls/endpoint.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -24,8 +24,8 @@ namespace zabd::net {
 
 std::vector<std::string> PeerLinksOptions::hosts() const {
     std::vector<std::string> all;
-    all.reserve(peers.size());
-    for (const auto& peer : peers) all.push_back(peer.host);
+    for (const auto& peer : peers)
+        for (const auto& endpoint : peer.quorum) all.push_back(endpoint.host);
     return all;
 }
 
@@ -35,9 +35,10 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
           options(std::move(peer_options)),
           events(peer_events),
           election(
-              io, options, known, events, [this] { schedule_turn(); },
-              [this] { return election_listener && election_listener->listens() && quorum_listener->listens(); }),
-          quorum(io, options, known, events, [this] { schedule_turn(); }) {}
+              io, options, known, events, [this] { schedule_turn(); }, [this] { return listeners.reachable(); }),
+          quorum(io, options, known, events, [this] { schedule_turn(); }),
+          relays(io, options, known, events),
+          listeners(io, options, events, [this](PeerPort port, const Accepted& accepted) { accept(accepted, port); }) {}
 
     void schedule_turn() {
         if (std::exchange(turn_scheduled, true)) return;
@@ -53,8 +54,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         flush();
     }
 
-    /// `to` is the election or the quorum port.
-    void accept(const Accepted& accepted, auto& to) {
+    void accept(const Accepted& accepted, PeerPort to) {
         const auto& tls = options.tls;
         if (tls.endpoint == nullptr) return check_login(accepted, to);
         if (shaking_hands.size() == options.incoming_max) {  // else silent connections could keep all members out
@@ -65,8 +65,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         tls::HandshakeOptions wanted{
             .timeout = options.hello_timeout, .plain_too = tls.accepts_plain, .hosts = options.hosts()};
         tls.endpoint->accept(accepted.descriptor, std::move(wanted),
-                             [weak = weak_from_this(), &io = io, accepted, &to](const tls::Handshake& handshake) {
-                                 boost::asio::post(io, [weak, accepted, &to, handshake] {
+                             [weak = weak_from_this(), &io = io, accepted, to](const tls::Handshake& handshake) {
+                                 boost::asio::post(io, [weak, accepted, to, handshake] {
                                      const auto self = weak.lock();
                                      if (!self) return static_cast<void>(::close(accepted.descriptor));
                                      self->on_handshake(accepted, handshake, to);
@@ -74,7 +74,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
                              });
     }
 
-    void on_handshake(Accepted accepted, const tls::Handshake& handshake, auto& to) {
+    void on_handshake(Accepted accepted, const tls::Handshake& handshake, PeerPort to) {
         std::erase(shaking_hands, accepted.descriptor);
         accepted.tls = handshake.stream;
         if (handshake.plain || handshake.stream) return check_login(accepted, to);
@@ -82,19 +82,24 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
         if (!handshake.error.empty()) warn(accepted, "TLS: " + printable(handshake.error));
     }
 
-    template <class Port>
-    void check_login(const Accepted& accepted, Port& to) {
-        if (options.sasl.check == nullptr) return to.accept(accepted);
+    void check_login(const Accepted& accepted, PeerPort to) {
+        if (options.sasl.check == nullptr) return admit(accepted, to);
         if (logins.size() == options.incoming_max) logins.pop_front();
         const auto login = logins.emplace(logins.end());
         *login = std::make_unique<PeerLogin>(io, options, accepted,
-                                             [this, login, accepted, &to](const Result<Accepted>& checked) {
+                                             [this, login, accepted, to](const Result<Accepted>& checked) {
                                                  logins.erase(login);
-                                                 if (checked) return to.accept(*checked);
+                                                 if (checked) return admit(*checked, to);
                                                  if (!checked.error().where.empty())
                                                      warn(accepted, "SASL: " + checked.error().where);
                                              });
-        (*login)->check(std::is_same_v<Port, PeerElection>);
+        (*login)->check(to == PeerPort::kElection);
+    }
+
+    void admit(const Accepted& accepted, PeerPort to) {
+        if (to == PeerPort::kElection) return election.accept(accepted);
+        const auto* leader = quorum.leader();
+        to == PeerPort::kObservers&& leader != nullptr ? relays.accept(accepted, *leader) : quorum.accept(accepted);
     }
 
     void warn(const Accepted& accepted, const std::string& why) {
@@ -104,45 +109,10 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
                                         host_port_text(accepted.address, accepted.port) + ": " + why});
     }
 
-    [[nodiscard]] PeerAddress own_address() const {
-        const auto own = std::ranges::find(options.peers, options.self, &PeerAddress::server);
-        ZABD_ASSERT(own != options.peers.end());
-        return *own;
-    }
-
-    Result<void> listen() {
-        const auto own = own_address();
-        const auto open = [&](std::uint16_t port, auto& to) {
-            return Listener::open_patiently(io, options.listen_on_all ? std::string() : own.host, port, -1,
-                                            [this, &to](const Accepted& accepted) { accept(accepted, to); });
-        };
-        auto for_election = open(own.election_port, election);
-        if (!for_election) return std::unexpected(for_election.error());
-        auto for_quorum = open(own.quorum_port, quorum);
-        if (!for_quorum) return std::unexpected(for_quorum.error());
-        election_listener = std::move(*for_election);
-        quorum_listener = std::move(*for_quorum);
-        return {};
-    }
-
-    void listen_anew() {
-        election_listener.reset();
-        quorum_listener.reset();
-        listen_timer.stop();
-        const auto listening = listen();
-        listen_error = listening ? "" : listening.error().where;
-        if (!listening) listen_timer.start(options.redial_max, [this] { listen_anew(); });
-    }
-
-    [[nodiscard]] std::string obstacle() const {
-        for (const auto* listener : {election_listener.get(), quorum_listener.get()})
-            if (listener != nullptr && !listener->obstacle().empty()) return listener->obstacle();
-        return listen_error;
-    }
-
     void flush() {
         election.flush();
         quorum.flush();
+        if (quorum.leader() == nullptr) relays.close_all();
     }
 
     boost::asio::io_context& io;
@@ -154,10 +124,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     std::list<std::unique_ptr<PeerLogin>> logins;  // of incoming connections, oldest first
     PeerElection election;
     PeerQuorum quorum;
-    std::unique_ptr<Listener> election_listener;
-    std::unique_ptr<Listener> quorum_listener;
-    PeerTimer listen_timer{io};
-    std::string listen_error;
+    ObserverRelays relays;
+    PeerListeners listeners;
 };
 
 PeerLinks::PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, PeerEvents& events)
@@ -165,16 +133,15 @@ PeerLinks::PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, Peer
 
 PeerLinks::~PeerLinks() = default;
 
-Result<void> PeerLinks::listen() { return impl_->listen(); }
+Result<void> PeerLinks::listen() { return impl_->listeners.follow_options(); }
 
 void PeerLinks::set_peers(std::vector<PeerAddress> peers) {
-    const auto own = impl_->own_address();
     impl_->options.peers = std::move(peers);
     impl_->election.follow_options();
-    if (own != impl_->own_address()) impl_->listen_anew();
+    (void)impl_->listeners.follow_options();  // obstacle() has the error
 }
 
-std::string PeerLinks::obstacle() const { return impl_->obstacle(); }
+std::string PeerLinks::obstacle() const { return impl_->listeners.obstacle(); }
 
 void PeerLinks::send_election(ServerId to, std::string_view payload) { impl_->election.send(to, payload); }
 

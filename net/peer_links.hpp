@@ -7,6 +7,9 @@
 //           vote. Only servers of the configuration are accepted and dialled.
 // Guests    With admits_guests, up to incoming_max other servers get a connection, too, whenever they ask for one.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
+// Observers ZooKeeper's dial observer_port of any voter. A learner relays them to its leader (observer_relays.hpp). For
+//           every other server that port is a second quorum port.
+// Addresses A server may have several. It listens on all that it can, and is dialled at the first that answers.
 // Turns     Sent bytes are collected and written once per turn of the event loop.
 // Threads   Everything runs on the thread of the io_context, except name lookups, which are repeated for each
 //           connection.
@@ -23,6 +26,7 @@
 #include "base/result.hpp"
 #include "sasl/options.hpp"
 #include "wire/election_packets.hpp"
+#include "wire/server_lines.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -45,10 +49,9 @@ namespace zabd::net {
 
 struct PeerAddress {
     ServerId server{};
-    std::string host{};  // host name or address; IPv6 without brackets
-    std::uint16_t quorum_port = 0;
-    std::uint16_t election_port = 0;
-    friend bool operator==(const PeerAddress&, const PeerAddress&) = default;
+    // One for each of its networks. Hosts are names or addresses, IPv6 without brackets.
+    std::vector<wire::Endpoint> quorum{};
+    std::vector<wire::Endpoint> election{};
 };
 
 /// TLS between servers. Both sides show certificates.
@@ -72,7 +75,8 @@ struct PeerSasl {
 struct PeerLinksOptions {
     ServerId self{};
     std::vector<PeerAddress> peers{};  // all servers of the configuration, including this one
-    bool listen_on_all = false;        // false: only on the address of this server's own entry
+    bool listen_on_all = false;        // false: only on the addresses of this server's own entry
+    std::uint16_t observer_port = 0;   // 0: none
     std::size_t frame_bytes_max = wire::kNotificationBytesMax;
     std::size_t congested_bytes = 1 << 20;
     std::size_t relieved_bytes = 256 << 10;
@@ -102,6 +106,7 @@ struct PeerWarning {
         kNotConfigured,  // a server that is not in the configuration; `about` is its address
         kOurId,          // another server has this server's id; `about` is its address
         kHandshake,      // TLS or SASL failed on an incoming connection; `about` is its address
+        kCannotListen,   // on a port that this server can do without; `about` is the port's address
     } kind;
     std::string about;
     std::string text;  // text received from the network is escaped
@@ -145,7 +150,7 @@ public:
     PeerLinks(boost::asio::io_context& io, PeerLinksOptions options, PeerEvents& events);
     ~PeerLinks();
 
-    /// Listens on both ports. ErrorKind::kIo names the address and the cause. If this server's own name does not lead
+    /// Listens on its ports. ErrorKind::kIo names the address and the cause. If this server's own name does not lead
     /// to this machine yet, it is no error: the server listens as soon as it does, and calls no other server before,
     /// because one that the others cannot reach must not take part in an election.
     Result<void> listen();

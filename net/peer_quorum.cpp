@@ -47,6 +47,7 @@ struct PeerQuorum::Impl {
     std::uint64_t serial_last = 0;
 
     PeerAddress leader;  // the leader to connect to
+    LinkId link_to_leader = LinkId::kNone;
     int attempts = 0;
     std::unique_ptr<PeerDial> dialling;
     PeerTimer retry_timer;
@@ -177,13 +178,14 @@ void PeerQuorum::Impl::Link::on_lost() {
 void PeerQuorum::Impl::open(const Accepted& accepted, bool dialled) {
     const LinkId id{++serial_last};
     links.emplace(id, std::make_unique<Link>(*this, id, dialled, accepted));
+    if (dialled) link_to_leader = id;
     schedule_turn();
     events.on_peer_opened(id, dialled);
 }
 
 void PeerQuorum::Impl::attempt() {
-    dialling = std::make_unique<PeerDial>(io, known, leader.host, leader.quorum_port, options.leader_dial_timeout,
-                                          options.tls, [this](const DialOutcome& outcome) { on_dialled(outcome); });
+    dialling = std::make_unique<PeerDial>(io, known, leader.quorum, options.leader_dial_timeout, options.tls,
+                                          [this](const DialOutcome& outcome) { on_dialled(outcome); });
     if (options.sasl.login != nullptr) dialling->log_in(options, {});
 }
 
@@ -242,8 +244,13 @@ void PeerQuorum::dial(ServerId leader) {
     }
     impl_->retry_timer.stop();
     impl_->leader = *found;
+    impl_->link_to_leader = LinkId::kNone;
     impl_->attempts = 0;
     impl_->attempt();
+}
+
+const PeerAddress* PeerQuorum::leader() const {
+    return impl_->find(impl_->link_to_leader) != nullptr ? &impl_->leader : nullptr;
 }
 
 void PeerQuorum::send(LinkId id, std::string_view bytes) {

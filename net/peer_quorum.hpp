@@ -22,6 +22,8 @@ public:
     /// Handles a connection that was accepted on the quorum port.
     void accept(const Accepted& accepted);
     void dial(ServerId leader);
+    /// The server to which a dialled link is open; null: there is none.
+    [[nodiscard]] const PeerAddress* leader() const;
     void send(LinkId link, std::string_view bytes);
     [[nodiscard]] bool encrypted(LinkId id) const;
     void close(LinkId link);

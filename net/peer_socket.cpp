@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <utility>
 
 namespace zabd::net {
 namespace {
@@ -47,7 +48,8 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
 
     void deliver(std::string_view bytes) {
         if (open && !bytes.empty()) events->on_bytes(bytes);
-        if (open) wait_for_input();
+        paused = held;
+        if (open && !paused) wait_for_input();
     }
 
     void flush() {
@@ -95,6 +97,8 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
     Outbox outbox;
     bool open = true;
     bool abandoned = false;
+    bool held = false;
+    bool paused = false;   // not waiting for input, because it was held
     bool writing = false;  // waiting until the socket is writable
 };
 
@@ -123,6 +127,11 @@ void PeerSocket::watch_for_silence() {
     set(descriptor, IPPROTO_TCP, TCP_KEEPINTVL, 1);
     // TCP doubles its pauses, so a link that lasted longer would stay silent for seconds after the network has healed.
     set(descriptor, IPPROTO_TCP, TCP_USER_TIMEOUT, 2000);
+}
+
+void PeerSocket::hold_input(bool held) {
+    impl_->held = held;
+    if (!held && std::exchange(impl_->paused, false) && impl_->open) impl_->wait_for_input();
 }
 
 void PeerSocket::send(std::string_view bytes) {

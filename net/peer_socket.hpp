@@ -38,6 +38,9 @@ public:
     /// Turns on TCP keep-alive, so that a peer that vanished without closing is detected within a few seconds.
     void watch_for_silence();
 
+    /// While held, nothing more is read, so the peer has to wait and its close is not noticed.
+    void hold_input(bool held);
+
     /// Queues the bytes; flush() writes them.
     void send(std::string_view bytes);
     void flush();

@@ -30,7 +30,7 @@ public:
         : queries_(queries),
           storage_(storage),
           reopen_(std::move(reopen)),
-          self_(config.ensemble ? config.ensemble->self : ServerId{}) {}
+          self_(config.stays_alone() ? ServerId{} : config.ensemble->self) {}
 
     /// From any thread. Paced at `mebibytes_per_second`; 0: not at all.
     [[nodiscard]] std::unique_ptr<backup::Source> source(std::uint64_t mebibytes_per_second);

@@ -22,6 +22,7 @@ void log_event(const core::Event& event) {
         case kTooManyLogins:
         case kOtherEnsemble:
         case kReconfigRefused:
+        case kPeerRefused:
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
         case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
@@ -43,6 +44,8 @@ void EventLog::write(const core::Event& event, Zxid applied) {
     if (event.kind == core::Event::Kind::kReconfigRefused)
         recurring_.warn(Recurring::kReconfigRefused, event.detail,
                         [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
+    if (event.kind == core::Event::Kind::kPeerRefused)
+        recurring_.warn(Recurring::kPeerRefused, event.detail, [&] { return event.detail; });
     if (const auto refusal = refusal_of(event))
         recurring_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
 }

@@ -86,9 +86,16 @@ void add_server(Text& text, const core::Status& status, const ServerFigures& fig
                  figures.proposals.max);
 }
 
+std::string ports_text(const std::vector<Endpoint>& endpoints) {
+    std::string text;
+    for (const auto& endpoint : endpoints) text += (text.empty() ? "" : "|") + std::to_string(endpoint.port);
+    return text;
+}
+
 void add_ensemble(Text& text, const Ensemble& ensemble) {
     text.add("initLimit={}\nsyncLimit={}\nelectionAlg=3\n", ensemble.init_limit, ensemble.sync_limit)
-        .add("electionPort={}\nquorumPort={}\n", ensemble.own().election_port, ensemble.own().quorum_port)
+        .add("electionPort={}\nquorumPort={}\n", ports_text(ensemble.own().election_endpoints()),
+             ports_text(ensemble.own().quorum_endpoints()))
         .add("peerType={}\nmembership: \n{}", ensemble.own().observer ? 1 : 0, ensemble.config_text);
 }
 

@@ -40,6 +40,8 @@ enum class Recurring : std::uint8_t {
     kPeerNotConfigured,  // a server that is not in the configuration
     kPeerOurId,          // another server has this server's id
     kPeerHandshake,      // TLS or SASL with another server failed
+    kPeerRefused,        // for what it is
+    kPeerPort,           // a port for other servers cannot be opened, and this server goes on without it
 };
 
 class LineLimit {

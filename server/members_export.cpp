@@ -20,6 +20,7 @@ MembersExport::~MembersExport() {  // NOLINT(bugprone-exception-escape): throws 
 
 void MembersExport::write(const Config& config, EnsembleLines lines) {
     if (config.file.empty() || lines.version == Zxid{}) return;
+    lines.servers = config.ensemble->servers;  // see Ensemble::localized()
     if (const auto [own, added] = lines.servers.emplace(config.ensemble->self, config.ensemble->own()); added) {
         own->second.observer = true;
         lines.version = {};

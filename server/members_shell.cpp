@@ -7,6 +7,11 @@
 
 namespace zabd::server {
 
+MembersShell::MembersShell(Config& config, RecurringLog& log) : config_(config), log_(log) {
+    if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
+        voters_of_file_ = config.ensemble->membership.voters();
+}
+
 bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {
     const auto& committed = members.committed();
     const auto listens_at = std::pair(config_.client_address, config_.client_port);
@@ -19,6 +24,12 @@ bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {
     const bool member = committed.lines.servers.contains(config_.ensemble->self);
     spdlog::info("members {}{}", fmt::join(wire::list_items(committed.text), " "),
                  member ? "" : ". This server is not one of them, and follows without a vote");
+    if (committed.version() == Zxid{} || voters_of_file_.empty()) return true;
+    if (std::exchange(voters_of_file_, {}) != committed.membership.voters())
+        spdlog::warn(
+            "the server lines of {} are overruled: the ensemble has other participants. With "
+            "reconfigEnabled=true only a reconfig changes them, such as zabctl members add",
+            config_.file.filename().string());
     return true;
 }
 

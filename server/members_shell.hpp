@@ -9,13 +9,14 @@
 #include "zab/members.hpp"
 
 #include <optional>
+#include <set>
 
 namespace zabd::server {
 
 class MembersShell {
 public:
     /// The references must outlive the object.
-    MembersShell(Config& config, RecurringLog& log) : config_(config), log_(log) {}
+    MembersShell(Config& config, RecurringLog& log);
 
     /// Returns whether the committed members have another version than at the last call.
     bool follow(const zab::Members& members, PeerShell& peers);
@@ -29,6 +30,7 @@ private:
     RecurringLog& log_;
     std::optional<MembersExport> export_;  // has a thread, which servers with fixed members do not need
     std::optional<Zxid> version_;
+    std::set<ServerId> voters_of_file_;  // until they were compared; empty: it is a dynamic file, with a version
     bool client_port_moves_ = false;
 };
 

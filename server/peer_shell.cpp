@@ -26,7 +26,7 @@ std::vector<net::PeerAddress> addresses_of(const Ensemble& ensemble,
     std::vector<net::PeerAddress> addresses;
     addresses.reserve(servers.size());
     for (const auto& [id, server] : servers)
-        addresses.push_back({id, server.host, server.quorum_port, server.election_port});
+        addresses.push_back({id, server.quorum_endpoints(), server.election_endpoints()});
     return addresses;
 }
 
@@ -45,6 +45,7 @@ Recurring kind_of(net::PeerWarning::Kind kind) {
         case kNotAServer: return Recurring::kPeerNotAServer;
         case kNotConfigured: return Recurring::kPeerNotConfigured;
         case kOurId: return Recurring::kPeerOurId;
+        case kCannotListen: return Recurring::kPeerPort;
         case kHandshake: break;
     }
     return Recurring::kPeerHandshake;
@@ -181,6 +182,7 @@ void PeerShell::on_peer_congested(LinkId link, bool congested) { feed_.give(core
 
 void PeerShell::on_peer_warning(const net::PeerWarning& warning) {
     log_.warn(kind_of(warning.kind), warning.about, [&] { return warning.text; });
+    if (warning.kind == net::PeerWarning::Kind::kCannotListen) return;  // this server does without that port
     // Members are few, but anybody may connect: of other kinds only the last one is kept.
     const bool member = warning.kind == net::PeerWarning::Kind::kUnreachable;
     obstacles_[member ? warning.about : ""] = {std::chrono::steady_clock::now(), warning.text};

@@ -56,7 +56,9 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kEphemeralPaths:
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
         case kMultiReadBytes: return "the answer to its multiRead would be too long, and is refused";
-        case kTransactionBytes: return "its write is refused, because it exceeds jute.maxbuffer.extrasize";
+        case kTransactionBytes:
+            return "its write is refused, because it exceeds jute.maxbuffer.extrasize, or the flag -Djute.maxbuffer "
+                   "while a ZooKeeper server is a member";
         case kNotReading: return "it reads its watch events too slowly, and its connection is closed";
         case kMemory:
             return fmt::format(

@@ -315,6 +315,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
 void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
     links.incoming_max = descriptor_budget(config_, descriptor_limit()).strangers;
+    links.observer_port = config_.observer_master_port;
     if (config_.reconfig_enabled) {
         config_.set_members(core_->members().committed());
         links.admits_guests = true;

@@ -1,6 +1,6 @@
 // Packets on the election port: notifications, which carry a vote, and the hello that opens a link.
 //
-// Source    ZooKeeper's fast leader election, notification format 2. Older formats are accepted too (docs/zab.md).
+// Source    ZooKeeper's fast leader election, notification format 2. Older formats are read, to refuse their senders.
 // Extension zabd servers add a NotificationExtension at the end, which ZooKeeper servers do not read.
 #pragma once
 
@@ -45,6 +45,8 @@ struct Notification {
     std::string config{};          // the sender's committed configuration; from version 2 on
     std::optional<NotificationExtension> zabd{};
 
+    /// The sender is ZooKeeper before 3.5.
+    [[nodiscard]] bool too_old() const { return version < 2; }
     friend bool operator==(const Notification&, const Notification&) = default;
 };
 [[nodiscard]] std::string encoded_notification(const Notification& notification);

@@ -18,7 +18,9 @@ constexpr std::int32_t kFlagKnowsAlive = 64;
 constexpr std::int32_t kFlagNoSecret = 128;
 constexpr std::int32_t kFlagReconfigures = 256;
 constexpr std::int32_t kFlagRecorded = 512;
+constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kProtocolOldest = 1;
+constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
 void put_extension(Encoder& out, std::int32_t flags) {
     out.put_raw(kExtensionMark);
@@ -81,7 +83,7 @@ Bytes encoded_info(const LearnerInfo& info) {
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
                                    (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
                                    (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
-                                   info.priority << kPriorityShift);
+                                   (info.multi_address ? kFlagMultiAddress : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
         if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
@@ -110,6 +112,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     if (in.failed()) return std::nullopt;
     decode_if_present(in, info.protocol);
     decode_if_present(in, info.config_version);
+    info.too_old = data.size() < kLearnerInfoBytes;
     const auto flags = get_extension(in);
     info.zabd = (flags & kFlagZabd) != 0;
     info.no_history = (flags & kFlagNoHistory) != 0;
@@ -118,6 +121,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.intact = (flags & kFlagIntact) != 0;
     info.knows_alive = (flags & kFlagKnowsAlive) != 0;
     info.reconfigures = (flags & kFlagReconfigures) != 0;
+    info.multi_address = (flags & kFlagMultiAddress) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
@@ -125,6 +129,13 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.recorded = decode_recorded_epochs(in.rest());
     info.history = decoded_after_epochs<HistoryId>(in.rest());
     return info;
+}
+
+bool begins_as_zookeeper_observer(std::string_view bytes) {
+    Decoder in(bytes);
+    const auto type = static_cast<PacketType>(in.get_int());
+    (void)in.get_long();
+    return in.get_int() == kLearnerInfoBytes && type == PacketType::kObserverInfo;
 }
 
 std::optional<LeaderInfo> decode_leader_info(std::string_view data) {

@@ -75,7 +75,8 @@ struct LearnerInfo {
     std::int64_t server = 0;
     std::int32_t protocol = kQuorumProtocol;
     std::int64_t config_version = 0;
-    bool zabd = false;  // the sender is zabd: one ACK or COMMIT may cover several transactions
+    bool too_old = false;  // it has sent no such version: ZooKeeper before 3.5
+    bool zabd = false;     // the sender is zabd: one ACK or COMMIT may cover several transactions
     // The rest is sent by zabd only:
     bool no_history = false;  // its disk is empty or was damaged: do not count it until it has synchronised
     bool mixed = false;       // it knows of a ZooKeeper server in the ensemble
@@ -85,6 +86,7 @@ struct LearnerInfo {
     bool knows_alive = false;    // it understands ALIVE, and answers it
     std::uint64_t ensemble = 0;  // ensemble of its history. 0: it has no history, or does not know
     bool reconfigures = false;   // it follows changes of the members
+    bool multi_address = false;  // it takes lines with several addresses
     std::uint8_t priority = 0;   // zabd.leaderPriority
     /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
     std::optional<RecordedEpochs> recorded{};
@@ -106,6 +108,10 @@ struct LeaderInfo {
 /// nullopt if the data are too short. A missing protocol version means 1, the oldest. Unknown extensions are ignored.
 [[nodiscard]] std::optional<LearnerInfo> decode_learner_info(std::string_view data);
 [[nodiscard]] std::optional<LeaderInfo> decode_leader_info(std::string_view data);
+
+inline constexpr std::size_t kPacketHeadBytes = 16;  // type, zxid, and the length of the data
+/// Whether a link that begins with these bytes is that of a ZooKeeper observer: OBSERVERINFO, without zabd's extension.
+[[nodiscard]] bool begins_as_zookeeper_observer(std::string_view bytes);
 
 /// The data of ALIVE, between servers that know of clocks in it (zab/contact.hpp).
 struct Alive {

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -34,7 +35,8 @@ bool may_be_host(std::string_view host) {
     return host.size() <= kHostBytesMax && std::ranges::all_of(host, plain);
 }
 
-Result<EnsembleServer> parse_peer_part(std::string_view text) {
+/// Adds the address and, if it has one, its role.
+Result<void> parse_address(std::string_view text, std::set<ServerAddress>& addresses, std::set<std::string>& roles) {
     const auto parts = split_host_port(text);
     if (!parts || parts->size() < 3 || parts->size() > 4 || parts->front().empty()) {
         return bad_line(kForm);
@@ -42,9 +44,11 @@ Result<EnsembleServer> parse_peer_part(std::string_view text) {
     const auto quorum_port = port_in((*parts)[1]);
     const auto election_port = port_in((*parts)[2]);
     if (!quorum_port || !election_port) return bad_line(kForm);
-    const auto role = parts->size() == 4 ? lowered((*parts)[3]) : "participant";
-    if (role != "observer" && role != "participant") {
-        return bad_line("has an unknown role: write participant or observer");
+    if (parts->size() == 4) {
+        const auto role = lowered((*parts)[3]);
+        if (role != "observer" && role != "participant")
+            return bad_line("has an unknown role: write participant or observer");
+        roles.insert(role);
     }
     if (*quorum_port == 0 || *election_port == 0) {
         return bad_line("has a port 0. Choose a fixed port, because the other servers connect to it");
@@ -52,11 +56,37 @@ Result<EnsembleServer> parse_peer_part(std::string_view text) {
     if (*quorum_port == *election_port) {
         return bad_line("has the same quorum port and election port. Choose two different ports");
     }
-    return EnsembleServer{.host = parts->front(),
-                          .quorum_port = *quorum_port,
-                          .election_port = *election_port,
-                          .observer = role == "observer",
-                          .client = {}};
+    addresses.insert({parts->front(), *quorum_port, *election_port});
+    return {};
+}
+
+Result<EnsembleServer> parse_peer_part(std::string_view text) {
+    std::set<ServerAddress> addresses;
+    std::set<std::string> roles;
+    do {
+        const auto one = text.substr(0, text.find('|'));
+        text.remove_prefix(std::min(one.size() + 1, text.size()));
+        if (auto parsed = parse_address(one, addresses, roles); !parsed) return std::unexpected(parsed.error());
+    } while (!text.empty());
+    if (roles.size() > 1) return bad_line("has addresses with different roles. Write the role once, at the end");
+    if (addresses.size() > kAddressesMax)
+        return bad_line("has more than " + std::to_string(kAddressesMax) + " addresses. Remove some");
+    if (addresses.size() > 1 && !std::ranges::all_of(addresses, may_be_host, &ServerAddress::host))
+        return bad_line("has an invalid host name");
+    const auto& first = *addresses.begin();
+    return EnsembleServer{.host = first.host,
+                          .quorum_port = first.quorum_port,
+                          .election_port = first.election_port,
+                          .observer = roles.contains("observer"),
+                          .client = {},
+                          .further = {std::next(addresses.begin()), addresses.end()}};
+}
+
+std::vector<Endpoint> endpoints_with(std::uint16_t ServerAddress::* port, const EnsembleServer& server) {
+    std::vector<Endpoint> endpoints;
+    std::ranges::transform(server.addresses(), std::back_inserter(endpoints),
+                           [&](const ServerAddress& address) { return Endpoint{address.host, address.*port}; });
+    return endpoints;
 }
 
 Result<Endpoint> parse_client_part(std::string_view text) {
@@ -93,15 +123,33 @@ Result<void> add_group(std::string_view number, std::string_view value, Ensemble
 
 bool is_wildcard(std::string_view host) { return host.find_first_not_of("0.:") == host.npos; }
 
+std::vector<ServerAddress> EnsembleServer::addresses() const {
+    auto all = further;
+    all.insert(all.begin(), {host, quorum_port, election_port});
+    return all;
+}
+
+void EnsembleServer::take_addresses_of(const EnsembleServer& other) {
+    host = other.host;
+    quorum_port = other.quorum_port;
+    election_port = other.election_port;
+    further = other.further;
+}
+
+std::vector<Endpoint> EnsembleServer::quorum_endpoints() const {
+    return endpoints_with(&ServerAddress::quorum_port, *this);
+}
+
+std::vector<Endpoint> EnsembleServer::election_endpoints() const {
+    return endpoints_with(&ServerAddress::election_port, *this);
+}
+
 std::optional<Endpoint> EnsembleServer::for_clients() const {
     if (!client) return std::nullopt;
     return Endpoint{.host = is_wildcard(client->host) ? host : client->host, .port = client->port};
 }
 
 Result<EnsembleServer> parse_server(std::string_view text) {
-    if (text.find('|') != text.npos) {
-        return bad_line("has several addresses for one server, which zabd does not support yet. Keep one of them");
-    }
     const auto semicolon = text.find(';');
     auto server = parse_peer_part(text.substr(0, semicolon));
     const auto client_part = semicolon == text.npos ? std::string_view() : text.substr(semicolon + 1);
@@ -114,6 +162,10 @@ Result<EnsembleServer> parse_server(std::string_view text) {
 
 std::set<ServerId> EnsembleLines::voters() const { return servers_of_kind(*this, false); }
 std::set<ServerId> EnsembleLines::observers() const { return servers_of_kind(*this, true); }
+
+bool EnsembleLines::has_further_addresses() const {
+    return std::ranges::any_of(servers, [](const auto& line) { return !line.second.further.empty(); });
+}
 
 std::optional<ServerId> parse_server_number(std::string_view text) {
     return server_id(config_number(text).value_or(-1));
@@ -171,8 +223,11 @@ Result<EnsembleLines> parse_server_lines(std::string_view text) {
 std::string server_key(ServerId id) { return "server." + id_text(id); }
 
 std::string server_line(ServerId id, const EnsembleServer& server) {
-    auto text = server_key(id) + "=" + host_port_text(server.host, server.quorum_port) + ":" +
-                std::to_string(server.election_port) + (server.observer ? ":observer" : ":participant");
+    auto text = server_key(id) + "=";
+    for (const auto& [host, quorum_port, election_port] : server.addresses())
+        text += host_port_text(host, quorum_port) + ":" + std::to_string(election_port) + "|";
+    text.back() = ':';
+    text += server.observer ? "observer" : "participant";
     return server.client ? text + ";" + host_port_text(server.client->host, server.client->port) : text;
 }
 

@@ -7,6 +7,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -20,25 +21,43 @@ namespace zabd::wire {
 struct Endpoint {
     std::string host;
     std::uint16_t port = 0;
-    friend bool operator==(const Endpoint&, const Endpoint&) = default;
+    friend auto operator<=>(const Endpoint&, const Endpoint&) = default;
 };
 
 /// 0.0.0.0 and the like: every address of a machine, and so none that another machine could dial.
 [[nodiscard]] bool is_wildcard(std::string_view host);
+
+/// Of one server. So many of the longest hosts fit into the hello of an election link.
+inline constexpr std::size_t kAddressesMax = 7;
+
+/// Where a server listens for the others, in one of its networks.
+struct ServerAddress {
+    std::string host;
+    std::uint16_t quorum_port = 0;
+    std::uint16_t election_port = 0;
+    friend auto operator<=>(const ServerAddress&, const ServerAddress&) = default;
+};
 
 struct EnsembleServer {
     std::string host;  // for the quorum port and the election port
     std::uint16_t quorum_port = 0;
     std::uint16_t election_port = 0;
     bool observer = false;
-    std::optional<Endpoint> client;  // host is 0.0.0.0 if the line has only a port
+    std::optional<Endpoint> client;        // host is 0.0.0.0 if the line has only a port
+    std::vector<ServerAddress> further{};  // all addresses are in ascending order, as ZooKeeper prints them
 
+    /// The first address, and the further ones.
+    [[nodiscard]] std::vector<ServerAddress> addresses() const;
+    void take_addresses_of(const EnsembleServer& other);
+    [[nodiscard]] std::vector<Endpoint> quorum_endpoints() const;
+    [[nodiscard]] std::vector<Endpoint> election_endpoints() const;
     /// Where clients connect; nullopt: the line does not say.
     [[nodiscard]] std::optional<Endpoint> for_clients() const;
     friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
 };
 
 /// Parses host:quorumPort:electionPort[:role][;[clientHost:]clientPort]. IPv6 addresses are in brackets.
+/// Before the semicolon there may be several addresses, with | between them.
 Result<EnsembleServer> parse_server(std::string_view text);
 [[nodiscard]] std::optional<ServerId> parse_server_number(std::string_view text);
 /// "server.2"
@@ -56,6 +75,8 @@ struct EnsembleLines {
     Result<void> add(std::string_view key, std::string_view value);
     [[nodiscard]] std::set<ServerId> voters() const;
     [[nodiscard]] std::set<ServerId> observers() const;
+    /// Some line has more than one address.
+    [[nodiscard]] bool has_further_addresses() const;
     friend bool operator==(const EnsembleLines&, const EnsembleLines&) = default;
 };
 

@@ -3,6 +3,7 @@
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -10,15 +11,15 @@
 
 namespace zabd::wire {
 
-Bytes txn_for_zookeeper(const Bytes& txn) {
+Bytes txn_for_zookeeper(const Bytes& txn, const ZookeeperDialect& dialect) {
     const auto bytes = txn.view();
     Decoder in(bytes);
     TxnHeader header;
     decode(in, header);
     if (in.failed()) return txn;
-    if (header.type == OpCode::kCloseSession && bytes.size() > kZookeeperTxnBytesMax)
+    if (header.type == OpCode::kCloseSession && bytes.size() > std::min(kZookeeperTxnBytesMax, dialect.txn_bytes_max))
         return Bytes::copy_of(bytes.substr(0, bytes.size() - in.rest().size()));
-    if (header.type != OpCode::kMulti) return txn;
+    if (header.type != OpCode::kMulti || dialect.create2_in_multi) return txn;
     std::string translated;
     for (auto count = in.get_int(); count > 0 && !in.failed(); --count) {
         const auto at = bytes.size() - in.rest().size();

@@ -8,6 +8,7 @@
 #include "wire/txns.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
@@ -62,9 +63,10 @@ Result<Membership> membership_by_groups(const EnsembleLines& lines) {
 Result<void> check_addresses(const EnsembleLines& lines) {
     std::map<std::string, ServerId> owners;
     for (const auto& [id, server] : lines.servers) {
-        for (const auto& [host, port] :
-             {wire::Endpoint{server.host, server.quorum_port}, wire::Endpoint{server.host, server.election_port},
-              server.client.value_or(wire::Endpoint{})}) {
+        auto endpoints = server.quorum_endpoints();
+        std::ranges::move(server.election_endpoints(), std::back_inserter(endpoints));
+        if (server.client) endpoints.push_back(*server.client);
+        for (const auto& [host, port] : endpoints) {
             if (wire::is_wildcard(host) || is_loopback(host)) continue;
             if (const auto [owner, is_new] = owners.emplace(host_port_text(lowered(host), port), id); !is_new)
                 return invalid(server_key(id) + " has the address " + owner->first + ", which " +

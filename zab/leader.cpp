@@ -230,7 +230,7 @@ void Leader::on(Instant now, const LogRead& read, Outputs& out) {
 void Leader::send_record(Learner& learner, const LogRecord& record, Outputs& out) {
     ZABD_ASSERT(follows(learner.cursor, record.zxid));
     learner.cursor = record.zxid;
-    auto txn = learner.zabd ? record.txn : wire::txn_for_zookeeper(record.txn);
+    auto txn = learner.zabd ? record.txn : wire::txn_for_zookeeper(record.txn, replica_.options().zookeeper);
     if (learner.observes && learner.phase == LearnerPhase::kUpToDate)
         return send_inform(learner, record.zxid, std::move(txn), out);
     send(learner, PacketType::kProposal, record.zxid, std::move(txn), out);
@@ -575,7 +575,8 @@ std::vector<LearnerStatus> Leader::learners() const {
         all.push_back({.server = learner.server,
                        .observes = is_observer(learner),
                        .up_to_date = learner.phase == LearnerPhase::kUpToDate,
-                       .acked = learner.observes ? learner.cursor : learner.acked});
+                       .acked = learner.observes ? learner.cursor : learner.acked,
+                       .multi_address = learner.multi_address});
     }
     return all;
 }

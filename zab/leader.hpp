@@ -125,7 +125,8 @@ private:
         std::optional<wire::RecordedEpochs> recorded;  // see wire::LearnerInfo
         Contact contact;
         bool disk_full = false;
-        bool reconfigures = false;  // it is zabd, and follows changes of the members
+        bool reconfigures = false;   // it is zabd, and follows changes of the members
+        bool multi_address = false;  // see LearnerStatus
         std::uint8_t priority = 0;
         bool promised_before = false;  // our epoch, perhaps to another leader: that does not count
         bool congested = false;

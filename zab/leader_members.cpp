@@ -14,9 +14,7 @@ using wire::PacketType;
 /// Members from a file have version 0, and the files of servers may differ. The first leader's get a version, and win.
 void Leader::announce_first_version(Outputs& out) {
     if (members().fixed() || members().latest().version() != Zxid{}) return;
-    auto lines = members().latest().lines;
-    lines.version = start_of(epoch_);
-    replica_.members().announce(Configuration::of(lines).value());
+    replica_.members().announce(members().first_version(start_of(epoch_)));
     replica_.save_members(out);
 }
 

@@ -52,6 +52,7 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
         return drop(now, learner, "has the number " + std::to_string(info->server) + ", which no server can have", out);
     if (*server == self())
         return drop(now, learner, "has our own number: check myid on " + server_name(*server) + " and there", out);
+    if (info->too_old) return drop(now, learner, "(" + server_name(*server) + ") " + kTooOld, out);
     if (packet.zxid.epoch() >= kEpochMax)
         return drop(now, learner,
                     "(" + server_name(*server) + ") has accepted epoch " + std::to_string(packet.zxid.epoch()) +
@@ -65,6 +66,7 @@ void Leader::handle_info(Instant now, Learner& learner, const wire::QuorumPacket
     learner.server = *server;
     learner.observes = packet.type == PacketType::kObserverInfo;
     learner.reconfigures = info->reconfigures;
+    learner.multi_address = info->multi_address || !info->zabd;
     learner.priority = info->priority;
     set_role(now, learner);
     learner.zabd = info->zabd;

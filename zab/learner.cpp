@@ -74,6 +74,7 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         .knows_alive = true,
         .ensemble = identity.ensemble,
         .reconfigures = !replica_.members().fixed(),
+        .multi_address = replica_.options().multi_address,
         .priority = replica_.options().priority,
         .recorded = replica_.recorded(),
         .history = identity.unused ? HistoryId::kNone : identity.history};
@@ -295,6 +296,8 @@ void Learner::handle_sync_start(Instant now, const wire::QuorumPacket& packet, O
         if (packet.zxid < replica_.committed())
             return fail_leader("sent TRUNC to " + hex(packet.zxid) + ", but all up to " + hex(replica_.committed()) +
                                " is committed: has this ensemble lost transactions?");
+        out.emplace_back(Note{"cutting our log back from " + hex(replica_.history().last()) + " to " +
+                              hex(packet.zxid) + ": the leader " + server_name(leader_) + " does not have the rest"});
         replica_.truncate(now, packet.zxid, out);
         // Our checkpoint may be a fuzzy snapshot. The truncated records were not committed, so it does not contain
         // them, and is consistent without them.
@@ -307,6 +310,8 @@ void Learner::handle_sync_start(Instant now, const wire::QuorumPacket& packet, O
         if (packet.zxid.epoch() > epoch_)
             return fail_leader("sent a snapshot up to " + hex(packet.zxid) + ", which is above its epoch " +
                                std::to_string(epoch_));
+        out.emplace_back(Note{"replacing our data up to " + hex(replica_.history().last()) + " with a snapshot up to " +
+                              hex(packet.zxid) + " from the leader " + server_name(leader_)});
         phase_ = Phase::kReceiving;
         receiving_since_ = replica_.lived();
         snapshot_ = packet.zxid;

@@ -17,10 +17,15 @@ Configuration trusted(std::string_view text) {
     return std::move(*members);
 }
 
+bool has_wildcard(const wire::EnsembleLines& lines, ServerId server) {
+    return lines.servers.contains(server) && wire::is_wildcard(lines.servers.at(server).host);
+}
+
 }  // namespace
 
 Members::Members(const Options& options, std::string_view stored)
-    : fixed_(!options.reconfigurable),
+    : self_(options.self),
+      fixed_(!options.reconfigurable),
       committed_(fixed_ ? Configuration{{}, options.membership, options.config_text} : trusted(options.config_text)),
       joint_(committed_.membership) {
     if (fixed_ || stored.empty()) return;
@@ -49,6 +54,21 @@ std::string Members::stored_change(const Configuration& members) {
 std::string Members::stored() const {
     if (proposed_ && !logged_) return committed_.text + stored_change(*proposed_);
     return committed_.version() == Zxid{} ? "" : committed_.text;
+}
+
+Configuration Members::first_version(Zxid version) const {
+    ZABD_ASSERT(!fixed_ && latest().version() == Zxid{});
+    auto lines = latest().lines;
+    lines.version = version;
+    if (own_line_) lines.servers.at(self_).take_addresses_of(*own_line_);
+    return Configuration::of(lines).value();
+}
+
+void Members::note_own_line(std::string_view config_text) {
+    if (own_line_ || committed_.version() != Zxid{} || !has_wildcard(committed_.lines, self_)) return;
+    const auto theirs = wire::parse_server_lines(config_text);
+    if (theirs && theirs->servers.contains(self_) && !has_wildcard(*theirs, self_))
+        own_line_ = theirs->servers.at(self_);
 }
 
 Result<void> Members::log(Zxid zxid, std::string_view txn) {
@@ -86,7 +106,12 @@ void Members::commit_announced() {
 }
 
 void Members::learn(Configuration members) {
-    if (fixed_ || members.version() <= committed_.version()) return;
+    if (fixed_ || members.version() < committed_.version()) return;
+    // A server without data has its members from its dynamic file, where its own line may be a wildcard.
+    const bool names_us = members.version() != Zxid{} && has_wildcard(committed_.lines, self_) &&
+                          !has_wildcard(members.lines, self_) &&
+                          members.membership.has_quorums_of(committed_.membership);
+    if (members.version() == committed_.version() && !names_us) return;
     committed_ = std::move(members);
     propose(latest().version() > committed_.version() ? proposed_ : std::nullopt, logged_);
 }

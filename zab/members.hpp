@@ -5,6 +5,7 @@
 // Proposed  a reconfig transaction in our log that we do not know to be committed. Or members that NEWLEADER announced
 //           without such a transaction: the first version of an ensemble, or a change inside a ZooKeeper's snapshot.
 //           There is one at most, because a leader proposes a change only when the one before is committed.
+// Own line  a file may have 0.0.0.0 for its own server, which no other could dial. Their files have its addresses.
 // Fixed     without reconfiguration the members are those of the options, and every change is ignored.
 #pragma once
 
@@ -43,6 +44,11 @@ public:
     /// Whether these are older members with other quorums. A server that goes by them must not lead us.
     [[nodiscard]] bool outdate(std::string_view config_text) const;
 
+    /// The members of our file under their first version, with our addresses in place of a wildcard if we know them.
+    [[nodiscard]] Configuration first_version(Zxid version) const;
+
+    /// Another server goes by these members.
+    void note_own_line(std::string_view config_text);
     /// A transaction enters our log. If it has invalid members, nothing changes.
     Result<void> log(Zxid zxid, std::string_view txn);
     /// The log is cut after `up_to`.
@@ -58,6 +64,8 @@ public:
 private:
     void propose(std::optional<Configuration> members, bool logged);
 
+    ServerId self_;
+    std::optional<wire::EnsembleServer> own_line_;  // as another server has it, if ours has a wildcard
     bool fixed_;
     Configuration committed_;
     std::optional<Configuration> proposed_;

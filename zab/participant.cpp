@@ -36,6 +36,9 @@ Options without_window(Options options) {
 
 }  // namespace
 
+const char* const kTooOld =
+    "runs ZooKeeper 3.4 or older, which cannot share an ensemble with zabd. Upgrade it to 3.5 or later first";
+
 struct Participant::Impl {
     Impl(const Options& options, const Recovered& recovered)
         : alone(options.alone()),
@@ -535,6 +538,7 @@ void Participant::Impl::follow_members() {
 bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
     if (replica.members().fixed()) return false;
     const auto& said = message.notification;
+    replica.members().note_own_line(said.config);
     const auto theirs = wire::version_in(said.config);
     const auto ours = replica.members().committed().version();
     if (theirs < ours && now >= tell_at && (looking || leader || learner)) {

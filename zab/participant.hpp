@@ -12,6 +12,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
 #include "zab/member_review.hpp"
 #include "zab/members.hpp"
@@ -30,6 +31,9 @@ inline constexpr Counter kCounterMax = 0xffffffff - (Counter{1} << 20);
 /// Epochs are signed numbers on the wire. No server accepts this one, as there would be no epoch for the next leader.
 inline constexpr Epoch kEpochMax = 0x7fffffff;
 
+/// Continues a sentence that begins with a server's name.
+extern const char* const kTooOld;
+
 struct Options {
     ServerId self{1};
     Membership membership{{ServerId{1}}};
@@ -46,15 +50,19 @@ struct Options {
     std::size_t catch_up_bytes = 1 << 20;     // read from the log at once, for learners that lag more
     /// Called when the first ZooKeeper server joins an ensemble that serves: how long to let it wait.
     std::function<Millis()> zookeeper_delay{};
-    bool reconfigurable = false;  // the members may change. The first ones are those of `config_text`
-    std::uint8_t priority = 0;    // of the voters that are up to date, one with the highest shall lead
+    bool reconfigurable = false;     // the members may change. The first ones are those of `config_text`
+    bool standalone_enabled = true;  // false: a single voter is an ensemble, and elects itself
+    bool multi_address = false;      // this server takes lines with several addresses
+    wire::ZookeeperDialect zookeeper{};
+    std::uint8_t priority = 0;  // of the voters that are up to date, one with the highest shall lead
     bool repairs = true;  // damaged files, or a tree that differs from the majority's, are a reason for DistrustData
     std::optional<Instant> repaired_at{};  // when they last were
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_patience() const { return silence * 3 / 2; }
     [[nodiscard]] bool alone() const {
-        return !reconfigurable && membership.voters() == std::set{self} && membership.observers().empty();
+        return standalone_enabled && !reconfigurable && membership.voters() == std::set{self} &&
+               membership.observers().empty();
     }
 };
 
@@ -70,8 +78,9 @@ struct Recovered {
 struct LearnerStatus {
     ServerId server{};
     bool observes = false;
-    bool up_to_date = false;  // synchronised
-    Zxid acked{};             // durable in its log. Observers do not report this: last one sent
+    bool up_to_date = false;     // synchronised
+    Zxid acked{};                // durable in its log. Observers do not report this: last one sent
+    bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
 };
 
 class Participant {

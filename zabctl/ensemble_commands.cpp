@@ -1,5 +1,6 @@
 #include "client/as_value.hpp"
 #include "client/four_letter_word.hpp"
+#include "wire/server_lines.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/concurrently.hpp"
 #include "zabctl/ensemble_status.hpp"
@@ -70,7 +71,7 @@ class Status : public Command {
                                             const std::vector<client::Host>& named) {
         auto members = client_addresses(ensemble);
         std::erase_if(members, [&](const client::Host& member) {
-            return std::find(named.begin(), named.end(), member) != named.end();
+            return wire::is_wildcard(member.name) || std::find(named.begin(), named.end(), member) != named.end();
         });
         return members;
     }

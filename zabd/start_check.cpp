@@ -34,9 +34,12 @@ std::vector<Listener> listeners_of(const Config& config) {
                              .waits_for_name = config.ensemble.has_value()});
     if (config.ensemble) {
         const auto& own = config.ensemble->own();
-        const auto address = config.ensemble->listen_on_all_ips ? std::string() : own.host;
-        for (const auto port : {own.election_port, own.quorum_port})
-            listeners.push_back({.address = address, .port = port, .waits_for_name = true});
+        const bool required = own.further.empty() && !config.stays_alone();
+        for (const auto& [host, quorum_port, election_port] : own.addresses()) {
+            const auto address = config.ensemble->listen_on_all_ips ? std::string() : host;
+            for (const auto port : {election_port, quorum_port})
+                listeners.push_back({.address = address, .port = port, .required = required, .waits_for_name = true});
+        }
     }
     if (config.admin.enabled)
         listeners.push_back({"admin: ", config.admin.address, config.admin.port, config.admin.port_given});

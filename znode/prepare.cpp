@@ -435,10 +435,11 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     put_header(op, context, txn);
     overlay_.begin(context.zxid);
     Checker checker(state_, overlay_, options_, context);
-    auto error = op == OpCode::kMulti ? put_multi(checker, overlay_, options_.txn_bytes_max, body, txn)
+    const auto bytes_max = std::min(options_.txn_bytes_max, context.txn_bytes_max);
+    auto error = op == OpCode::kMulti ? put_multi(checker, overlay_, bytes_max, body, txn)
                                       : put_operation(checker, op, body, txn);
     auto& prepared = checker.prepared();
-    if (txn.size() - begin > options_.txn_bytes_max) {
+    if (txn.size() - begin > bytes_max) {
         error = ErrorCode::kMarshallingError;
         prepared = {.limit = Limit::kTransactionBytes};
     }
@@ -519,7 +520,10 @@ bool zookeeper_can_parse(OpCode op, std::string_view body) {
     const auto operations = decode_multi(body);
     return operations && std::ranges::all_of(*operations, [](const RequestedOperation& operation) {
                const auto* creation = std::get_if<Creation>(&operation.request);
-               return !creation || creation->node.acl;
+               if (!creation) return true;
+               const auto mode = creation->node.mode;
+               const bool needs_no_ttl = mode >= wire::CreateMode::kPersistent && mode <= wire::CreateMode::kContainer;
+               return creation->node.acl && (needs_no_ttl || operation.op == OpCode::kCreateTtl);
            });
 }
 

@@ -46,6 +46,8 @@ struct WriteContext {
     Identities identities;
     /// By so many bytes of memory the state may grow. An operation that needs more fails with SystemError.
     std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
+    /// Lowers PrepareOptions::txn_bytes_max, for servers that take less.
+    std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
 };
 
 struct Prepared {

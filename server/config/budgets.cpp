@@ -46,6 +46,7 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
         // Each of the two ports is a stage. A handshake and a login are others, and take two descriptors.
         const std::size_t stages = 2 + (config.has_quorum_tls() ? 2 : 0) + (config.sasl.members ? 2 : 0);
         others += stages * budget.strangers + 3 * config.ensemble->servers.size();
+        if (config.observer_master_port != 0) others += 2 * (budget.strangers + config.ensemble->servers.size());
     }
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);
     return budget;

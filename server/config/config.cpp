@@ -108,6 +108,9 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     }
     config.hold_max = draft.hold_max.value_or(config.tick);
     config.txn_bytes_extra = draft.txn_bytes_extra.value_or(config.frame_bytes_max);
+    // ZooKeeper takes jute.maxbuffer only from a flag, and its extrasize from the file too.
+    if (draft.java_properties.contains("jute.maxbuffer")) config.zookeeper_frame_bytes_max = config.frame_bytes_max;
+    config.zookeeper_txn_bytes_extra = draft.txn_bytes_extra.value_or(config.zookeeper_frame_bytes_max);
     if (auto servers = complete_ensemble(name, draft); !servers) return servers;
     if (draft.port || overrides.client_port) {
         close_unusable_secure_port(name, draft);
@@ -147,11 +150,24 @@ Result<void> read_into(ConfigDraft& draft, std::string_view text, const std::str
     return outcome ? finish(name, draft, overrides) : outcome;
 }
 
+/// Our wildcard goes to the new ports if a reconfig has changed them, and not only their host.
+void follow_own_ports(const EnsembleLines& next, Ensemble& ensemble) {
+    const auto before = wire::parse_server_lines(ensemble.config_text).value().servers;
+    if (!before.contains(ensemble.self) || !next.servers.contains(ensemble.self)) return;
+    const auto& from = before.at(ensemble.self);
+    const auto& to = next.servers.at(ensemble.self);
+    auto& own = ensemble.servers.at(ensemble.self);
+    if (wire::is_wildcard(from.host)) return;
+    if (from.quorum_port != to.quorum_port) own.quorum_port = to.quorum_port;
+    if (from.election_port != to.election_port) own.election_port = to.election_port;
+}
+
 }  // namespace
 
 void Config::set_members(const zab::Configuration& members) {
     ensemble->own_former = ensemble->own();
-    ensemble->servers = members.lines.servers;
+    ensemble->servers = ensemble->localized(members.lines).servers;
+    follow_own_ports(members.lines, *ensemble);
     ensemble->membership = members.membership;
     ensemble->config_text = members.text;
     const auto& before = ensemble->own_former.client;

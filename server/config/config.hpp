@@ -171,7 +171,11 @@ struct Config {
 
     // The ensemble. Without one this server is standalone.
     std::optional<Ensemble> ensemble;
-    bool standalone_enabled = true;  // false: an ensemble may have a single participant
+    bool standalone_enabled = true;          // false: an ensemble may have a single participant
+    bool multi_address = false;              // a server line may have several addresses
+    std::uint16_t observer_master_port = 0;  // for ZooKeeper's observers; 0: none
+    bool local_sessions = false;             // zabd has none, but refuses what they could not do
+    bool local_sessions_upgrade = false;
     int leader_priority = 0;
     bool may_form_ensemble = true;     // may start a new ensemble with other empty servers
     milliseconds silence{700};         // after which zabd members miss each other; 0: only syncLimit counts
@@ -179,8 +183,11 @@ struct Config {
     bool ssl_quorum = false;           // TLS to the other servers
     bool quorum_port_unified = false;  // other servers may connect with TLS or without
     tls::Options quorum_tls;
-    bool linearizable_reads = false;               // a quorum confirms every read
-    bool zookeeper_passwords = true;               // see core::Options
+    bool linearizable_reads = false;  // a quorum confirms every read
+    bool zookeeper_passwords = true;  // see core::Options
+    bool zookeeper_create2 = false;   // this and the next two: see wire::ZookeeperDialect
+    std::size_t zookeeper_frame_bytes_max = 1048575;
+    std::size_t zookeeper_txn_bytes_extra = 1048575;
     bool read_only_enabled = false;                // without a quorum, serve reads to read-only clients
     std::uint64_t log_retain_bytes = 64 << 20;     // log that the checkpoint covers, kept for members that lag
     Counter epoch_counter_max = zab::kCounterMax;  // transactions in an epoch, then the leader starts the next one
@@ -201,6 +208,8 @@ struct Config {
     [[nodiscard]] bool serves_tls() const { return secure_port || client_port_unified; }
     /// The client port is then a free one on loopback, for the admin endpoint.
     [[nodiscard]] bool serves_only_tls() const { return secure_port && client_port == 0; }
+    /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
+    [[nodiscard]] bool stays_alone() const { return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled); }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
     /// The ensemble has other members now. The client port follows if our line has another one than before.
     void set_members(const zab::Configuration& members);

@@ -15,6 +15,7 @@ constexpr std::size_t kPacketOverheadBytes = 4096;  // bytes of a packet besides
 
 void join_ensemble(const Ensemble& ensemble, core::Options& options) {
     options.server = ensemble.self;
+    options.standalone_enabled = false;
     options.membership = ensemble.membership;
     options.config_text = ensemble.config_text;
     options.init_limit = ensemble.init_limit;
@@ -61,6 +62,11 @@ core::Options core_options(const Config& config, WallTime start) {
     options.packet_bytes_max = std::max(options.packet_bytes_max, options.prepare.txn_bytes_max + kPacketOverheadBytes);
     options.read_only_enabled = config.read_only_enabled;
     options.zookeeper_passwords = config.zookeeper_passwords;
+    options.zookeeper = {.create2_in_multi = config.zookeeper_create2,
+                         .request_bytes_max = config.zookeeper_frame_bytes_max,
+                         .txn_bytes_max = config.zookeeper_frame_bytes_max + config.zookeeper_txn_bytes_extra};
+    options.multi_address = config.multi_address;
+    options.own_sessions_make_ephemerals = !config.ensemble || !config.local_sessions || config.local_sessions_upgrade;
     options.linearizable_reads = config.linearizable_reads;
     options.audit = config.audit.enabled;
     options.slow_request = config.slow_request;

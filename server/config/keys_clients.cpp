@@ -169,21 +169,6 @@ KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.config.reconfig_enabled = yes, accepted(); });
 }
 
-KeyOutcome refuse_local_sessions(ConfigDraft&, std::string_view value) {
-    return with_bool(value, [](bool yes) {
-        return yes ? error(
-                         "needs local sessions, which zabd does not support yet. Remove the line: all sessions are "
-                         "then global")
-                   : accepted();
-    });
-}
-
-KeyOutcome check_local_sessions_upgrading(ConfigDraft&, std::string_view value) {
-    return with_bool(value, [](bool yes) {
-        return yes ? warning("has no effect: it is for local sessions, which zabd does not support yet") : accepted();
-    });
-}
-
 KeyOutcome set_containers_per_minute(ConfigDraft& draft, std::string_view value) {
     return with_number(value, {.min = 1, .unit = " of nodes", .property = true},
                        [&](std::int64_t n) { draft.config.containers_per_minute_max = static_cast<std::uint32_t>(n); });

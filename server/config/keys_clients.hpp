@@ -31,8 +31,6 @@ KeyOutcome set_event_history(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_memory_max(ConfigDraft& draft, std::string_view value);
 KeyOutcome add_limit_rule(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value);
-KeyOutcome refuse_local_sessions(ConfigDraft& draft, std::string_view value);
-KeyOutcome check_local_sessions_upgrading(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_containers_per_minute(ConfigDraft& draft, std::string_view value);
 
 KeyOutcome set_skip_acl(ConfigDraft& draft, std::string_view value);

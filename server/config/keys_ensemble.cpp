@@ -63,6 +63,14 @@ KeyOutcome set_standalone(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.config.standalone_enabled = yes, accepted(); });
 }
 
+/// Up to 0.2.0 every value was a warning, so none stops the start.
+KeyOutcome set_observer_master_port(ConfigDraft& draft, std::string_view value) {
+    const auto port = config_number(value);
+    if (!port || *port > 65535) return warning("is not a port, and has no effect");
+    draft.config.observer_master_port = static_cast<std::uint16_t>(std::max<std::int64_t>(*port, 0));
+    return accepted();
+}
+
 KeyOutcome set_dynamic_file(ConfigDraft& draft, std::string_view value) {
     draft.dynamic_file = value;
     return accepted();
@@ -103,11 +111,13 @@ Result<ServerId> read_own_number(const std::filesystem::path& data_dir) {
                    fmt::format("{}: '{}' is not a number from 0 to {}", file.string(), printable(text), kIntMax));
 }
 
-/// A single server is standalone, unless it has all that it needs to grow.
+/// A single server is standalone, unless it is told not to be and has all that a member needs.
 bool is_ensemble(const ConfigDraft& draft) {
-    return draft.ensemble.servers.size() > 1 ||
-           (draft.config.reconfig_enabled && !draft.config.standalone_enabled && draft.init_limit != 0 &&
-            draft.sync_limit != 0 && read_own_number(draft.config.data_dir));
+    const auto& servers = draft.ensemble.servers;
+    if (servers.size() > 1) return true;
+    if (draft.config.standalone_enabled || draft.init_limit == 0 || draft.sync_limit == 0) return false;
+    const auto self = read_own_number(draft.config.data_dir);
+    return self && (servers.contains(*self) || draft.config.reconfig_enabled);
 }
 
 Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
@@ -123,14 +133,22 @@ Result<void> add_dynamic_file(const std::string& name, ConfigDraft& draft) {
     return {};
 }
 
-/// With reconfiguration all servers get the first leader's lines, so these must hold on every machine.
-std::string why_members_stay_fixed(const EnsembleLines& lines) {
+/// With reconfiguration all servers get the first leader's lines, so these must hold on every machine. For a wildcard
+/// in its own line, that leader takes its addresses from the others.
+std::string why_members_stay_fixed(EnsembleLines lines, const Result<ServerId>& self) {
     if (const auto parsed = wire::parse_server_lines(config_text_of(lines)); !parsed) return parsed.error().where;
+    std::erase_if(lines.servers, [&](const auto& line) {
+        return self == line.first && wire::is_wildcard(line.second.host) && line.second.further.empty();
+    });
     const auto dialable = zab::check_hosts(lines);
     return dialable || lines.version != Zxid{} ? "" : dialable.error().where;
 }
 
 Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
+    if (draft.ensemble.has_further_addresses() && !draft.config.multi_address) {
+        return failure(ErrorKind::kBadConfig,
+                       name + ": a server line has several addresses. Set multiAddress.enabled=true on all members");
+    }
     const auto voters = draft.ensemble.voters().size();
     if (voters == 1 && !draft.ensemble.observers().empty() && draft.config.standalone_enabled) {
         return failure(ErrorKind::kBadConfig,
@@ -138,12 +156,14 @@ Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
     }
     if (const auto valid = zab::membership_of({.servers = draft.ensemble.servers, .groups = {}, .weights = {}}); !valid)
         return failure(ErrorKind::kBadConfig, name + ": " + valid.error().where);
-    if (const auto why = why_members_stay_fixed(draft.ensemble);
+    if (const auto why = why_members_stay_fixed(draft.ensemble, read_own_number(draft.config.data_dir));
         !why.empty() && std::exchange(draft.config.reconfig_enabled, false))
         draft.config.warnings.push_back(draft.place("reconfigEnabled", name) +
                                         ": reconfigEnabled=true has no effect: " + why);
     if (!is_ensemble(draft)) {
-        draft.config.warnings.push_back(name + ": there is only one server line, so this server is standalone");
+        draft.config.warnings.push_back(
+            name + ": there is only one server line, so this server is standalone" +
+            (draft.config.standalone_enabled ? "" : ". An ensemble of one needs initLimit, syncLimit and its myid"));
         return {};
     }
     for (const auto& [key, limit] : {std::pair{"initLimit", draft.init_limit}, {"syncLimit", draft.sync_limit}}) {
@@ -203,6 +223,11 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
                         draft.place("peerType", name), number_of(*self)));
     }
     if (auto set = set_client_endpoint(name, *own, draft); !set) return set;
+    if (draft.config.local_sessions && !draft.config.local_sessions_upgrade) {
+        draft.config.warnings.push_back(draft.place("localSessionsEnabled", name) +
+                                        ": clients cannot create ephemeral nodes, as in ZooKeeper. To let them, set "
+                                        "localSessionsUpgradingEnabled=true");
+    }
     draft.config.ensemble = Ensemble{.self = *self,
                                      .servers = draft.ensemble.servers,
                                      .membership = std::move(*membership),

@@ -16,6 +16,7 @@ KeyOutcome set_silence(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_log_retained(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_epoch_counter(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_standalone(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_observer_master_port(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_leader_priority(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_dynamic_file(ConfigDraft& draft, std::string_view value);
 KeyOutcome check_leader_serves(ConfigDraft& draft, std::string_view value);

@@ -35,7 +35,8 @@ Result<void> check_stored_members(const Config& config, std::string_view stored)
     const auto& given = config.ensemble;
     std::string_view problem;
     if (given && config.reconfig_enabled) {
-        if (wire::version_in(given->config_text) == members->version() && given->config_text != members->text)
+        const auto ours = wire::parse_server_lines(given->config_text).value();
+        if (ours.version == members->version() && ours != given->localized(members->lines))
             problem = "the dynamic file has other members under the same version. Undo the edit and use reconfig";
     } else if (given ? !given->membership.has_quorums_of(members->membership)
                      : members->membership.voters().size() > 1) {

@@ -30,12 +30,13 @@ READ_ALIKE = (
     "enforceQuota=True", "skipACL=yes", "skipACL=YES", "skipACL=true", "zookeeper.maxCnxns=9", "zookeeper.tickTime=9",
     "autopurge.purgeInterval=24\nautopurge.snapRetainCount=5", "advancedFlowControlEnabled=true", "noSuchKey=1",
     "authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider",
+    "localSessionsEnabled=true", "observerMasterPort=2191",
     "server.1=127.0.0.1:2888:3888", "server.1=127.0.0.1:2888:3888:participant;",
 )
 # ZooKeeper starts, or not; zabd never does, and says which line is to be changed.
 REFUSED = (
     "tickTime=", "tickTime=0", "clientPort=http", "clientPortAddress=127.0.0.1:2181", "reconfigEnabled=perhaps",
-    "maxCnxns=many", "electionAlg=1", "peerType=leader", "client.portUnification=true", "localSessionsEnabled=true",
+    "maxCnxns=many", "electionAlg=1", "peerType=leader", "client.portUnification=true",
     "server.1=127.0.0.1", "server.one=127.0.0.1:2888:3888", "zookeeper.skipACL=yes", "dataLogDir=",
     "authProvider.1=com.example.Provider", "clientPort=2181 # a comment",
 )

@@ -1,6 +1,6 @@
 """Z-84: A request that makes a ZooKeeper leader close its link to a zabd follower costs only its own connection.
 
-The request is too large for the leader, because only the follower has a higher jute.maxbuffer.
+The request is too large for the leader, because only the follower has the flag for a higher jute.maxbuffer.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ DEPARTURES_MAX = 3
 def test_it_is_not_sent_again_without_end(only_zabd: None, tmp_path: pathlib.Path) -> None:
     ensemble = Ensemble(tmp_path, ZOOKEEPER, kinds={1: ZABD}, config=DEFAULT_TIMES, maxSessionTimeout=TIMEOUT_MS)
     member = ensemble[1]
-    member.write_config(**{"jute.maxbuffer": 4 << 20})
+    member.add_environment(SERVER_JVMFLAGS=f"-Djute.maxbuffer={4 << 20}")
     bystander = Session([member], TIMEOUT_MS)
 
     def bystander_writes() -> bool:

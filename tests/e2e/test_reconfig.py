@@ -181,7 +181,7 @@ def test_files_that_contradict_the_stored_members_are_refused(tmp_path: pathlib.
         with pytest.raises(harness.ServerFailed, match="this configuration would go by others"):
             server.start()
         (server.data_dir / "zabd" / "members").unlink()
-        assert "standalone" in server.start().word("srvr")
+        assert "Mode: leader" in server.start().word("srvr")
 
 
 def test_every_server_can_start_with_the_files_that_it_wrote(ensemble: ChangingEnsemble) -> None:

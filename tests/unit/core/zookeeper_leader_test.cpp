@@ -1,4 +1,4 @@
-// Z-84: a member under a ZooKeeper 3.9 leader, with writes that the leader cannot parse.
+// A member under a ZooKeeper leader: writes that the leader cannot parse (Z-84) or take, and its local sessions.
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 #include "wire/packet_splitter.hpp"
@@ -109,11 +109,27 @@ TEST_CASE("a write that ZooKeeper cannot parse is not sent to it", "[core][ensem
                                 wire::encoded(wire::CreateRequest{"/x", "", std::nullopt, {}}) +
                                 wire::encoded(wire::kMultiEnd));
     }
+    SECTION("a multi whose create has unknown flags, or those of a TTL") {
+        const auto mode = static_cast<wire::CreateMode>(GENERATE(-1, 5, 6, 9));
+        ask(OpCode::kMulti, wire::encoded(wire::MultiHeader{OpCode::kCreate, false, ErrorCode::kSystemError}) +
+                                wire::encoded(Server::create_request("/x", mode)) + wire::encoded(wire::kMultiEnd));
+    }
     SECTION("a request that is cut short") {
         ask(GENERATE(OpCode::kCreate, OpCode::kSetData, OpCode::kMulti, OpCode::kReconfig), "ab");
     }
+    SECTION("a request above its jute.maxbuffer") {
+        const std::string data(wire::kZookeeperTxnBytesMax, 'd');
+        ask(OpCode::kCreate, wire::encoded(Server::create_request("/x", {}, data)));
+    }
     CHECK(member.sent.empty());
     CHECK(member.server.next(member.client).header.error == ErrorCode::kMarshallingError);
+}
+
+TEST_CASE("a session that its leader opens twice stays open", "[core][ensemble][mixed]") {
+    UnderZooKeeper member;
+    member.commit(0, Zxid::of(1, 2), OpCode::kCreateSession, wire::encoded(std::int32_t{10'000}));
+    CHECK(member.server.core().status().sessions == 1);
+    CHECK(member.server.data_of(member.client, "/zookeeper"));
 }
 
 }  // namespace

@@ -11,8 +11,11 @@ namespace {
 struct Dial {
     Dial(PeerMesh& mesh, const std::string& host, std::uint16_t port, std::chrono::milliseconds timeout = 5s,
          KnownAddresses known_addresses = {})
+        : Dial(mesh, {{host, port}}, timeout, std::move(known_addresses)) {}
+    Dial(PeerMesh& mesh, const std::vector<wire::Endpoint>& targets, std::chrono::milliseconds timeout = 5s,
+         KnownAddresses known_addresses = {})
         : known(std::move(known_addresses)),
-          dial(std::make_unique<PeerDial>(mesh.io, known, host, port, timeout, tls, [this](const DialOutcome& done) {
+          dial(std::make_unique<PeerDial>(mesh.io, known, targets, timeout, tls, [this](const DialOutcome& done) {
               outcome = done;
               dial.reset();  // allowed
           })) {}
@@ -133,4 +136,17 @@ TEST_CASE("a server that does not answer costs the timeout and no more", "[net][
     CHECK_FALSE(last->refused);
     CHECK(last->error == "127.0.0.1:" + std::to_string(port) + ": no answer");
     CHECK(std::chrono::steady_clock::now() - began >= 90ms);
+}
+
+TEST_CASE("a server with several addresses is reached at the one that answers", "[net][peers]") {
+    const auto dead = GENERATE(as<std::string>(), "127.0.0.9", std::string(70, 'x'));
+    const auto alive = GENERATE(as<std::string>(), "127.0.0.1", "localhost");
+    CAPTURE(dead, alive);
+    PeerMesh mesh;
+    const auto port = free_port();
+    auto acceptor = mesh.listen(port);
+    Dial dial(mesh, {{dead, free_port()}, {alive, port}});
+    REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
+    CHECK(dial.outcome->socket.descriptor >= 0);
+    CHECK(dial.outcome->socket.port == port);
 }

@@ -96,7 +96,7 @@ TEST_CASE("a smaller server that dials, and hangs up at once, is called back", "
 
 TEST_CASE("a server is called back where it dialled from, if its name does not say where it is", "[net][peers]") {
     PeerMesh mesh;
-    mesh.configure_host(1, std::string(70, 'x'));  // too long for a name server to be asked
+    mesh.configure_hosts(1, {std::string(70, 'x')});  // too long for a name server to be asked
     mesh.start(2);
     auto port = mesh.listen(mesh.election_port(1));
     {
@@ -110,7 +110,7 @@ TEST_CASE("a server is called back where it dialled from, if its name does not s
 TEST_CASE("a server that cannot be reached under its own name yet calls nobody", "[net][peers]") {
     PeerMesh mesh;
     auto port = mesh.listen(mesh.election_port(1));
-    mesh.configure_host(2, std::string(70, 'x'));
+    mesh.configure_hosts(2, {std::string(70, 'x')});
     mesh.start(2).send_election(ServerId{1}, "vote");
     REQUIRE(mesh.until([&] { return !mesh[2].obstacle().empty(); }));
     CHECK_THAT(mesh[2].obstacle(), Catch::Matchers::StartsWith("cannot listen on xxx"));

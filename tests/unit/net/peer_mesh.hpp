@@ -91,16 +91,20 @@ public:
     explicit PeerMesh(const PeerLinksOptions& mesh_options = {}) : options_(mesh_options) {
         for (int server = 1; server <= 3; ++server) {
             options_.peers.push_back({.server = static_cast<ServerId>(server),
-                                      .host = "127.0.0.1",
-                                      .quorum_port = free_port(),
-                                      .election_port = free_port()});
+                                      .quorum = {{"127.0.0.1", free_port()}},
+                                      .election = {{"127.0.0.1", free_port()}}});
         }
     }
 
     /// For servers that are started later.
-    void configure_host(int server, const std::string& host) {
-        options_.peers.at(static_cast<std::size_t>(server - 1)).host = host;
+    void configure_hosts(int server, const std::vector<std::string>& hosts) {
+        auto& peer = options_.peers.at(static_cast<std::size_t>(server - 1));
+        for (auto* endpoints : {&peer.quorum, &peer.election}) {
+            const auto port = std::exchange(*endpoints, {}).front().port;
+            for (const auto& host : hosts) endpoints->push_back({host, port});
+        }
     }
+    void configure_observer_port(std::uint16_t port) { options_.observer_port = port; }
     PeerLinks& start(int server) {
         options_.self = static_cast<ServerId>(server);
         links_[server] = std::make_unique<PeerLinks>(io, options_, heard[server]);
@@ -110,8 +114,8 @@ public:
     void stop(int server) { links_.erase(server); }
     PeerLinks& operator[](int server) { return *links_.at(server); }
 
-    [[nodiscard]] std::uint16_t election_port(int server) const { return address(server).election_port; }
-    [[nodiscard]] std::uint16_t quorum_port(int server) const { return address(server).quorum_port; }
+    [[nodiscard]] std::uint16_t election_port(int server) const { return address(server).election.front().port; }
+    [[nodiscard]] std::uint16_t quorum_port(int server) const { return address(server).quorum.front().port; }
 
     /// Runs the loop until `holds`, for at most ten seconds.
     [[nodiscard]] bool until(const std::function<bool()>& holds) {

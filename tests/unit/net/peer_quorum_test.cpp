@@ -289,9 +289,9 @@ TEST_CASE("a port in use is told", "[net][peers]") {
     Heard heard;
     const PeerLinksOptions options{.self = ServerId{2},
                                    .peers = {{.server = ServerId{2},
-                                              .host = "127.0.0.1",
-                                              .quorum_port = mesh.quorum_port(2),
-                                              .election_port = mesh.election_port(2)}}};
+                                              .quorum = {{"127.0.0.1", mesh.quorum_port(2)}},
+                                              .election = {{"127.0.0.1", mesh.election_port(2)}}}},
+                                   .admits_guests = true};
     PeerLinks links{mesh.io, options, heard};
     const auto outcome = links.listen();
     REQUIRE_FALSE(outcome);

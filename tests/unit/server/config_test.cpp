@@ -223,9 +223,6 @@ TEST_CASE("what would be dangerous to ignore is an error", "[server][config]") {
         {"peerType=observer",
          "zoo.cfg:3: peerType=observer needs an ensemble. Add the server lines, or remove this line"},
         {"server.1=a:1:2:observer", "zoo.cfg: all servers are observers. At least one must be a participant"},
-        {"localSessionsEnabled=true",
-         "zoo.cfg:3: localSessionsEnabled=true needs local sessions, which zabd does not support yet. Remove the line: "
-         "all sessions are then global"},
         {"zookeeper.skipACL=yes",
          "zoo.cfg:3: zookeeper.skipACL has no effect, as in ZooKeeper: the prefix zookeeper. is only for JVM flags. "
          "Write skipACL or remove the line"},
@@ -265,8 +262,8 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
          "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has words that do not exist: 'rouk' 'mntr conf'"},
         {"admin.portUnification=true\nssl.quorum.keyStore.location=/none",
          "zoo.cfg: admin.portUnification has no effect: /none: cannot be read by this user, or does not exist"},
-        {"observerMasterPort=2191",
-         "zoo.cfg:3: observerMasterPort has no effect: it is for a feature that zabd does not support yet"},
+        {"oraclePath=/o", "zoo.cfg:3: oraclePath has no effect: it is for a feature that zabd does not support yet"},
+        {"observerMasterPort=none", "zoo.cfg:3: observerMasterPort=none is not a port, and has no effect"},
         {"leaderServes=no", "zoo.cfg:3: leaderServes=no has no effect: in zabd, the leader always serves clients"},
         {"autopurge.purgeInterval=1",
          "zoo.cfg:3: autopurge.purgeInterval has no effect: it is for ZooKeeper's snapshots and logs. zabd has its own "

@@ -290,8 +290,6 @@ TEST_CASE("every key with an effect has a setting", "[server][config]") {
                                              "quorum.auth.learnerRequireSasl",
                                              "quorum.auth.serverRequireSasl",
                                              "serverCnxnFactory",
-                                             "localSessionsEnabled",
-                                             "localSessionsUpgradingEnabled",
                                              "admin.portUnification",
                                              "admin.needClientAuth",
                                              "ensembleAuthName",

@@ -1,6 +1,9 @@
 #include "server/config/server_list.hpp"
 
 #include "server/config/config.hpp"
+#include "server/config/config_file.hpp"
+#include "server/config/derived_options.hpp"
+#include "server/config/stored_members.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 
@@ -106,7 +109,9 @@ TEST_CASE("server lines", "[server][ensemble]") {
         {"a:1:2:boss", "has an unknown role: write participant or observer"},
         {"a:0:2", "has a port 0. Choose a fixed port, because the other servers connect to it"},
         {"a:2:2", "has the same quorum port and election port. Choose two different ports"},
-        {"a:1:2|b:1:2", "has several addresses for one server, which zabd does not support yet. Keep one of them"},
+        {"a:1:2:observer|b:1:2:participant", "has addresses with different roles. Write the role once, at the end"},
+        {"a:1:2|b:1:2|c:1:2|d:1:2|e:1:2|f:1:2|g:1:2|h:1:2", "has more than 7 addresses. Remove some"},
+        {"a:1:2|b=c:1:2", "has an invalid host name"},
     }));
     CAPTURE(c.line);
     const auto server = wire::parse_server(c.line);
@@ -242,4 +247,74 @@ TEST_CASE("the command line wins over an ensemble's file", "[server][ensemble]")
     REQUIRE(config);
     CHECK(config->client_port == 0);
     CHECK(config->client_address == "127.0.0.1");
+}
+
+TEST_CASE("several addresses are printed as ZooKeeper prints them, and need their key", "[server][ensemble]") {
+    const auto server = wire::parse_server("b:3:4:observer|[::1]:5:6|a:1:2|b:3:4;2181");
+    REQUIRE(server);
+    CHECK(wire::server_line(ServerId{1}, *server) == "server.1=[::1]:5:6|a:1:2|b:3:4:observer;0.0.0.0:2181");
+    CHECK(server->election_endpoints() == std::vector<Endpoint>{{"::1", 6}, {"a", 2}, {"b", 4}});
+
+    const Member member{"1"};
+    const auto lines = kThree + "server.4=d:1:2|e:1:2\n";
+    CHECK(member.error_of(lines) ==
+          "zoo.cfg: a server line has several addresses. Set multiAddress.enabled=true on all members");
+    CHECK(member.parse(lines + "multiAddress.enabled=true\n"));
+}
+
+TEST_CASE("one server line is an ensemble if it must not be standalone, and has all for that", "[server][ensemble]") {
+    const std::string line = "server.1=a:2888:3888;2181\n";
+    const std::string limits = "initLimit=10\nsyncLimit=5\n";
+    CHECK(Member{"1"}.parse(line + limits + "standaloneEnabled=false")->ensemble);
+    CHECK_FALSE(Member{"1"}.parse(line + limits)->ensemble);
+    CHECK_FALSE(Member{"1"}.parse(line + "standaloneEnabled=false")->ensemble);
+    CHECK_FALSE(Member{"2"}.parse(line + limits + "standaloneEnabled=false")->ensemble);
+    CHECK_FALSE(Member{""}.parse(line + limits + "standaloneEnabled=false")->ensemble);
+}
+
+TEST_CASE("a wildcard stands for the host that this server knows", "[server][ensemble]") {
+    const auto lines = [](const std::string& one, const std::string& two) {
+        return "server.1=" + one + ":1:2;2181\nserver.2=" + two + ":1:2;2181\nserver.3=c:1:2;2181\n";
+    };
+    const std::string keys = "initLimit=10\nsyncLimit=5\nreconfigEnabled=true\n";
+    const Member member{"1"};
+    CHECK_FALSE(member.parse(keys + lines("a", "0.0.0.0"))->reconfig_enabled);
+    CHECK_FALSE(member.parse(keys + lines("localhost", "b"))->reconfig_enabled);
+    auto config = member.parse(keys + lines("0.0.0.0", "b")).value();
+    CHECK(config.reconfig_enabled);
+
+    const auto follow = [&](const std::string& own_ports, const std::string& version) {
+        auto text = lines("a", "0.0.0.0") + "version=" + version;
+        auto members = zab::Configuration::parse(text.replace(text.find("1:2"), 3, own_ports)).value();
+        config.set_members(members);
+        return members;
+    };
+    using Addresses = std::vector<wire::ServerAddress>;
+    const auto of_zookeeper = follow("11:12", "100000000");  // others reach us through mapped ports
+    CHECK(config.ensemble->servers.at(ServerId{2}).host == "b");
+    CHECK(config.ensemble->own().addresses() == Addresses{{"0.0.0.0", 1, 2}});
+    follow("11:12", "100000005");
+    CHECK(config.ensemble->own().addresses() == Addresses{{"0.0.0.0", 1, 2}});
+    follow("21:22", "100000009");
+    CHECK(config.ensemble->own().addresses() == Addresses{{"0.0.0.0", 21, 22}});
+
+    const auto starts_with = [&](const std::string& own, const std::string& other) {
+        auto file = member.parse(keys + lines(own, other)).value();
+        file.ensemble->config_text = lines(own, other) + "version=100000000";
+        return check_stored_members(file, of_zookeeper.text).has_value();
+    };
+    CHECK(starts_with("0.0.0.0", "b"));
+    CHECK_FALSE(starts_with("other", "b"));
+}
+
+TEST_CASE("ZooKeeper's members are taken to have jute.maxbuffer only from a flag", "[server][ensemble]") {
+    const auto dialect = [](const std::string& lines, const std::vector<JvmFlag>& flags) {
+        const auto reading = parse_with_flags("dataDir=/d\nclientPort=1\n" + lines, "zoo.cfg", {}, flags);
+        const auto limits = core_options(reading.config.value(), WallTime{}).zookeeper;
+        return std::pair(limits.request_bytes_max, limits.txn_bytes_max);
+    };
+    using Limits = std::pair<std::size_t, std::size_t>;
+    CHECK(dialect("jute.maxbuffer=5000000", {}) == Limits{1048575, 2097150});
+    CHECK(dialect("", {{.text = "-Djute.maxbuffer=5000000", .place = "java.env"}}) == Limits{5000000, 10000000});
+    CHECK(dialect("jute.maxbuffer.extrasize=2000", {}) == Limits{1048575, 1050575});
 }

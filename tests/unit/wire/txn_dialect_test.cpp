@@ -28,6 +28,7 @@ TEST_CASE("a create2 inside a multi is a create to ZooKeeper's servers", "[wire]
     const auto theirs =
         multi_of({{OpCode::kCreate, body}, {OpCode::kCreate, body}, {OpCode::kDelete, "x"}, {OpCode::kCreate, ""}});
     CHECK(txn_for_zookeeper(ours).view() == theirs.view());
+    CHECK(txn_for_zookeeper(ours, {.create2_in_multi = true}).view() == ours.view());
 }
 
 TEST_CASE("a session with too many ephemerals ends without their names", "[wire]") {

@@ -1,0 +1,84 @@
+#include "net/peer_listeners.hpp"
+
+#include "base/assert.hpp"
+#include "base/host_port.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace zabd::net {
+namespace {
+
+std::set<std::pair<PeerPort, wire::Endpoint>> places_in(const PeerLinksOptions& options) {
+    const auto own = std::ranges::find(options.peers, options.self, &PeerAddress::server);
+    ZABD_ASSERT(own != options.peers.end());
+    std::set<std::pair<PeerPort, wire::Endpoint>> places;
+    const auto add = [&](PeerPort port, const std::string& host, std::uint16_t number) {
+        places.insert({port, {options.listen_on_all ? std::string() : host, number}});
+    };
+    for (const auto& [host, number] : own->election) add(PeerPort::kElection, host, number);
+    for (const auto& [host, number] : own->quorum) {
+        add(PeerPort::kQuorum, host, number);
+        if (options.observer_port != 0) add(PeerPort::kObservers, host, options.observer_port);
+    }
+    return places;
+}
+
+}  // namespace
+
+PeerListeners::PeerListeners(boost::asio::io_context& io, const PeerLinksOptions& options, PeerEvents& events,
+                             OnAccept on_accept)
+    : io_(io), options_(options), events_(events), on_accept_(std::move(on_accept)), retry_(io) {}
+
+Result<void> PeerListeners::follow_options() {
+    const auto places = places_in(options_);
+    std::erase_if(sockets_, [&](const auto& entry) { return !places.contains(entry.first); });
+    for (const auto& place : places) sockets_.try_emplace(place);
+    open_missing();
+    for (const auto port : {PeerPort::kElection, PeerPort::kQuorum}) {
+        const auto has_listener = [&](const auto& entry) { return entry.first.first == port && entry.second.listener; };
+        if (lacks(port) && std::ranges::none_of(sockets_, has_listener))
+            return failure(ErrorKind::kIo, sockets_.lower_bound({port, {}})->second.error);
+    }
+    return {};
+}
+
+void PeerListeners::open_missing() {
+    for (auto& [place, socket] : sockets_) {
+        if (socket.listener) continue;
+        auto opened = Listener::open_patiently(
+            io_, place.second.host, place.second.port, -1,
+            [this, port = place.first](const Accepted& accepted) { on_accept_(port, accepted); });
+        if (opened) {
+            socket.listener = std::move(*opened);
+        } else {
+            socket.error = std::move(opened.error().where);
+        }
+    }
+    if (std::ranges::all_of(sockets_, [](const auto& entry) { return entry.second.listens(); })) return;
+    retry_.start(options_.redial_max, [this] { open_missing(), warn_of_missing(); });
+}
+
+void PeerListeners::warn_of_missing() {
+    for (const auto& [place, socket] : sockets_) {
+        if (socket.obstacle().empty() || !reachable()) continue;
+        const auto* what = place.first == PeerPort::kObservers ? "observerMasterPort: " : "";
+        events_.on_peer_warning({.kind = PeerWarning::Kind::kCannotListen,
+                                 .about = host_port_text(place.second.host, place.second.port),
+                                 .text = what + socket.obstacle() + ". Going on without it, and trying again"});
+    }
+}
+
+bool PeerListeners::lacks(PeerPort port) const {
+    if (port == PeerPort::kObservers || (options_.peers.size() == 1 && !options_.admits_guests)) return false;
+    return std::ranges::none_of(sockets_,
+                                [&](const auto& entry) { return entry.first.first == port && entry.second.listens(); });
+}
+
+std::string PeerListeners::obstacle() const {
+    for (const auto& [place, socket] : sockets_)
+        if (lacks(place.first) && !socket.obstacle().empty()) return socket.obstacle();
+    return {};
+}
+
+}  // namespace zabd::net

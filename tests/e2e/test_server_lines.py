@@ -1,0 +1,114 @@
+"""Server lines of other shapes: several addresses, 0.0.0.0 for the server itself, and a single line."""
+
+import pytest
+
+import harness
+import releases
+import wire
+from changing import ChangingEnsemble, new_line
+from ensemble import Ensemble
+from mixed import ZABD
+from networks import NamedEnsemble, TwoNetworks, own_network
+from wire import Err, Mode, Op
+from writers import Writer, lost
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+THREE = dict.fromkeys((1, 2, 3), ZABD)
+
+
+def test_either_of_two_networks_may_fail(tmp_path):
+    with own_network(), TwoNetworks(tmp_path, THREE) as ensemble:
+        writer = Writer("writer", list(ensemble.members.values()))
+        for network in (TwoNetworks.FIRST, TwoNetworks.SECOND):
+            ensemble.cut(network)
+            writer.wait_for_progress()
+            leader = ensemble.await_leader()
+            ensemble.kill(leader)
+            ensemble.await_leader(other_than=leader)
+            ensemble.launch(leader)
+            ensemble.await_all_in()
+            ensemble.heal()
+        writer.stop()
+        assert lost([writer], ensemble[1]) == []
+        assert ensemble.lines()[1].startswith(f"server.1={TwoNetworks.FIRST}.1:")
+
+
+def test_a_member_starts_although_one_of_its_addresses_is_gone(tmp_path):
+    quorum, election = harness.free_port(), harness.free_port()
+    with own_network():
+        ensemble = Ensemble(tmp_path, voters=1, standaloneEnabled="false", config={
+            "multiAddress.enabled": "true", "server.1": f"10.99.0.1:{quorum}:{election}|127.0.0.1:{quorum}:{election}"})
+        with ensemble:
+            ensemble[1].await_in_log(f"cannot listen on 10.99.0.1:{election}.*Going on without it")
+
+
+def test_a_reconfig_adds_an_address_only_when_all_members_take_it(tmp_path):
+    ensemble = ChangingEnsemble(tmp_path, THREE)
+    for number in (1, 2):
+        ensemble[number].write_config(**{"multiAddress.enabled": "true"})
+    with ensemble:
+        first, _, rest = ensemble.lines()[1].partition(":participant")
+        line = f"{first}|{first.partition('=')[2].replace(harness.HOST, '127.0.0.2')}:participant{rest}"
+        assert ensemble.reconfig(joining=line) == Err.BAD_ARGUMENTS
+        ensemble[ensemble.leader()].await_in_log("server=3 lacks multiAddress.enabled=true")
+        ensemble.stop(3)
+        ensemble[3].config_file.write_text(ensemble[3].config_file.read_text() + "multiAddress.enabled=true\n")
+        ensemble.launch(3)
+        ensemble.await_all_in()
+        assert ensemble.reconfig(joining=line) == Err.OK
+        ensemble.await_files(1, 2, 3)
+        ensemble.kill_all()
+        ensemble.start()
+        assert ensemble.lines()[1] == line
+
+
+def test_the_first_members_have_names_although_each_file_has_a_wildcard(tmp_path):
+    with own_network(), NamedEnsemble(tmp_path, THREE) as ensemble:
+        for number, line in ensemble.lines().items():
+            assert line.startswith(f"server.{number}={ensemble.host(number)}:")
+        assert ensemble.reconfig(leaving="1") == Err.OK
+        ensemble.await_files(2, 3)
+        ensemble.kill_all()
+        ensemble.launch(2, 3)
+        ensemble.await_converged()
+        ensemble.kill(2)
+        ensemble.wipe(2)        # its dynamic file has the wildcard
+        ensemble.launch(2)
+        ensemble.await_converged()
+        assert ensemble.config(2) == ensemble.config(3)
+
+
+def test_files_that_are_overruled_give_a_warning(tmp_path):
+    with ChangingEnsemble(tmp_path, THREE) as ensemble:
+        ensemble.await_files(1)
+        assert "are overruled" not in ensemble[1].log_text()
+        ensemble.kill(1)
+        ensemble[1].write_config(**dict([new_line(4).split("=")]))
+        ensemble.launch(1)
+        ensemble[1].await_in_log("warning the server lines of zoo.cfg are overruled")
+
+
+def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path):
+    """It needs no port for others, and its archive goes on."""
+    archive = tmp_path / "archive"
+    archive.mkdir()
+    ensemble = Ensemble(tmp_path / "ensemble", voters=1, standaloneEnabled="false", config={
+        "server.1": "10.99.0.1:2888:3888", "zabd.archive.directory": archive, "zabd.archive.logIntervalMs": 50})
+    server = ensemble[1]
+    server.use_program(releases.program_of("0.2.0", tmp_path))
+    with server, wire.RawConnection(server.host, server.port) as connection:
+        assert ensemble.mode(1) == "standalone"
+        session = connection.connect()
+        ensemble.eventually(lambda: archive.exists() and any(archive.rglob("*base*")), "no base")
+        connection.result(Op.CREATE, wire.create("/own", flags=Mode.EPHEMERAL))
+        server.use_program(harness.zabd_binary())
+        server.replace()
+        assert ensemble.mode(1) == "leader"
+        with wire.open_session(server, session_id=session.session_id, password=session.password) as back:
+            back.result(Op.SET_DATA, wire.set_data("/own", b"kept"))
+        assert server.stop() == 0
+        harness.run(harness.zabd_binary(), "restore", "--from", archive, "--to", tmp_path / "restored")
+        server.use_program(releases.program_of("0.2.0", tmp_path))
+        with wire.open_session(server.start()) as again:
+            assert again.result(Op.GET_DATA, wire.get_data("/own"))[0] == b"kept"
