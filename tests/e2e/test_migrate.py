@@ -211,6 +211,17 @@ def test_what_is_not_wise_is_refused_with_a_reason(ensemble, operator, what):
     assert ensemble[number].running()
 
 
+def test_the_way_back_needs_the_flag_for_large_nodes(only_zabd, tmp_path):
+    with MixedEnsemble(tmp_path / "ensemble", {n: ZABD for n in (1, 2, 3)}, config={"jute.maxbuffer": 4 << 20}) as ensemble:
+        member = ensemble[ensemble.followers()[0]]
+        command = [sys.executable, SCRIPT, TO[ZOOKEEPER], member.config_file, "--zabd", harness.zabd_binary(),
+                   "--stop", "false", "--start", "false"]
+        refused = subprocess.run(command, capture_output=True, text=True, timeout=SCRIPT_SECONDS)
+        assert refused.returncode == 1 and f"Put -Djute.maxbuffer={4 << 20} into" in refused.stderr
+        written(member.directory / "java.env", f"SERVER_JVMFLAGS=-Djute.maxbuffer={4 << 20}\n")
+        assert "Nothing has been changed" in harness.run(*command)
+
+
 def test_flags_that_restrict_access_must_reach_zabd(server_kind, tmp_path):
     if server_kind != ZABD:
         pytest.skip("one of the servers is always zabd")
