@@ -43,7 +43,8 @@ foreach(file ${files})
         zabd_e2e_test(${name} ${file} e2e 900)
     endif()
 endforeach()
-set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures PROPERTIES LABELS e2e-long)
+set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e2e/migrate e2e/ensemble_rollover
+    PROPERTIES LABELS e2e-long)
 set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)
@@ -53,6 +54,17 @@ zabd_e2e_test(kill9-long test_kill9.py e2e-long 7200 --rounds 500)
 zabd_e2e_test(ensemble_nemesis-long test_ensemble_nemesis.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(ensemble_rollover-long test_ensemble_rollover.py e2e-long 7200 --rounds 300)
 zabd_e2e_test(mixed_random-long test_mixed_random.py e2e-long 7200 --rounds 100)
+
+# Beside ZooKeeper 3.9: the most telling tests for every change, and the others in a long stage of their own.
+zabd_e2e_test(differential-3.9 test_differential.py e2e-full 900 --zookeeper 3.9 --operations 5000)
+zabd_e2e_test(mixed-3.9 test_mixed.py e2e-full 900 --zookeeper 3.9 -k "every_kind or moves_between")
+foreach(name migrate mixed_features)
+    zabd_e2e_test(${name}-3.9 test_${name}.py e2e-full 900 --zookeeper 3.9)
+endforeach()
+foreach(name differential mixed mixed_failures mixed_heavy mixed_random reconfig_mixed late_writes link_breaker
+        data_directories adoption tls_quorum sasl_quorum word_formats)
+    zabd_e2e_test(${name}-3.9-long test_${name}.py zookeeper-3.9-long 1800 --zookeeper 3.9 -m full)
+endforeach()
 
 # The clients' suites on an ensemble whose leader is killed again and again.
 zabd_e2e_test(clients/kazoo-restless clients e2e 600 --server zabd-ensemble --kill-every 4 -k kazoo)
@@ -66,7 +78,7 @@ set_tests_properties(install PROPERTIES LABELS e2e-full TIMEOUT 3600 ENVIRONMENT
 set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 
 # ctest begins with these, which take longest, so that none of them runs alone at the end.
-set_tests_properties(install e2e/mixed e2e/migrate e2e/recipes e2e/kill9 e2e/damage PROPERTIES COST 200)
-set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/ensemble_rollover e2e/reconfig_mixed
+set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/damage PROPERTIES COST 200)
+set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
     e2e/cut_off_members PROPERTIES COST 100)

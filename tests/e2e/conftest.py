@@ -23,6 +23,7 @@ LOG_LINES_SHOWN = 25
 def pytest_addoption(parser):
     parser.addoption("--server", choices=("zabd", "zookeeper", "zabd-ensemble"), default="zabd",
                      help="the server under test; zabd-ensemble for tests/e2e/clients alone")
+    parser.addoption("--zookeeper", choices=("3.8", "3.9"), default="3.8", help="the version of ZooKeeper's servers")
     parser.addoption("--kill-every", type=float, default=10, help="seconds between kills of zabd-ensemble's leader")
     parser.addoption("--seed", type=int, default=None, help="replays a random test; default: a new seed, printed")
     parser.addoption("--operations", type=int, default=20000, help="length of the differential test")
@@ -31,9 +32,9 @@ def pytest_addoption(parser):
                      help="of the kill -9 test (default 50, ZooKeeper 4), of the ensemble's nemesis (4) and rollover (20)")
 
 
-def pytest_configure():
-    """A terminated test run still stops its servers."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
+def pytest_configure(config):
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))        # so that servers are still stopped
+    harness.zookeeper_version = config.getoption("--zookeeper")
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -1,6 +1,6 @@
 """Two servers side by side: the same requests to both, every reply and event compared.
 
-The reference is Apache ZooKeeper 3.8.0 as Debian builds it; the subject is zabd, or a second
+The reference is Apache ZooKeeper 3.8.0 or 3.9.3 as Debian builds them; the subject is zabd, or a second
 ZooKeeper, against which this driver must find no difference at all.
 
 Order      One session acts at a time and all its replies are awaited, so both servers see one
@@ -8,7 +8,8 @@ Order      One session acts at a time and all its replies are awaited, so both s
 Equal      Replies field by field. Session ids one to one. zxids by number: both servers start
            fresh. Times by consistency: a zxid has one time. Lists that have no order by contract,
            sorted.
-Exceptions EXCEPTIONS lists where zabd must differ and how the driver accounts for it.
+Exceptions EXCEPTIONS lists where zabd must differ and how the driver accounts for it. Those that name
+           a release do not hold for 3.9.3.
 """
 
 import collections
@@ -29,6 +30,8 @@ EXCEPTIONS = {
     "pings": "may be answered before writes sent before them; never sent together with others",
     "setACL": "holds for what is sent right behind it; the reference judges that by the old ACL until the new "
               "one is applied, so nothing is pipelined behind a setACL",
+    "writes that cannot be parsed": "take a zxid as in 3.8.0; none is sent beside 3.9.3, which repeats the last zxid for "
+                                    "them, and counts a multi with a null ACL or unknown flags among them",
     "quota usage": "is counted and never read back; no quotas below others, no usage texts by clients",
     "not generated": "several watch modes on one path of one connection, checkWatches that other connections' "
                      "watches could answer or on relative paths, flags that do not fit the opcode, check outside "
@@ -155,6 +158,7 @@ class Pair:
 
     def __init__(self, reference, subject, subject_is_zabd):
         self.subject_is_zabd = subject_is_zabd
+        self.reference_is_newer = "Zookeeper version: 3.9." in reference.word("srvr")
         self.sides = [Side(reference), Side(subject)]
         self.requests = 0
         self.events = 0
@@ -344,7 +348,8 @@ class Pair:
         return owed
 
     def _check_event_zxids(self, session, steps, reference, subject):
-        self._require(all(m.zxid == -1 for m in reference if isinstance(m, Event)), "the reference's event has a zxid")
+        theirs, ours = (sorted(m.zxid for m in side if isinstance(m, Event)) for side in (reference, subject))
+        self._require(theirs == (ours if self.reference_is_newer else [-1] * len(theirs)), f"event zxids {theirs}, {ours}")
         if not self.subject_is_zabd:
             return
         pending = iter(steps)

@@ -30,12 +30,17 @@ PORTS = range(12000, 32000)
 PORTS_AT_ONCE = 100
 
 # Apache ZooKeeper reads these from Java system properties of the same name, never from zoo.cfg.
-BARE_PROPERTIES = ("jute.maxbuffer", "readonlymode.enabled", "znode.container.", "java.security.")
+BARE_PROPERTIES = ("jute.maxbuffer", "readonlymode.enabled", "znode.container.", "java.security.", "zookeeper.")
 
 # Netty is there for TLS.
 JARS = ("zookeeper", "slf4j-simple",
         *(f"netty-{part}" for part in ("buffer", "codec", "common", "handler", "resolver", "transport",
                                        "transport-native-epoll", "transport-native-unix-common")))
+
+# Debian 12 has 3.8. scripts/setup unpacks Debian 13's jars of 3.9, which work with the other jars of the system.
+NEWER_JARS = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"),
+                          "zabd/zookeeper-3.9/usr/share/java")
+zookeeper_version = "3.8"       # of the servers that zookeeper() makes; the option --zookeeper
 
 _running = weakref.WeakSet()
 
@@ -323,9 +328,12 @@ def _merged(cfg, config):
 
 
 def _java_command(main, heap, properties):
+    jars = [f"/usr/share/java/{name}.jar" for name in JARS]
+    if zookeeper_version == "3.9":      # jute first, because the manifest of the other names the system's
+        jars[:0] = [f"{NEWER_JARS}/{name}.jar" for name in ("zookeeper-jute", "zookeeper")]
     return [
         "java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto",
-        "-cp", ":".join(f"/usr/share/java/{name}.jar" for name in JARS),
+        "-cp", ":".join(jars),
         "-Dzookeeper.jmx.log4j.disable=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler=debug",
         *[f"-D{key}={value}" for key, value in properties.items()],

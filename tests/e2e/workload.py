@@ -104,6 +104,9 @@ class Workload:
             (2, self._get_all_children_number), (1, self._who_am_i), (1, self._malformed_read),
             (0.5, self._malformed_multi), (0.3, self._reconfig),
         ]
+        if pair.reference_is_newer:     # see "writes that cannot be parsed" in differential.EXCEPTIONS
+            self._actions.remove((1, self._malformed_write))
+            self._requests.remove((0.5, self._malformed_multi))
         self._janitor = self._open()
         self._auth(self._janitor, "digest", SUPER_AUTH)
         for path in ROOTS:
@@ -256,7 +259,7 @@ class Workload:
 
     def _multi(self):
         steps = [self._sub_step() for _ in range(self._random.choice((0, 1, 2, 2, 3, 3, 4, 6)))]
-        if self._chance(0.05):
+        if self._chance(0.05) and not self._pair.reference_is_newer:
             steps.append(Step(Op.CREATE, (self._path(), b"", wire.OPEN_ACL, 9)))
         return Step(Op.MULTI, (steps,), wire.multi([(step.op, step.request()) for step in steps]))
 
@@ -271,6 +274,8 @@ class Workload:
                 Step(Op.SET_DATA, (path, self._data())), Step(Op.SET_DATA, (path, self._data()))))
         step = self._random.choice((self._create, self._create, self._delete, self._set_data, self._check))
         step = self._create(in_multi=True) if step == self._create else step()
+        if self._pair.reference_is_newer and step.op in CREATES and step.args[2] is None:
+            return self._sub_step()
         return step if step.op != Op.CREATE2 else Step(Op.CREATE, step.args)
 
     def _check(self):
@@ -313,7 +318,7 @@ class Workload:
         return Step(Op.REMOVE_WATCHES, (path, WatcherType.ANY), zabd_body=wire.remove_watches(path, kind))
 
     def _get_ephemerals(self):
-        prefix = self._random.choice((None, "", "/", "  ", "/a", "/a/", "/b/c", self._any_path()))
+        prefix = self._random.choice((None, "", "/", "  ", " / ", " /a", "/a", "/a/", "/b/c", self._any_path()))
         return Step(Op.GET_EPHEMERALS, (prefix,))
 
     def _get_all_children_number(self):
