@@ -8,8 +8,6 @@
 
 namespace zabd::storage {
 
-namespace fs = std::filesystem;
-
 namespace {
 
 /// The first segment of a fresh directory is smaller than the others, so that the first start is quick.
