@@ -99,7 +99,8 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     void admit(const Accepted& accepted, PeerPort to) {
         if (to == PeerPort::kElection) return election.accept(accepted);
         const auto* leader = quorum.leader();
-        to == PeerPort::kObservers&& leader != nullptr ? relays.accept(accepted, *leader) : quorum.accept(accepted);
+        if (to == PeerPort::kQuorum || leader == nullptr) return quorum.accept(accepted);
+        relays.accept(accepted, *leader);
     }
 
     void warn(const Accepted& accepted, const std::string& why) {

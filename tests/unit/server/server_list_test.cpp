@@ -298,6 +298,10 @@ TEST_CASE("a wildcard stands for the host that this server knows", "[server][ens
     follow("21:22", "100000009");
     CHECK(config.ensemble->own().addresses() == Addresses{{"0.0.0.0", 21, 22}});
 
+    auto local = member.parse(keys + "server.1=0.0.0.0:1:2;2181\nserver.2=0.0.0.0:3:4\n").value();
+    local.set_members(zab::Configuration::parse("server.1=localhost:5:6\nserver.2=0.0.0.0:3:4\nversion=5").value());
+    CHECK(local.ensemble->own().addresses() == Addresses{{"localhost", 5, 6}});
+
     const auto starts_with = [&](const std::string& own, const std::string& other) {
         auto file = member.parse(keys + lines(own, other)).value();
         file.ensemble->config_text = lines(own, other) + "version=100000000";
