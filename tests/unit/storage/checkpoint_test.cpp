@@ -300,13 +300,15 @@ TEST_CASE("S-22: a file that is no checkpoint, or cut short, is refused", "[stor
 TEST_CASE("S-11 S-22: a page that rots is refused or means nothing, and is never read as something else",
           "[storage][checkpoint]") {
     const TemporaryDirectory directory;
-    const CheckpointOptions options{.directory = directory.path(), .triggers = {.transactions = 50}};
+    const CheckpointOptions options{.directory = directory.path()};
     RandomImages random(99);
     Model model;
     std::map<Zxid, Model> models;  // an older state, whole, is as good as the log that follows it
-    for (int life = 0; life < 3; ++life) {
+    // One batch in each life. With a trigger, the thread's timing would decide how many pages are free, and so how many
+    // rounds hit one that matters.
+    for (int life = 0; life < 6; ++life) {
         std::vector<StateImages> all;
-        for (int n = 0; n < 100; ++n) {
+        for (int n = 0; n < 50; ++n) {
             all.push_back(random.next());
             model.apply(all.back());
             models[all.back().zxid] = model;
