@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <deque>
 #include <list>
 #include <map>
 #include <optional>
@@ -113,6 +114,7 @@ public:
         link_->send(wire::encoded(payload));
         link_->flush();
     }
+    bool post(std::string_view payload);
     void adopt(std::unique_ptr<PeerSocket> link, std::string_view bytes_after_hello);
     void call_back();
     /// The peer has dialled us from there, so that is where it is, whatever DNS says.
@@ -130,6 +132,7 @@ private:
     void on_connected();
     void connect_later();
     void report(bool up);
+    void drop_posted() { posted_.clear(), posted_bytes_ = 0; }
     void handle_input(std::string_view bytes);
 
     void on_bytes(std::string_view bytes) override { handle_input(bytes); }
@@ -147,7 +150,9 @@ private:
     PeerTimer pause_timer_;
     milliseconds pause_;                       // before the next attempt; doubles with each one
     std::optional<std::string> next_message_;  // the newest message that is not sent yet
-    std::string last_sent_;
+    std::string last_sent_;                    // empty: a posted frame has followed it
+    std::deque<std::string> posted_;           // for this connection
+    std::size_t posted_bytes_ = 0;
     bool call_back_due_ = false;
 };
 
@@ -267,13 +272,15 @@ void PeerElection::Impl::Peer::on_connected() {
     call_back_due_ = false;
     connected_at_ = Clock::now();
     splitter_ = wire::FrameSplitter(mesh_.options.frame_bytes_max);
+    drop_posted();
     link_->watch_for_silence();
     report(true);
 }
 
 void PeerElection::Impl::Peer::on_lost() {
-    const bool cut_off = link_->waiting_bytes() != 0;
+    const bool cut_off = link_->waiting_bytes() != 0 && !last_sent_.empty();
     link_.reset();
+    drop_posted();
     if (cut_off && !next_message_) next_message_ = last_sent_;
     connect_later();
     report(false);
@@ -300,12 +307,31 @@ void PeerElection::Impl::Peer::handle_input(std::string_view bytes) {
     if (splitter_.failed()) link_->break_off();
 }
 
+bool PeerElection::Impl::Peer::post(std::string_view payload) {
+    if (!link_ || posted_bytes_ + payload.size() > mesh_.options.posted_bytes_max) return false;
+    posted_.emplace_back(payload);
+    posted_bytes_ += payload.size();
+    mesh_.schedule_turn();
+    return true;
+}
+
+/// One posted frame in each turn, so that clients are served in between.
 void PeerElection::Impl::Peer::flush() {
-    if (!link_ || !next_message_ || link_->waiting_bytes() != 0) return;
-    last_sent_ = std::move(*next_message_);
-    next_message_.reset();
-    link_->send(wire::encoded(last_sent_));
+    if (!link_ || link_->waiting_bytes() != 0) return;
+    if (next_message_) {
+        last_sent_ = std::move(*next_message_);
+        next_message_.reset();
+        link_->send(wire::encoded(last_sent_));
+    } else if (!posted_.empty()) {
+        last_sent_.clear();
+        link_->send(wire::encoded(posted_.front()));
+        posted_bytes_ -= posted_.front().size();
+        posted_.pop_front();
+    } else {
+        return;
+    }
     link_->flush();
+    if (!posted_.empty()) mesh_.schedule_turn();
 }
 
 // --- all peers ------------------------------------------------------------------------------------------------------
@@ -411,6 +437,12 @@ void PeerElection::flush() {
 void PeerElection::offer(ServerId to, std::string_view payload) {
     const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
     if (found != impl_->peers.end()) found->second->offer(payload);
+}
+
+bool PeerElection::post(ServerId to, std::string_view payload) {
+    ZABD_ASSERT(!payload.empty() && payload.size() <= impl_->options.frame_bytes_max);
+    const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
+    return found != impl_->peers.end() && found->second->post(payload);
 }
 
 }  // namespace zabd::net

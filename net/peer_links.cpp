@@ -148,6 +148,8 @@ void PeerLinks::send_election(ServerId to, std::string_view payload) { impl_->el
 
 void PeerLinks::offer_election(ServerId to, std::string_view payload) { impl_->election.offer(to, payload); }
 
+bool PeerLinks::post_election(ServerId to, std::string_view payload) { return impl_->election.post(to, payload); }
+
 void PeerLinks::dial_leader(ServerId leader) { impl_->quorum.dial(leader); }
 
 void PeerLinks::send(LinkId link, std::string_view bytes) { impl_->quorum.send(link, bytes); }

@@ -4,7 +4,8 @@
 //           the smaller id asks for it: it dials, sends its hello and closes, and the other one dials back. At most one
 //           message is queued per peer, and a newer message replaces it. A message that the old connection has taken is
 //           not repeated on a new one, because it may be out of date: on on_election_link(peer, true), send the current
-//           vote. Only servers of the configuration are accepted and dialled.
+//           vote. Only servers of the configuration are accepted and dialled. Frames that are posted wait behind these
+//           messages, in order, and are lost with their connection.
 // Guests    With admits_guests, up to incoming_max other servers get a connection, too, whenever they ask for one.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
 // Observers ZooKeeper's dial observer_port of any voter. A learner relays them to its leader (observer_relays.hpp). For
@@ -78,6 +79,7 @@ struct PeerLinksOptions {
     bool listen_on_all = false;        // false: only on the addresses of this server's own entry
     std::uint16_t observer_port = 0;   // 0: none
     std::size_t frame_bytes_max = wire::kNotificationBytesMax;
+    std::size_t posted_bytes_max = 16 << 20;  // for each peer
     std::size_t congested_bytes = 1 << 20;
     std::size_t relieved_bytes = 256 << 10;
     std::size_t outbox_bytes_max = 256 << 20;
@@ -165,6 +167,8 @@ public:
     void send_election(ServerId to, std::string_view payload);
     /// Sends a message only if there is a connection on which nothing waits. It never replaces a queued one.
     void offer_election(ServerId to, std::string_view payload);
+    /// Queues a frame that is not urgent. False: there is no connection, or posted_bytes_max would be exceeded.
+    [[nodiscard]] bool post_election(ServerId to, std::string_view payload);
 
     /// Ends in on_peer_opened or on_peer_unreachable. Cancels an earlier attempt that is still running.
     void dial_leader(ServerId leader);

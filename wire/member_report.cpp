@@ -11,7 +11,7 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 }  // namespace
 
 std::string report_trailer(const MemberReport& report) {
-    const auto bytes = encoded(report) + encoded(report.memory);
+    const auto bytes = encoded(report) + encoded(report.memory) + encoded(report.takes_messages);
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -24,7 +24,8 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     MemberReport report;
     decode(in, report);
     if (in.failed()) return std::nullopt;
-    decode(in, report.memory);  // zeros if it is missing
+    decode(in, report.memory);  // zeros if these are missing
+    decode(in, report.takes_messages);
     frame = frame.substr(0, end - length);
     return report;
 }

@@ -37,7 +37,9 @@ struct MemberReport {
     std::int64_t sample_digest = 0;
     bool confirmed = false;  // a majority has the sender's digest
     bool damaged = false;    // the sender's files are
-    MemoryShares memory{};   // after the fields, where 0.2.0 does not read
+    // After the fields, where 0.2.0 does not read:
+    MemoryShares memory{};
+    bool takes_messages = true;  // member_message.hpp
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

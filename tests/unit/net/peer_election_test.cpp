@@ -361,3 +361,17 @@ TEST_CASE("a message that the peer does not take waits, and the newest goes next
     }
     CHECK(received < sent);
 }
+
+TEST_CASE("posted frames need a connection, keep their order, and let a vote pass", "[net][peers]") {
+    PeerMesh mesh{{.posted_bytes_max = 10}};
+    auto& two = mesh.start(2);
+    CHECK_FALSE(two.post_election(ServerId{3}, "lost"));
+    auto three = link_of_3(mesh);
+    CHECK(two.post_election(ServerId{3}, "one"));
+    CHECK(two.post_election(ServerId{3}, "two"));
+    CHECK_FALSE(two.post_election(ServerId{3}, "too much"));
+    two.send_election(ServerId{3}, "vote");
+    for (const auto* expected : {"vote", "one", "two"}) CHECK(mesh.read_frame(three) == expected);
+    CHECK(two.post_election(ServerId{3}, "room again"));
+    CHECK(mesh.read_frame(three) == "room again");
+}

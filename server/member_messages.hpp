@@ -1,0 +1,55 @@
+// Carries questions and answers between members, over their election links. The core knows nothing of them.
+//
+// Who       A member gets messages only over a connection on which it has announced that it takes them. ZooKeeper and
+//           zabd before 0.3.0 never do.
+// Way       A message goes directly. Without a connection, as between two observers, the leader passes it on. No
+//           connection is dialled for a message.
+// Loss      A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
+//           sender gets a refusal with the reason.
+// Bounds    A message has at most kBytesMax bytes. It is cut into pieces, so that votes can pass between them.
+// Effects   only through the two functions that the constructor is given.
+#pragma once
+
+#include "wire/member_message.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::server {
+
+class MemberMessages {
+public:
+    static constexpr std::size_t kBytesMax = 8 << 20;
+    static constexpr std::size_t kPieceBytesMax = 32 << 10;
+
+    /// Queues a frame for a peer. False: there is no connection, or too much waits for it.
+    using Post = std::function<bool(ServerId peer, std::string_view frame)>;
+    using Deliver = std::function<void(wire::MemberMessage)>;
+    MemberMessages(ServerId self, Post post, Deliver deliver)
+        : self_(self), post_(std::move(post)), deliver_(std::move(deliver)) {}
+
+    void on_link(ServerId peer, bool up);
+    /// Call it for every frame of the election port. True: it was a piece of a message, and is not for the core.
+    [[nodiscard]] bool on_frame(ServerId peer, std::string_view frame);
+
+    /// `message.from` is set here.
+    void send(wire::MemberMessage message, std::optional<ServerId> leader);
+
+private:
+    /// Why the peer cannot be sent messages; empty: it can.
+    [[nodiscard]] std::string_view obstacle_of(ServerId peer) const;
+    void pass_on(ServerId peer, const wire::MessagePiece& piece, std::string_view frame);
+    void assemble(wire::MessagePiece piece);
+
+    const ServerId self_;
+    const Post post_;
+    const Deliver deliver_;
+    std::map<ServerId, bool> announced_;                  // of each peer that is connected
+    std::map<ServerId, wire::MemberMessage> incomplete_;  // by sender, which sends one message after the other
+};
+
+}  // namespace zabd::server
