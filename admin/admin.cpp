@@ -6,6 +6,7 @@
 #include "admin/dispatch.hpp"
 #include "admin/history.hpp"
 #include "admin/http/http.hpp"
+#include "admin/member_queries.hpp"
 #include "admin/metrics.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
@@ -83,8 +84,9 @@ struct Admin::Impl final : public RuntimeObserver {
           clients(io, config.client_address, config.client_port),
           figures_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
-          history(io, queries, figures_file, self_of(config)),
-          services{io, config, queries, data, clients, history, slow_requests, stages, *audit},
+          history(io, queries, figures_file, stages, self_of(config)),
+          member_queries(io, queries, config),
+          services{io, config, queries, data, clients, history, slow_requests, stages, *audit, member_queries},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -103,6 +105,9 @@ struct Admin::Impl final : public RuntimeObserver {
         add_limit_routes(router, services);
         add_key_routes(router, services);
         add_running_routes(router, services);
+        add_top_routes(router, services);
+        add_load_routes(router, services);
+        add_slow_request_routes(router, services);
         add_history_routes(router, services);
         add_setting_routes(router, services);
         add_health_routes(router, services);
@@ -192,7 +197,8 @@ struct Admin::Impl final : public RuntimeObserver {
     }
 
     void start(std::uint16_t client_port) {
-        if (!endpoint && !config.metrics.enabled) return;
+        const bool answers_members = config.admin.enabled && config.ensemble;  // also if its own port was in use
+        if (!endpoint && !config.metrics.enabled && !answers_members) return;
         clients.set_port(client_port);
         asio::post(io, [this] {
             slow_requests.open();
@@ -225,6 +231,7 @@ struct Admin::Impl final : public RuntimeObserver {
             if (config.client_port != 0) clients.move_to(config.client_address, config.client_port);
         });
     }
+    void on_message(wire::MemberMessage message) override { member_queries.receive(std::move(message)); }
     void on_hangup() override { audit->reopen(); }
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
@@ -239,6 +246,7 @@ struct Admin::Impl final : public RuntimeObserver {
     SlowRequests slow_requests;
     DiskJobs disk_jobs;
     History history;
+    MemberQueries member_queries;
     Services services;
     Router router;
     Access access;

@@ -52,15 +52,32 @@ struct AuditQuery {
     std::string operation{};
     std::string result{};
     std::int64_t since_ms = 0;  // wall clock, ms since 1970
-    std::size_t limit = 100;
-    std::string cursor{};             // AuditFound::next of the previous page; empty: start with the newest record
-    std::size_t bytes_max = 4 << 20;  // how much of the files to read per page
+    std::int64_t limit = 100;
+    std::string cursor{};              // AuditFound::next of the previous page; empty: start with the newest record
+    std::int64_t bytes_max = 4 << 20;  // how much of the files to read per page
+
+    static void fields(auto& self, auto&& visit) {
+        visit(self.user, self.session, self.path, self.operation, self.result, self.since_ms, self.limit, self.cursor,
+              self.bytes_max);
+    }
+};
+struct AuditRecord {
+    std::string line;     // a JSON object
+    std::string time{};   // audit_time()
+    std::string place{};  // the cursor of a page that begins with it
+
+    static void fields(auto& self, auto&& visit) { visit(self.line, self.time, self.place); }
 };
 struct AuditFound {
-    std::vector<nlohmann::json> records;  // newest first
-    std::string next;                     // cursor of the next page; empty: there is none
-    bool cursor_bad = false;              // the given cursor is invalid
+    std::vector<AuditRecord> records{};  // newest first
+    std::string next{};                  // cursor of the next page; empty: there is none
+    std::string reached{};               // audit_time() of the oldest record that was looked at
+    bool cursor_bad = false;             // the given cursor is invalid
+
+    static void fields(auto& self, auto&& visit) { visit(self.records, self.next, self.reached); }
 };
+/// A member of a record; empty if it is not a text.
+[[nodiscard]] std::string audit_field(const nlohmann::json& record, const char* name);
 
 class AuditLog {
 public:

@@ -26,6 +26,7 @@ struct BadRequest {
 /// Entries per page of lists that continue with a cursor.
 inline constexpr std::int64_t kPageDefault = 100;
 inline constexpr std::int64_t kPageMax = 1000;
+inline constexpr const char* kBadCursor = "invalid cursor: use the value of next from the previous page";
 
 /// 400 BadArguments.
 [[nodiscard]] net::HttpResponse bad_request_reply(const BadRequest& wrong);

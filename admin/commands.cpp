@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace zabd::server::admin {
@@ -98,7 +99,7 @@ CommandResult observer_reset(const Config&) { return {}; }
 struct Command {
     const char* name;
     std::vector<const char*> aliases;
-    CommandAnswer (*answer)(Services&);
+    std::variant<CommandAnswer (*)(Services&), CommandAnswer (*)(Services&, Sight)> answer;  // the latter has paths
     bool costly = false;   // returns a list, so the answer is cached
     bool changes = false;  // has a side effect, so the role operator is needed
 };
@@ -183,21 +184,23 @@ net::HttpResponse not_supported(std::string_view command, std::string why) {
     return response(text_of(command_error(std::move(why)), command), 501);
 }
 
-/// Caches the answers of commands that return lists, so that frequent requests do not slow down the server.
+/// Caches the answers of commands that return lists, so that frequent requests do not slow down the server. An answer
+/// is given again only to a caller who may see the same paths.
 class AnswerCache {
 public:
-    [[nodiscard]] std::optional<std::string> answer(const Command& command) const {
+    [[nodiscard]] std::optional<std::string> answer(const Command& command, const Sight& sight) const {
         const auto found = answers_.find(command.name);
         if (found == answers_.end() || steady_clock::now() - found->second.at >= kCacheTime) return std::nullopt;
-        return found->second.body;
+        return found->second.sight == sight ? std::optional(found->second.body) : std::nullopt;
     }
-    void keep(const Command& command, const std::string& body) {
-        if (command.costly) answers_[command.name] = {body, steady_clock::now()};
+    void keep(const Command& command, const Sight& sight, const std::string& body) {
+        if (command.costly) answers_[command.name] = {body, sight, steady_clock::now()};
     }
 
 private:
     struct Answer {
         std::string body;
+        Sight sight;
         steady_clock::time_point at;
     };
     std::map<std::string, Answer, std::less<>> answers_;
@@ -215,10 +218,13 @@ asio::awaitable<net::HttpResponse> run(Services& services, AnswerCache& cache, c
         co_return error_reply(403, "Forbidden", "a page of another site may not call a command with side effects");
     if (std::string_view(command.name) == "set_trace_mask" && call.request.parameter("traceMask"))
         co_return not_supported(command.name, "zabd has no trace mask");
-    if (auto body = cache.answer(command)) co_return response(std::move(*body));
-    auto result = co_await command.answer(services);
+    const bool has_paths = command.answer.index() == 1;
+    const auto sight = has_paths ? Sight::of(call.caller) : Sight{};
+    if (auto body = cache.answer(command, sight)) co_return response(std::move(*body));
+    auto task = has_paths ? std::get<1>(command.answer)(services, sight) : std::get<0>(command.answer)(services);
+    auto result = co_await std::move(task);
     auto body = text_of(std::move(result), command.name);
-    cache.keep(command, body);
+    cache.keep(command, sight, body);
     co_return response(std::move(body));
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "admin/services.hpp"
+#include "admin/sight.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json.hpp>
@@ -33,9 +34,9 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 // commands_lists.cpp
 [[nodiscard]] CommandAnswer connections_command(Services& services);
 [[nodiscard]] CommandAnswer stats_command(Services& services);  // server_stats and a short list of connections
-[[nodiscard]] CommandAnswer dump_command(Services& services);
-[[nodiscard]] CommandAnswer watches_command(Services& services);
-[[nodiscard]] CommandAnswer watches_by_path_command(Services& services);
+[[nodiscard]] CommandAnswer dump_command(Services& services, Sight sight);
+[[nodiscard]] CommandAnswer watches_command(Services& services, Sight sight);
+[[nodiscard]] CommandAnswer watches_by_path_command(Services& services, Sight sight);
 [[nodiscard]] CommandAnswer watch_summary_command(Services& services);
 
 // commands_server.cpp

@@ -1,5 +1,6 @@
 #include "admin/dispatch.hpp"
 
+#include "admin/body.hpp"
 #include "admin/reply.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
@@ -63,8 +64,12 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
     }
     Call call{
         .request = std::move(request), .caller = std::get<Caller>(std::move(decision)), .rest = std::move(found.rest)};
-    auto task = found.route->handler(std::move(call));
-    co_return co_await std::move(task);
+    try {
+        auto task = found.route->handler(std::move(call));
+        co_return co_await std::move(task);
+    } catch (const BadRequest& wrong) {
+        co_return bad_request_reply(wrong);
+    }
 }
 
 }  // namespace

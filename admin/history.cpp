@@ -39,7 +39,8 @@ Reading read(const QueryContext& context) {
     return {.taken = steady_clock::now(),
             .at = WallTime{std::chrono::duration_cast<milliseconds>(wall).count()},
             .status = context.core().status(),
-            .figures = context.figures()};
+            .figures = context.figures(),
+            .loads = context.core().inspect().client_loads()};
 }
 
 /// The number after `name` ("epoch="), if there is one.
@@ -132,8 +133,15 @@ Point point_of(const Sample& sample) {
             .watches = count(sample.watches)};
 }
 
-History::History(asio::io_context& io, Queries& queries, FiguresFile& file, ServerId self)
-    : io_(io), queries_(queries), self_(self), timer_(io), file_(file), alive_(std::make_shared<History*>(this)) {}
+History::History(asio::io_context& io, Queries& queries, FiguresFile& file, const StageHistograms& stages,
+                 ServerId self)
+    : io_(io),
+      queries_(queries),
+      self_(self),
+      timer_(io),
+      file_(file),
+      stages_(stages),
+      alive_(std::make_shared<History*>(this)) {}
 
 History::~History() { *alive_ = nullptr; }
 
@@ -172,6 +180,7 @@ void History::take_reading() {
 
 void History::add_reading(Reading now) {
     asking_ = false;
+    loads_.note(now.at, now.loads, stages_.all());
     const auto before = std::exchange(reading_, std::move(now));
     if (!before || before->taken >= reading_->taken) return;
     newest_ = sample_of(*before, *reading_);

@@ -1,14 +1,16 @@
-// The past of this server: its figures of the last hour and month (past_figures.hpp), and the last role changes.
+// The past of this server: its figures of the last hour and month (past_figures.hpp), its load (recent_loads.hpp), and
+// the last role changes.
 //
 // Threads   on_event() and roles() may be called from any thread, everything else on the admin thread. The arguments of
 //           the constructor must outlive the object.
-// Restarts  The figures survive them, the role changes do not.
+// Restarts  Only the figures survive them.
 // Gaps      There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
 //           suspended.
 #pragma once
 
 #include "admin/figures_file.hpp"
 #include "admin/past_figures.hpp"
+#include "admin/recent_loads.hpp"
 #include "core/core.hpp"
 #include "server/queries.hpp"
 
@@ -54,6 +56,7 @@ struct Reading {
     WallTime at{};
     core::Status status;
     ServerFigures figures;
+    std::array<core::PeriodLoads, 2> loads{};
 };
 [[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);
 [[nodiscard]] Point point_of(const Sample& sample);
@@ -73,7 +76,8 @@ public:
     static constexpr std::size_t kRolesMax = 100;
 
     /// `self` is this server's id, and the leader in the role changes in which it leads.
-    History(boost::asio::io_context& io, Queries& queries, FiguresFile& file, ServerId self);
+    History(boost::asio::io_context& io, Queries& queries, FiguresFile& file, const StageHistograms& stages,
+            ServerId self);
     ~History();
     History(const History&) = delete;
     History& operator=(const History&) = delete;
@@ -90,6 +94,7 @@ public:
     /// nullopt: there is no sample yet.
     [[nodiscard]] const std::optional<Sample>& newest() const { return newest_; }
     [[nodiscard]] const PastFigures& figures() const { return figures_; }
+    [[nodiscard]] const RecentLoads& loads() const { return loads_; }
 
 private:
     void wait();
@@ -106,6 +111,8 @@ private:
     std::optional<Sample> newest_;
     PastFigures figures_;
     FiguresFile& file_;
+    const StageHistograms& stages_;
+    RecentLoads loads_;
     std::shared_ptr<History*> alive_;  // points to nullptr after destruction, for answers that arrive later
     mutable std::mutex roles_mutex_;
     std::deque<RoleChange> roles_;  // oldest first

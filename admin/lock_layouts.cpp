@@ -9,6 +9,7 @@
 #include <span>
 #include <tuple>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 namespace zabd::server::admin {
@@ -33,16 +34,6 @@ std::string_view parent_of(std::string_view path) {
     return slash == 0 ? path.substr(0, 1) : path.substr(0, slash);
 }
 std::string_view base_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
-
-bool is_id(std::string_view name) {
-    const auto hex_or_dash = [](char c) {
-        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F') || c == '-';
-    };
-    if (!std::ranges::all_of(name, hex_or_dash)) return false;
-    const auto dashes = std::ranges::count(name, '-');
-    const bool uuid = name.size() == 36 && dashes == 4 && name[8] == '-' && name[13] == '-' && name[18] == '-';
-    return (name.size() == 32 && dashes == 0) || uuid;
-}
 
 bool is_sequence(std::string_view digits) {
     const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
@@ -88,6 +79,7 @@ struct Family {
     std::vector<LockNode> kazoo_entries;
     std::vector<LockNode> claims;  // ephemeral nodes with the name of an entry
     std::optional<QueueForm> form;
+    std::size_t unlisted = 0;
     bool ready = false;
     bool taken = false;  // the node for claims of a kazoo LockingQueue exists
 };
@@ -192,8 +184,12 @@ LockView semaphore_of(std::string path, std::string_view layout, std::vector<Loc
     for (const auto& contender : line) view.waiting.push_back({*named.at(contender.name), LockEntry::Mode::kNone});
     if (!view.waiting.empty() && !leases.empty() && view.waiting.front().node.session != SessionId::kNone) {
         const auto& first = view.waiting.front().node;
-        if (leases.back().session == first.session && leases.back().czxid > first.czxid) leases.pop_back();
+        if (leases.back().session == first.session && leases.back().czxid > first.czxid) {
+            leases.pop_back();
+            if (!leases.empty()) view.limit = leases.size();
+        }
     }
+    if (limit) view.limit = limit;
     if (limit && leases.size() > *limit) leases.resize(*limit);
     view.holders = entries_of(std::move(leases));
     return view;
@@ -234,6 +230,26 @@ std::vector<std::string> names_of(const std::vector<LockNode>& nodes) {
 
 }  // namespace
 
+bool is_id(std::string_view name) {
+    const auto hex_or_dash = [](char c) {
+        return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F') || c == '-';
+    };
+    if (!std::ranges::all_of(name, hex_or_dash)) return false;
+    const auto dashes = std::ranges::count(name, '-');
+    const bool uuid = name.size() == 36 && dashes == 4 && name[8] == '-' && name[13] == '-' && name[18] == '-';
+    return (name.size() == 32 && dashes == 0) || uuid;
+}
+
+bool lasts_in_recipe(std::string_view name) {
+    if (name.empty() || name.back() < '0' || name.back() > '9') return false;  // quick, for most of the tree
+    if (const auto contender = recipes::parse_contender(name)) return is_unmistakable(name, *contender);
+    return is_lease(name) || is_kazoo_entry(name) || queue_form_of(name);
+}
+
+bool is_name_of_recipe(std::string_view name) {
+    return is_id(name) || is_member(name) || recipes::parse_contender(name) || lasts_in_recipe(name);
+}
+
 std::string_view name_of(LockKind kind) {
     switch (kind) {
         case LockKind::kLock: break;
@@ -248,16 +264,13 @@ std::string_view name_of(LockKind kind) {
 
 struct LockFinder::Impl {
     std::map<std::string, Family, std::less<>> families;  // by the path of the parent
-    std::size_t kept = 0;
+    std::unordered_set<std::string> seen;
 
     [[nodiscard]] const Family* family(const std::string& path) const {
         const auto found = families.find(path);
         return found == families.end() ? nullptr : &found->second;
     }
-    Family& family_of(const LockNode& node) {
-        ++kept;
-        return families[std::string(parent_of(node.path))];
-    }
+    Family& family_of(const LockNode& node) { return families[std::string(parent_of(node.path))]; }
     [[nodiscard]] bool curator_semaphore(const std::string& path) const {
         const auto* leases = family(path + "/leases");
         return leases != nullptr && !leases->leases.empty();
@@ -281,10 +294,9 @@ LockFinder::LockFinder() : impl_(std::make_unique<Impl>()) {}
 LockFinder::~LockFinder() = default;
 LockFinder::LockFinder(LockFinder&&) noexcept = default;
 
-std::size_t LockFinder::kept() const { return impl_->kept; }
-
 void LockFinder::see(LockNode node) {
     auto& impl = *impl_;
+    if (!impl.seen.insert(node.path).second) return;
     const auto name = base_of(node.path);
     const bool ephemeral = node.session != SessionId::kNone;
     if (const auto contender = recipes::parse_contender(name)) {
@@ -307,6 +319,22 @@ void LockFinder::see(LockNode node) {
         if (!ephemeral) family.form = form;
         (ephemeral ? family.claims : family.entries).push_back(std::move(node));
     }
+}
+
+void LockFinder::note_unlisted(const std::string& path, std::size_t children) {
+    impl_->families[path].unlisted = children;
+}
+
+std::vector<std::string> LockFinder::markers_wanted() const {
+    const auto child = [](std::string_view parent, std::string_view name) {
+        return std::string(parent == "/" ? "" : parent) + "/" + std::string(name);
+    };
+    std::vector<std::string> paths;
+    for (const auto& [path, family] : impl_->families) {
+        if (!family.ids.empty() || !family.members.empty()) paths.push_back(child(path, kReady));
+        if (!family.kazoo_entries.empty()) paths.push_back(child(parent_of(path), kTaken));
+    }
+    return paths;
 }
 
 std::vector<std::string> LockFinder::limits_wanted() const {
@@ -357,6 +385,7 @@ void LockFinder::Impl::find_queues_at(const std::string& path, const Family& own
         names.reserve(entries.size());
         for (const auto& entry : entries) names.push_back(entry.name);
         found.push_back(queue_of(path, "curator", names, own.entries, claims_at(path + std::string(kClaims))));
+        found.back().unlisted = own.unlisted;
     }
     if (own.kazoo_entries.empty()) return;
     // A kazoo LockingQueue has two child nodes, one for entries and one for claims.
@@ -365,6 +394,7 @@ void LockFinder::Impl::find_queues_at(const std::string& path, const Family& own
     const std::string top(locking ? parent_of(path) : std::string_view(path));
     const auto claims = locking ? claims_at(top + "/taken") : std::vector<LockNode>{};
     found.push_back(queue_of(top, "kazoo", names_of(own.kazoo_entries), own.kazoo_entries, claims));
+    found.back().unlisted = own.unlisted;
 }
 
 std::vector<LockView> LockFinder::find(const std::map<std::string, std::size_t>& limits) const {

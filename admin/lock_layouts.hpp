@@ -1,7 +1,7 @@
 // Finds locks, semaphores, elections, barriers and queues in the tree by the node names that their recipes use.
 //
-// Use       Call see() for every node of a tree walk, in any order. Then read the data of the nodes in limits_wanted()
-//           and call find() with the numbers.
+// Use       Call see() for the nodes that may belong to a recipe, in any order, and then for those of markers_wanted()
+//           that exist. Then read the data of the nodes in limits_wanted() and call find() with the numbers.
 // Effects   none.
 // Layouts   curator: Curator, go-zk, and the recipes of zabd's client, which write the same names. kazoo: kazoo, and
 //           zabd's recipes with the kazoo flavor. zookeeper: the examples of ZooKeeper's documentation (x-<session>-N,
@@ -13,7 +13,7 @@
 //           barrier, a shared counter and group membership have no names of their own and are not found.
 // Mixed     Contenders of Curator and of kazoo on the same path do not see each other, so both hold the lock. The
 //           result then has an entry for each of them.
-// Bounds    The caller limits memory by checking kept(). Node names are untrusted text.
+// Bounds    The caller limits memory by what it lets the finder see. Node names are untrusted text.
 #pragma once
 
 #include "base/ids.hpp"
@@ -29,7 +29,7 @@
 
 namespace zabd::server::admin {
 
-/// A node of the tree walk. If the caller may not read it, only the path is set.
+/// If the caller may not read it, only the path is set.
 struct LockNode {
     std::string path;
     SessionId session = SessionId::kNone;  // owner of an ephemeral node
@@ -53,7 +53,17 @@ struct LockView {
     std::string_view layout;  // "curator", "kazoo", "zookeeper"
     std::vector<LockEntry> holders;
     std::vector<LockEntry> waiting;
+    std::size_t unlisted = 0;  // further entries of a queue
+    /// Of a semaphore. Curator does not store it, so there it is known only while somebody waits for a lease.
+    std::optional<std::size_t> limit{};
 };
+
+/// Whether an ephemeral node with this name can belong to a recipe.
+[[nodiscard]] bool is_name_of_recipe(std::string_view name);
+/// The same for other nodes: entries of queues, and contenders that outlive their sessions.
+[[nodiscard]] bool lasts_in_recipe(std::string_view name);
+/// Only a random id, as in a service registry, and in barriers and kazoo's semaphores.
+[[nodiscard]] bool is_id(std::string_view name);
 
 class LockFinder {
 public:
@@ -61,10 +71,13 @@ public:
     ~LockFinder();
     LockFinder(LockFinder&&) noexcept;
 
-    /// Keeps the node only if its name occurs in a recipe.
+    /// Keeps the node only if its name occurs in a recipe, and only once.
     void see(LockNode node);
-    [[nodiscard]] std::size_t kept() const;
+    /// The node has so many children besides those that were seen.
+    void note_unlisted(const std::string& path, std::size_t children);
 
+    /// Paths of nodes that tell, if they exist, that a barrier is open or that a queue has claims.
+    [[nodiscard]] std::vector<std::string> markers_wanted() const;
     /// Paths of semaphore nodes whose data contain the number of leases.
     [[nodiscard]] std::vector<std::string> limits_wanted() const;
     /// The result in order of paths. `limits`: the numbers from the data of limits_wanted(); leave out nodes whose data

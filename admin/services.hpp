@@ -19,6 +19,7 @@ namespace zabd::server::admin {
 class AuditLog;         // audit_log.hpp
 class Clients;          // clients.hpp: client sessions with this server, used for writes
 class History;          // history.hpp: role changes, and figures of the last hour and month
+class MemberQueries;    // member_queries.hpp
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
 
@@ -32,30 +33,34 @@ struct Services {
     SlowRequests& slow_requests;
     StageHistograms& stages;
     AuditLog& audit;
+    MemberQueries& members;
     std::map<std::string, const tls::Endpoint*> https{};  // by the kind of port
 };
 
 // Each function adds the routes of one part; their answers are described in docs/admin.md. `services` must outlive the
 // router.
-void add_command_routes(Router& router, Services& services);   // commands.cpp: ZooKeeper's /commands
-void add_snapshot_routes(Router& router, Services& services);  // commands_snapshot.cpp
-void add_backup_routes(Router& router, Services& services);    // api/backup.cpp
-void add_past_routes(Router& router, Services& services);      // api/past.cpp
-void add_metric_routes(Router& router, Services& services);    // metrics.cpp: /metrics
-void add_tree_routes(Router& router, Services& services);      // api/tree_reads.cpp, api/tree_writes.cpp
-void add_event_routes(Router& router, Services& services);     // api/events.cpp
-void add_session_routes(Router& router, Services& services);   // api/sessions.cpp, api/watch_lists.cpp
-void add_lock_routes(Router& router, Services& services);      // api/locks.cpp
-void add_ensemble_routes(Router& router, Services& services);  // api/ensemble.cpp
-void add_member_routes(Router& router, Services& services);    // api/member_changes.cpp
-void add_limit_routes(Router& router, Services& services);     // api/limits.cpp
-void add_key_routes(Router& router, Services& services);       // api/session_key.cpp
-void add_running_routes(Router& router, Services& services);   // api/running.cpp: storage, top, stages
-void add_history_routes(Router& router, Services& services);   // api/history.cpp: history, slow-requests
-void add_setting_routes(Router& router, Services& services);   // api/settings.cpp: config, log level, whoami
-void add_health_routes(Router& router, Services& services);    // health.cpp
-void add_audit_routes(Router& router, Services& services);     // api/audit_search.cpp
-void add_openapi_routes(Router& router, Services& services);   // api/openapi.cpp
-void add_page_routes(Router& router, Services& services);      // page.cpp
+void add_command_routes(Router& router, Services& services);       // commands.cpp: ZooKeeper's /commands
+void add_snapshot_routes(Router& router, Services& services);      // commands_snapshot.cpp
+void add_backup_routes(Router& router, Services& services);        // api/backup.cpp
+void add_past_routes(Router& router, Services& services);          // api/past.cpp
+void add_metric_routes(Router& router, Services& services);        // metrics.cpp: /metrics
+void add_tree_routes(Router& router, Services& services);          // api/tree_reads.cpp, api/tree_writes.cpp
+void add_event_routes(Router& router, Services& services);         // api/events.cpp
+void add_session_routes(Router& router, Services& services);       // api/sessions.cpp, api/watch_lists.cpp
+void add_lock_routes(Router& router, Services& services);          // api/locks.cpp
+void add_ensemble_routes(Router& router, Services& services);      // api/ensemble.cpp
+void add_member_routes(Router& router, Services& services);        // api/member_changes.cpp
+void add_limit_routes(Router& router, Services& services);         // api/limits.cpp
+void add_key_routes(Router& router, Services& services);           // api/session_key.cpp
+void add_running_routes(Router& router, Services& services);       // api/running.cpp: storage, stages
+void add_top_routes(Router& router, Services& services);           // api/top.cpp
+void add_load_routes(Router& router, Services& services);          // api/load.cpp
+void add_slow_request_routes(Router& router, Services& services);  // api/slow_list.cpp
+void add_history_routes(Router& router, Services& services);       // api/history.cpp
+void add_setting_routes(Router& router, Services& services);       // api/settings.cpp: config, log level, whoami
+void add_health_routes(Router& router, Services& services);        // health.cpp
+void add_audit_routes(Router& router, Services& services);         // api/audit.cpp
+void add_openapi_routes(Router& router, Services& services);       // api/openapi.cpp
+void add_page_routes(Router& router, Services& services);          // page.cpp
 
 }  // namespace zabd::server::admin

@@ -25,6 +25,8 @@ struct SlowRequest {
     std::string session;
     std::string zxid;
     std::string detail;  // "op=setData took_ms=1200 queue_ms=3 ... path=/a"; printable text
+
+    static void fields(auto& self, auto&& visit) { visit(self.at, self.session, self.zxid, self.detail); }
 };
 
 class SlowRequests {

@@ -31,6 +31,24 @@ std::uint64_t StageCounts::quantile(double q) const {
     return max_us;
 }
 
+StageCounts StageCounts::since(const StageCounts& earlier) const {
+    StageCounts added{.count = count - earlier.count, .sum_us = sum_us - earlier.sum_us};
+    for (std::size_t bucket = 0; bucket < buckets.size(); ++bucket) {
+        added.buckets[bucket] = buckets[bucket] - earlier.buckets[bucket];
+        if (added.buckets[bucket] == 0) continue;
+        added.max_us = std::min({bucket < kStageBounds.size() ? kStageBounds[bucket] : max_us, max_us, added.sum_us});
+    }
+    return added;
+}
+
+StageCounts& StageCounts::operator+=(const StageCounts& other) {
+    for (std::size_t bucket = 0; bucket < buckets.size(); ++bucket) buckets[bucket] += other.buckets[bucket];
+    count += other.count;
+    sum_us += other.sum_us;
+    max_us = std::max(max_us, other.max_us);
+    return *this;
+}
+
 void StageHistograms::Histogram::add(std::chrono::microseconds time) {
     const auto us = static_cast<std::uint64_t>(std::max<std::int64_t>(time.count(), 0));
     const auto bucket = std::ranges::lower_bound(kStageBounds, us) - kStageBounds.begin();
@@ -55,6 +73,12 @@ StageCounts StageHistograms::counts(std::size_t stage) const {
     counts.sum_us = histogram.sum_us.load(std::memory_order_relaxed);
     counts.max_us = histogram.max_us.load(std::memory_order_relaxed);
     return counts;
+}
+
+AllStages StageHistograms::all() const {
+    AllStages stages;
+    for (std::size_t stage = 0; stage < kStages.size(); ++stage) stages[stage] = counts(stage);
+    return stages;
 }
 
 }  // namespace zabd::server::admin

@@ -30,7 +30,7 @@ void Audit::report(const Client& client, const Audited& what, Outputs& out) {
 void Audit::report_each(const Client& client, wire::OpCode op, std::string_view body, Audited what, Outputs& out) {
     auto operations = operations_of(op, body);
     if (operations.empty()) operations.push_back({op, {}});
-    for (const auto& [each, path] : operations) {
+    for (const auto& [each, path, bytes] : operations) {
         what.op = each;
         what.path = path;
         report(client, what, out);
@@ -48,7 +48,7 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
     if (operations.empty()) operations.push_back({done.op, {}});
     const bool failed = std::ranges::any_of(results, [](const auto& one) { return one.error != wire::ErrorCode::kOk; });
     for (std::size_t i = 0; i < operations.size(); ++i) {
-        const auto& [op, path] = operations[i];
+        const auto& [op, path, bytes] = operations[i];
         // A multi that failed as a whole has one result for all; the beginning and end of a session may have none.
         const auto* result = results.empty() ? nullptr : &results[std::min(i, results.size() - 1)];
         auto error = result ? result->error : wire::ErrorCode::kOk;

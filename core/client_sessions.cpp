@@ -98,7 +98,7 @@ void ClientSessions::on(const ResetStatistics& reset, Outputs&) {
     }
     if (reset.connections_only) return;
     core_.status.traffic = {};
-    path_loads_.reset();
+    loads_.reset_paths();
     core_.status.reply_bytes_last = core_.status.reply_bytes_min = core_.status.reply_bytes_max = -1;
 }
 

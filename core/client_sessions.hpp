@@ -28,11 +28,11 @@
 #include "core/event_queues.hpp"
 #include "core/inputs.hpp"
 #include "core/lease.hpp"
+#include "core/loads.hpp"
 #include "core/login_limit.hpp"
 #include "core/lost_writes.hpp"
 #include "core/member.hpp"
 #include "core/pacing.hpp"
-#include "core/path_loads.hpp"
 #include "core/replies.hpp"
 #include "core/request.hpp"
 #include "core/tenants.hpp"
@@ -120,7 +120,7 @@ public:
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     [[nodiscard]] const Backlog& backlog() const { return backlog_; }
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
-    [[nodiscard]] std::vector<PathLoad> top_paths() const { return path_loads_.top(); }
+    [[nodiscard]] const Loads& loads() const { return loads_; }
     [[nodiscard]] wire::Password password_of(SessionId session) const;
     [[nodiscard]] bool read_only() const { return read_only_; }
     void check_invariants() const;
@@ -183,7 +183,6 @@ private:
     /// False: the step has no work left for the rest.
     [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
     void answer_turn(Client& client, Outputs& out);
-    void count_load(const Request& request);
 
     // --- frames that are held, and events that wait (taking_turns.cpp) ---
     /// Executes the frame, or holds it.
@@ -226,7 +225,7 @@ private:
     EventQueues events_;
     Pacing pacing_;
     EventHistory event_history_;
-    PathLoads path_loads_;
+    Loads loads_{core_};
     session::IdSource session_ids_;
     LoginLimit login_limit_;
 

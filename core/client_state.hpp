@@ -101,6 +101,8 @@ struct Client {
     ConnectionStatus status;  // what the four-letter word cons prints; updated with each request
 
     [[nodiscard]] std::size_t queued() const { return waiting.size() + held.size(); }
+    /// The first `max` identities without their secrets, such as "sasl:bob".
+    [[nodiscard]] std::vector<std::string> identity_names(std::size_t max) const;
     [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {
         return {limit, session, status.address, std::string(detail)};
     }

@@ -156,6 +156,7 @@ void Core::Impl::on(const LogDurable& durable, Outputs& out) {
 void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     pipeline_.finish_replacement();
     member_.state_replaced();
+    first_in_line_.skip_to(pipeline_.zxid_applied());
     clients_.state_replaced(out);
     pipeline_.step_zab(installed, out);
 }
@@ -190,6 +191,11 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
 void Core::Impl::applied(const Applied& applied, Outputs& out) {
     const auto& header = applied.header;
     clients_.remember_events(applied);
+    if (applied.exact) {
+        first_in_line_.applied(header, pipeline_.changes().triggers, pipeline_.state().tree);
+    } else {
+        first_in_line_.skip_to(header.zxid);
+    }
     if (!started_) return;
     if (applied.whole) member_.applied(header, out);
     clients_.applied(applied, expired_here_.contains(header.session), out);

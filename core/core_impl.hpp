@@ -14,6 +14,7 @@
 
 #include "core/client_sessions.hpp"
 #include "core/core.hpp"
+#include "core/first_in_line.hpp"
 #include "core/member.hpp"
 #include "core/pipeline.hpp"
 #include "core/reaper.hpp"
@@ -66,6 +67,7 @@ struct Core::Impl {
     Pipeline pipeline_;
     Member member_;
     ClientSessions clients_;
+    FirstInLine first_in_line_{pipeline_.zxid_applied()};
     Reaper reaper_;
 
     bool started_ = false;  // the first TimeIs has come: recovery is over

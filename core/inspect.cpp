@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "core/core_impl.hpp"
+#include "core/listed_nodes.hpp"
 #include "core/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
@@ -29,13 +30,8 @@ SessionView view_of(const Pipeline& pipeline, const ClientSessions& clients, Ses
 ConnectionStatus status_of(const Client& client) {
     auto status = client.status;
     status.queued = client.queued();
-    constexpr std::size_t kIdentitiesMax = 16, kIdBytesMax = 512;
-    for (const auto& identity : client.identities) {
-        if (status.identities.size() == kIdentitiesMax) break;
-        if (znode::is_other_spelling(identity, client.identities)) continue;
-        const auto id = znode::public_id(identity).substr(0, kIdBytesMax);
-        status.identities.push_back(identity.scheme + (id.empty() ? "" : ":") + std::string(id));
-    }
+    constexpr std::size_t kIdentitiesMax = 16;
+    status.identities = client.identity_names(kIdentitiesMax);
     return status;
 }
 
@@ -59,7 +55,29 @@ WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const 
     return core::walk(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), query);
 }
 
-std::vector<PathLoad> Inspector::top_paths() const { return core_.impl_->clients_.top_paths(); }
+std::string Inspector::shown_path(std::string_view path, znode::Identities who, PathOf of) const {
+    return core::shown_path(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), path, of);
+}
+
+NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
+                                                               std::size_t max, znode::Identities who) const {
+    return core::ephemerals_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+}
+
+NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
+                                                    znode::Identities who) const {
+    return core::parents_of_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+}
+
+std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {
+    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto* node = tree.find(path);
+    return node ? core_.impl_->first_in_line_.since(*node, tree) : std::nullopt;
+}
+
+PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().paths(); }
+
+std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.impl_->clients_.loads().periods(); }
 
 std::vector<DigestSample> Inspector::digests() const {
     const auto& digests = core_.impl_->pipeline_.digests().samples();

@@ -14,6 +14,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/client_image.hpp"
+#include "core/load_figures.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
 #include "wire/connect.hpp"
@@ -25,6 +26,7 @@
 #include "znode/owner.hpp"
 #include "znode/watches.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -110,11 +112,22 @@ struct LearnerView {
     Zxid acked{};             // durable in its log; of an observer: last one sent
 };
 
-/// The use of a path since the start or the last srst, estimated from a sample (path_loads.hpp). Only the paths used
-/// most are known.
-struct PathLoad {
-    std::string path;
-    std::uint64_t reads = 0, writes = 0, bytes = 0;
+/// Ends a path of which an ACL hides the rest.
+inline constexpr std::string_view kHiddenRest = "/…";
+enum class PathOf : std::uint8_t {
+    kPresent,  // a watch or an ephemeral
+    kPast,     // a request that was made. The nodes above it may be gone, and their ACLs with them
+};
+
+/// Where a list of all ephemerals begins. Sessions of servers with an id from 128 on have negative ids.
+inline constexpr znode::Ephemerals::Key kFirstEphemeral{SessionId{INT64_MIN}, NodeId{}};
+
+using NameTest = bool (*)(std::string_view name);
+template <class Place>
+struct NamedNodes {
+    std::vector<NodeView> nodes{};
+    std::optional<Place> next{};  // nullopt: there are no more
+    std::size_t looked_at = 0;
 };
 
 class Core;
@@ -126,6 +139,17 @@ public:
 
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;
+    /// The path as far as the identities could find it by listing nodes, and then kHiddenRest.
+    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who, PathOf of) const;
+    /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
+    [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
+                                                                      std::size_t max, znode::Identities who) const;
+    /// Nodes whose children a walk would list, and whose oldest or newest child has such a name and is not ephemeral.
+    /// Looks at `max` of all nodes that have children. One that a compaction moves meanwhile may be missed.
+    [[nodiscard]] NamedNodes<znode::Slot> parents_of_named(NameTest test, znode::Slot from, std::size_t max,
+                                                           znode::Identities who) const;
+    /// See first_in_line.hpp.
+    [[nodiscard]] std::optional<WallTime> first_in_line_since(std::string_view path) const;
     /// At most `max` sessions in order of their ids, beginning with `from`.
     [[nodiscard]] SessionsAnswer sessions_page(SessionId from, std::size_t max) const;
     [[nodiscard]] std::optional<SessionView> session(SessionId id) const;
@@ -138,7 +162,9 @@ public:
     [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;
     [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max) const;
     [[nodiscard]] std::vector<LearnerView> learners() const;
-    [[nodiscard]] std::vector<PathLoad> top_paths() const;
+    [[nodiscard]] PathLoads path_loads() const;
+    /// The period before this one, and this one so far.
+    [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
     /// Secret: a client that knows the password can take over the session.
     [[nodiscard]] wire::Password password_of(SessionId id) const;
 

@@ -227,6 +227,8 @@ ReadOutcome with(std::string_view body, Answer answer) {
     return {request ? answer(*request) : ErrorCode::kMarshallingError};
 }
 
+}  // namespace
+
 std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& state) {
     constexpr std::size_t kAclEntryBytes = 64;
     const bool lists = op == OpCode::kGetChildren || op == OpCode::kGetChildren2;
@@ -235,8 +237,6 @@ std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& s
     if (op == OpCode::kGetAcl) return state.acls.list(node->acl).size() * kAclEntryBytes;
     return lists ? child_names_bytes(state.tree, *node) : node->data.size();
 }
-
-}  // namespace
 
 bool is_answered_here(OpCode op) {
     return is_read(op) || op == OpCode::kSync || op == OpCode::kSetWatches || op == OpCode::kSetWatches2;
@@ -248,8 +248,8 @@ std::size_t answer_bytes(const Request& request, const znode::State& state, Sess
     auto bytes = kHeaderAndStatBytes;
     switch (request.header.op) {
         case OpCode::kMultiRead:
-            for (const auto& [op, path] : operations_of(request.header.op, request.body))
-                bytes += kHeaderAndStatBytes + result_bytes(op, path, state);
+            for (const auto& operation : operations_of(request.header.op, request.body))
+                bytes += kHeaderAndStatBytes + result_bytes(operation.op, operation.path, state);
             return bytes;
         case OpCode::kGetEphemerals:
             return bytes + static_cast<std::size_t>(state.tree.ephemerals().usages().of(session).path_bytes);

@@ -42,6 +42,8 @@ inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
 [[nodiscard]] bool is_read(wire::OpCode op);
 /// It, or another one that is answered from this server's state in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);
+/// The bytes of data that a read of this path would return now; of names or an ACL, by estimate.
+[[nodiscard]] std::size_t result_bytes(wire::OpCode op, std::string_view path, const znode::State& state);
 /// About how many bytes the request would be answered with now. Costs a look-up for each of its operations.
 [[nodiscard]] std::size_t answer_bytes(const Request& request, const znode::State& state, SessionId session);
 

@@ -44,8 +44,10 @@ std::vector<Operation> operations_of_multi(std::string_view body) {
         wire::decode(in, header);
         if (in.failed()) return {};
         if (header.done) return operations;
-        operations.push_back({header.op, next_path(header.op, in)});
-        if (operations.back().path.empty()) return {};  // unknown operation: the start of the next one cannot be found
+        const auto left = in.rest().size();
+        const auto path = next_path(header.op, in);
+        if (path.empty()) return {};  // unknown operation: the start of the next one cannot be found
+        operations.push_back({header.op, path, left - in.rest().size()});
     }
 }
 
@@ -53,11 +55,11 @@ std::vector<Operation> operations_of_multi(std::string_view body) {
 
 std::vector<Operation> operations_of(OpCode op, std::string_view body) {
     if (op == OpCode::kMulti || op == OpCode::kMultiRead) return operations_of_multi(body);
-    if (op == OpCode::kReconfig) return {{op, znode::kConfigPath}};
+    if (op == OpCode::kReconfig) return {{op, znode::kConfigPath, body.size()}};
     wire::Decoder in(body);
     const auto path = next_path(op, in);
     if (in.failed()) return {};
-    return {{op, path}};
+    return {{op, path, body.size()}};
 }
 
 }  // namespace zabd::core

@@ -3,6 +3,7 @@
 
 #include "wire/opcodes.hpp"
 
+#include <cstddef>
 #include <string_view>
 #include <vector>
 
@@ -11,6 +12,7 @@ namespace zabd::core {
 struct Operation {
     wire::OpCode op = wire::OpCode::kError;
     std::string_view path;  // borrowed from the request
+    std::size_t bytes = 0;  // its share of the request's body
 };
 
 /// The request's operation; for a multi, each of its operations. An operation without a path has an empty one. Returns

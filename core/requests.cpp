@@ -2,7 +2,6 @@
 #include "base/assert.hpp"
 #include "core/client_sessions.hpp"
 #include "core/reads.hpp"
-#include "core/request_paths.hpp"
 #include "core/set_watches.hpp"
 #include "core/write_replies.hpp"
 #include "znode/path.hpp"
@@ -39,7 +38,6 @@ void ClientSessions::handle_request(Client& client, std::string_view frame, Inst
     const auto op = request.header.op;
     client.status.last_op = op;
     if (request.header.xid >= 0) client.status.last_xid = request.header.xid;
-    if (path_loads_.sample_next()) count_load(request);
 
     if (op == OpCode::kAuth) return handle_auth(client, request, out);
     if (op == OpCode::kSasl) return handle_sasl(client, request, out);
@@ -64,16 +62,6 @@ void ClientSessions::handle_request(Client& client, std::string_view frame, Inst
     refuse_unknown(client, request, out);
 }
 
-/// For one request of the sample. What a read transfers is known from the size of the node.
-void ClientSessions::count_load(const Request& request) {
-    const bool write = is_write(request.header.op);
-    for (const auto& [op, path] : operations_of(request.header.op, request.body)) {
-        if (path.empty()) continue;
-        const auto* node = op == OpCode::kGetData ? core_.pipeline.state().tree.find(path) : nullptr;
-        path_loads_.count(path, write, write ? request.frame.size() : node ? node->data.size() : 0);
-    }
-}
-
 void ClientSessions::refuse_unknown(Client& client, const Request& request, Outputs& out) {
     replies_.send_header(client, request, kZxidUnknown, ErrorCode::kUnimplemented, out);
     close(client, out);
@@ -83,6 +71,7 @@ void ClientSessions::refuse_unknown(Client& client, const Request& request, Outp
 
 void ClientSessions::handle_write(Client& client, const Request& request, Outputs& out) {
     const auto op = request.header.op;
+    loads_.note(client, request);
     if (!member_.has_room_for(op, request.frame.size())) {
         ++core_.status.writes_refused;
         out.items.emplace_back(client.hit(Limit::kDisk));
@@ -219,6 +208,8 @@ void ClientSessions::answer_read(Client& client, const Request& request, Outputs
     const auto op = request.header.op;
     const ReadContext context{core_.pipeline.state(),          watches_, client, core_.work, out,
                               core_.options.prepare.check_acls};
+    const auto bytes_before = out.bytes.size();
+    const auto work_before = core_.work.done();
     ReadOutcome outcome;
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
         outcome.error = set_watches(op, request.body, context, event_history_,
@@ -237,6 +228,7 @@ void ClientSessions::answer_read(Client& client, const Request& request, Outputs
     replies_.send_reply(
         client, writer,
         {{request.header.xid, core_.zxid_applied(), outcome.error}, request.since, outcome.keep_body, op}, out);
+    loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.done() - work_before});
 }
 
 // --- order -----------------------------------------------------------------------------------------------------------

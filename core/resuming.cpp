@@ -105,6 +105,7 @@ void ClientSessions::use_answers(Outputs& out) {
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
+    loads_.time_passed();
     if (!read_only_ && !(member_.serving() && lease_.covers_all())) {
         const bool no_leader =
             !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;

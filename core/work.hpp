@@ -15,6 +15,8 @@ namespace zabd::core {
 
 class Work {
 public:
+    static constexpr std::int64_t kPerMicrosecond = 100;
+
     static constexpr std::uint64_t kRequest = 25;      // to answer a small read
     static constexpr std::uint64_t kTransaction = 50;  // to propose one, or to apply one
     static constexpr std::uint64_t kNodeChanged = 40;

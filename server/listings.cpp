@@ -13,8 +13,7 @@ constexpr std::size_t kLinesPerSlice = 2000;
 constexpr std::size_t kUnsentBytesMax = 512 << 10;
 
 Listing dump_listing(milliseconds sessionless_timeout) {
-    using Key = znode::Ephemerals::Key;
-    return [sessionless_timeout, begun = false, next = std::optional(Key{}), last = SessionId::kNone](
+    return [sessionless_timeout, begun = false, next = std::optional(core::kFirstEphemeral), last = SessionId::kNone](
                const core::Inspector& core, std::string& text) mutable {
         if (!std::exchange(begun, true)) text += dump_begin_text(core.sessions());
         core::SessionPaths slice;

@@ -54,8 +54,15 @@ Recurring kind_of(net::PeerWarning::Kind kind) {
 }  // namespace
 
 PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-                     CoreFeed& feed, StorageShell& storage, RecurringLog& log)
-    : io_(io), feed_(feed), storage_(storage), log_(log) {
+                     CoreFeed& feed, StorageShell& storage, RecurringLog& log, MemberMessages::Deliver deliver)
+    : io_(io),
+      feed_(feed),
+      storage_(storage),
+      log_(log),
+      messages_(
+          ensemble.self,
+          [this](ServerId peer, std::string_view frame) { return links_ && links_->post_election(peer, frame); },
+          std::move(deliver)) {
     links_.emplace(io, links_options(ensemble, security), *this);
 }
 
@@ -157,11 +164,12 @@ void PeerShell::snapshot_streamed(LinkId link) {
 // --- events ----------------------------------------------------------------------------------------------------------
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
-    feed_.give(core::ElectionFrame{from, payload});
+    if (!messages_.on_frame(from, payload)) feed_.give(core::ElectionFrame{from, payload});
 }
 
 void PeerShell::on_election_link(ServerId peer, bool up) {
     if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
+    messages_.on_link(peer, up);
     feed_.give(core::ElectionLink{peer, up});
 }
 

@@ -7,6 +7,7 @@
 #include "net/peer_links.hpp"
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
+#include "server/member_messages.hpp"
 #include "server/recurring_log.hpp"
 #include "server/snapshot_reader.hpp"
 #include "server/storage_shell.hpp"
@@ -25,7 +26,7 @@ class PeerShell final : public net::PeerEvents {
 public:
     /// All arguments must outlive the object.
     PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-              CoreFeed& feed, StorageShell& storage, RecurringLog& log);
+              CoreFeed& feed, StorageShell& storage, RecurringLog& log, MemberMessages::Deliver deliver);
 
     /// Listens on the quorum port and on the election port.
     Result<void> listen();
@@ -35,6 +36,7 @@ public:
 
     void send(LinkId link, std::string_view bytes);
     void send_election(const core::SendElection& output, std::string_view payload);
+    [[nodiscard]] MemberMessages& messages() { return messages_; }
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -72,6 +74,7 @@ private:
     StorageShell& storage_;
     RecurringLog& log_;
     std::optional<net::PeerLinks> links_;  // empty after stop()
+    MemberMessages messages_;
     std::map<LinkId, Snapshot> snapshots_;
     struct Obstacle {
         std::chrono::steady_clock::time_point met;

@@ -8,6 +8,7 @@
 
 #include "core/core.hpp"
 #include "server/four_letter_words.hpp"
+#include "wire/member_message.hpp"
 
 #include <functional>
 
@@ -23,6 +24,8 @@ public:
     virtual void give(const core::Input& input) = 0;
     /// As the four-letter words srst and crst do.
     virtual void reset_statistics(bool connections_only) = 0;
+    /// To another member of the ensemble (member_messages.hpp). What comes back goes to the RuntimeObserver.
+    virtual void send(wire::MemberMessage message) = 0;
 
 protected:
     ~QueryContext() = default;

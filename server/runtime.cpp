@@ -95,6 +95,9 @@ private:
             impl_.reset_statistics(connections_only);
             impl_.settle();
         }
+        void send(wire::MemberMessage message) override {
+            impl_.peers_->messages().send(std::move(message), core().status().leader);
+        }
 
     private:
         Impl& impl_;
@@ -320,7 +323,9 @@ void Runtime::Impl::join_ensemble() {
         config_.set_members(core_->members().committed());
         links.admits_guests = true;
     }
-    peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_);
+    peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_, [this](wire::MemberMessage message) {
+        if (observer_) observer_->on_message(std::move(message));
+    });
 }
 
 /// A member's name may begin to lead to its machine after the member has started, as that of a container does.
@@ -416,6 +421,7 @@ void Runtime::Impl::update_time() {
 
 void Runtime::Impl::carry_out(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
+    if (stages_.measuring()) stages_.on_append(output);
     storage_.carry_out(output);
 }
 
@@ -469,12 +475,12 @@ void Runtime::Impl::on_certificate(ConnectionId connection, std::string_view sub
 
 void Runtime::Impl::on_frame(ConnectionId connection, std::string_view frame) {
     bytes_received_ += wire::kFramePrefixBytes + frame.size();
-    if (!stages_.due()) return give(core::ClientFrame{connection, frame});
+    const core::ClientFrame input{connection, frame};
     begin_batch();
-    const auto first = outputs_.items.size();
-    stages_.before_frame();
-    core_->step(core::ClientFrame{connection, frame}, outputs_);
-    stages_.after_frame(outputs_, first);
+    if (!stages_.due()) return give(input);
+    stages_.before_frame(outputs_);
+    core_->step(input, outputs_);
+    stages_.after_frame(input, outputs_, *core_);
 }
 
 void Runtime::Impl::on_closed(ConnectionId connection) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "core/core.hpp"
+#include "wire/member_message.hpp"
 
 #include <chrono>
 
@@ -12,12 +13,13 @@ namespace zabd::server {
 /// How long one write spent in each stage on this server. Taken of a sample of the writes.
 struct StageTimes {
     using Micros = std::chrono::microseconds;
-    Micros queue{0};    // from the frame's arrival until its turn
-    Micros prepare{0};  // until its transaction is on its way to the log
-    Micros fsync{0};    // until that is durable here
-    Micros quorum{0};   // until enough other servers have it
-    Micros apply{0};    // until it is in the tree
-    Micros reply{0};    // until the reply is handed to the socket
+    Micros queue{0};  // from the frame's arrival until its turn
+    Micros prepare{
+        0};  // until its transaction is on its way to the log; on a learner that includes the way to the leader
+    Micros fsync{0};   // until that is durable here
+    Micros quorum{0};  // until enough other servers have it
+    Micros apply{0};   // until it is in the tree
+    Micros reply{0};   // until the reply is handed to the socket
 };
 
 class RuntimeObserver {
@@ -27,6 +29,8 @@ public:
     virtual void on_stages(const StageTimes& stages) = 0;
     /// Other members are committed.
     virtual void on_members(const zab::Configuration& members) = 0;
+    /// A question of another member, or what has become of one of ours.
+    virtual void on_message(wire::MemberMessage message) = 0;
     /// SIGHUP: another program has renamed the log files. Open them anew under their names.
     virtual void on_hangup() = 0;
 

@@ -1,7 +1,8 @@
 // Measures how long a write spends in each stage on this server, for one write at a time. It reads a clock of its own,
 // because the core's time changes only once per batch.
 //
-// Cost      At most one frame in kInterval is measured. The others only increment a counter.
+// Cost      One frame in kInterval is measured, and the first one after kPause. The others only increment a counter.
+// Learners  forward a write, and know its transaction by session and xid when the leader sends it.
 // Threads   the io thread only.
 #pragma once
 
@@ -12,26 +13,33 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 namespace zabd::server {
 
 class StageSampler {
 public:
     static constexpr std::uint32_t kInterval = 16;  // frames
+    static constexpr std::chrono::milliseconds kPause{10};
+    /// For the transaction of a forwarded write. The leader may have refused it without one.
+    static constexpr std::chrono::seconds kForwardedMax{10};
 
     /// Call it at the beginning of each batch of inputs.
-    void on_batch_begin() { batch_began_ = Clock::now(); }
+    void on_batch_begin();
     /// Whether to measure the next frame. If so, call before_frame() and after_frame() around the core's step for it.
-    [[nodiscard]] bool due() { return !measuring_ && ++frames_ % kInterval == 0; }
-    void before_frame() { frame_began_ = Clock::now(); }
-    /// `outputs` from index `first` on belong to the frame. Goes on measuring if the frame became a transaction.
-    void after_frame(const core::Outputs& outputs, std::size_t first);
+    [[nodiscard]] bool due() {
+        return !measuring_ && (++frames_ % kInterval == 0 || batch_began_ > frame_began_ + kPause);
+    }
+    void before_frame(const core::Outputs& outputs);
+    /// Goes on measuring if the frame became a transaction, or was forwarded as a write.
+    void after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core);
 
     /// A write is on its way through the stages.
     [[nodiscard]] bool measuring() const { return measuring_; }
     /// Call both around each of the core's steps while measuring() is true.
     void before_step(const core::Input& input);
     void after_step(Zxid applied);
+    void on_append(const core::AppendToLog& append);
     /// Call it when the core's outputs were carried out. Returns the times if they answered the measured write.
     [[nodiscard]] std::optional<StageTimes> after_outputs();
     /// Gives up the running measurement.
@@ -45,7 +53,13 @@ private:
         return std::chrono::duration_cast<Micros>(to - from);
     }
 
+    void begin();
+    void prepared(Zxid zxid);
+
     std::uint32_t frames_ = 0;
+    std::size_t items_before_ = 0;  // of the outputs, before the frame
+    std::size_t bytes_before_ = 0;
+    std::optional<std::pair<SessionId, Xid>> forwarded_;  // the write, until its transaction has come
     bool measuring_ = false;
     bool durable_ = false;
     bool applied_ = false;

@@ -57,6 +57,8 @@ public:
             if (const auto& node = at(slot); node.id != NodeId::kNone) visit(node);
     }
     [[nodiscard]] std::size_t size() const { return index_.size(); }
+    /// With those that are free.
+    [[nodiscard]] std::size_t slot_count() const { return nodes_.size(); }
 
 private:
     friend class Compaction;

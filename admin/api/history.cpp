@@ -1,10 +1,10 @@
-// GET /api/v1/history and /slow-requests: figures of the last hour and month, and the requests that took long.
+// GET /api/v1/history: figures of the last hour and month.
 #include "admin/history.hpp"
 
+#include "admin/api/moments.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/slow_requests.hpp"
 #include "backup/moment.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -24,18 +24,6 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::int64_t kMsPerSecond = 1000;
-
-/// The parameter `at`. nullopt: it is missing.
-std::optional<WallTime> moment_in(const net::HttpRequest& request) {
-    const auto text = request.parameter("at");
-    if (!text) return std::nullopt;
-    const auto moment = backup::parse_moment(*text, backup::wall_clock());
-    if (!moment)
-        throw BadRequest{"at must be a time such as 15:00, 2026-11-23T15:00, 2026-11-23T14:00Z or ms since 1970"};
-    return moment;
-}
-
-// --- history ---------------------------------------------------------------------------------------------------------
 
 /// Two decimals are enough for a chart.
 json rounded(float value) {
@@ -86,11 +74,12 @@ Wanted wanted_rows(const net::HttpRequest& request) {
     return wanted.value_or(Wanted{Interval::kSecond, PastFigures::kSeconds});
 }
 
-net::HttpResponse history(Services& services, const net::HttpRequest& request) {
+asio::awaitable<net::HttpResponse> get_history(Services& services, Call call) {
+    const auto& request = call.request;
     const auto wanted = wanted_rows(request);
     const auto& newest = services.history.newest();
     const auto end = newest ? newest->at : backup::wall_clock();
-    const auto until = std::min(moment_in(request).value_or(end), end);
+    const auto until = std::min(moment_in(request.parameter("at")).value_or(end), end);
     const auto points =
         services.history.figures().rows(wanted.interval, wanted.count, static_cast<std::int64_t>(until) / kMsPerSecond);
     json columns = json::array();
@@ -106,42 +95,14 @@ net::HttpResponse history(Services& services, const net::HttpRequest& request) {
     body["from_ms"] = points.empty() ? static_cast<std::int64_t>(until) : points.front()->begin * kMsPerSecond;
     body["columns"] = std::move(columns);
     body["rows"] = std::move(rows);
-    return json_reply(body);
-}
-
-// --- slow requests ---------------------------------------------------------------------------------------------------
-
-net::HttpResponse slow_requests(Services& services, const net::HttpRequest& request) {
-    Parameters parameters(request);
-    const auto limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
-    (void)parameters.text("at");
-    parameters.finish();
-    json requests = json::array();
-    for (const auto& slow : services.slow_requests.until(moment_in(request).value_or(backup::wall_clock()), limit))
-        requests.push_back({{"at_ms", static_cast<std::int64_t>(slow.at)},
-                            {"session", slow.session},
-                            {"zxid", slow.zxid},
-                            {"detail", slow.detail}});
-    json body;
-    body["requests"] = std::move(requests);
-    return json_reply(body);
+    co_return json_reply(body);
 }
 
 }  // namespace
 
 void add_history_routes(Router& router, Services& services) {
-    using Answer = net::HttpResponse (*)(Services&, const net::HttpRequest&);
-    const auto add = [&](const char* path, Answer answer) {
-        router.add({"GET", path, Role::kReader, [&services, answer](Call call) -> asio::awaitable<net::HttpResponse> {
-                        try {
-                            co_return answer(services, call.request);
-                        } catch (const BadRequest& wrong) {
-                            co_return bad_request_reply(wrong);
-                        }
-                    }});
-    };
-    add("/api/v1/history", history);
-    add("/api/v1/slow-requests", slow_requests);
+    router.add({"GET", "/api/v1/history", Role::kReader,
+                [&services](Call call) { return get_history(services, std::move(call)); }});
 }
 
 }  // namespace zabd::server::admin

@@ -1,23 +1,24 @@
-// GET /api/v1/locks: holders and waiters of all locks below a path.
+// GET /api/v1/locks: holders and waiters of all locks below a path, with their clients.
 //
-// Cost      A request walks through all nodes below the path in slices, up to kWalkedMax nodes. The answer is cached
-//           for kAgeMax for the same caller.
-#include "admin/api/tree_reads.hpp"
-#include "admin/ask.hpp"
+// Cost      The answer is cached for kAgeMax for the same caller and question.
+#include "admin/api/sessions.hpp"
 #include "admin/body.hpp"
-#include "admin/lock_layouts.hpp"
+#include "admin/client_facts.hpp"
+#include "admin/lock_search.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
+#include "admin/wait_rings.hpp"
 #include "znode/path.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,35 +30,20 @@ namespace asio = boost::asio;
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kWalkedMax = 200'000;
-constexpr std::size_t kKeptMax = 50'000;         // nodes that can belong to a lock
 constexpr std::size_t kEntriesShown = 100;       // per lock, for holders and for waiters
-constexpr std::size_t kDataShown = 200;          // bytes
-constexpr std::size_t kDataSlice = 50;           // nodes per query
-constexpr std::size_t kEntriesShownMax = 5'000;  // over all locks
+constexpr std::size_t kEntriesShownMax = 5'000;  // over all locks; further ones lack their data and clients
+constexpr std::size_t kRingsShown = 100;
+/// Less than a glimpse has, so that a cut is visible.
+constexpr std::size_t kDataShown = NodeGlimpse::kBytesMax - 4;
 constexpr std::chrono::milliseconds kAgeMax{1000};
 constexpr std::size_t kAnswersMax = 16;
 
-struct WantedLocks {
-    std::string below;
-    std::size_t limit = 0;
-};
-
-WantedLocks wanted_locks(const Call& call) {
-    Parameters parameters(call.request);
-    WantedLocks wanted{.below = parameters.text("below").value_or("/")};
-    wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
-    parameters.finish();
-    return wanted;
-}
-
-// --- cached answers --------------------------------------------------------------------------------------------------
-
 class Answers {
 public:
-    [[nodiscard]] static std::string key(const Caller& caller, const WantedLocks& wanted) {
-        auto key = json::array({wanted.below, wanted.limit, caller.user});
-        for (const auto& id : caller.identities) key.push_back({id.scheme, id.id});
+    [[nodiscard]] static std::string key(const Call& call) {
+        auto key = json::array({call.caller.user});
+        for (const auto& [name, value] : call.request.query) key.push_back({name, value});
+        for (const auto& id : call.caller.identities) key.push_back({id.scheme, id.id, nullptr});
         return key.dump(-1, ' ', false, json::error_handler_t::replace);
     }
     [[nodiscard]] const json* find(const std::string& key) {
@@ -79,151 +65,120 @@ private:
     std::deque<Cached> cached_;
 };
 
-// --- the walk --------------------------------------------------------------------------------------------------------
-
-struct Walked {
-    wire::ErrorCode error = wire::ErrorCode::kOk;
-    LockFinder finder;
-    std::size_t nodes_read = 0;
-    bool complete = true;
+/// What the names of the nodes do not tell.
+struct LockDetails {
+    std::map<std::string, NodeGlimpse> nodes;
+    FoundClients clients;
+    std::set<std::string> in_rings;
 };
 
-LockNode lock_node_of(core::NodeView&& node) {
-    LockNode seen{.path = std::move(node.path)};
-    if (!node.readable) return seen;
-    if (node.kind == znode::Kind::kEphemeral) seen.session = SessionId{node.stat.ephemeral_owner};
-    seen.czxid = node.stat.czxid;
-    seen.ctime_ms = node.stat.ctime;
-    return seen;
+/// A reader has not waited for the readers before it, so its place in the line does not tell.
+json held_since(const LockView& lock, const LockEntry& holder, const NodeGlimpse& node) {
+    if (holder.node.czxid == Zxid{}) return nullptr;
+    const bool made_when_granted =
+        lock.kind == LockKind::kQueue || (lock.kind == LockKind::kSemaphore && lock.layout == "kazoo");
+    if (made_when_granted || node.first_in_line_since == WallTime{holder.node.ctime_ms}) return holder.node.ctime_ms;
+    if (!node.first_in_line_since || holder.mode == LockEntry::Mode::kRead || lock.kind == LockKind::kSemaphore)
+        return nullptr;
+    return std::to_underlying(*node.first_in_line_since);
 }
 
-asio::awaitable<Walked> walk(TreeReader reader, std::string below) {
-    Walked walked;
-    std::string cursor;
-    do {
-        core::WalkQuery query{.below = below, .deep = true, .cursor = cursor};
-        query.nodes_max = kSliceNodes;
-        auto slice = co_await reader.walk(std::move(query));
-        walked.error = slice.error;
-        if (slice.error != wire::ErrorCode::kOk) co_return walked;
-        walked.nodes_read += slice.nodes_read;
-        for (auto& node : slice.nodes) walked.finder.see(lock_node_of(std::move(node)));
-        cursor = std::move(slice.next);
-    } while (!cursor.empty() && walked.nodes_read < kWalkedMax && walked.finder.kept() < kKeptMax);
-    walked.complete = cursor.empty();
-    co_return walked;
-}
-
-// --- data of some nodes ----------------------------------------------------------------------------------------------
-
-// By path; without nodes that were deleted or that the caller may not read.
-using Data = std::map<std::string, std::string>;
-
-asio::awaitable<Data> read(Queries& queries, std::vector<wire::Id> who, std::vector<std::string> paths) {
-    Data all;
-    for (std::size_t begin = 0; begin < paths.size(); begin += kDataSlice) {
-        const auto end = std::min(begin + kDataSlice, paths.size());
-        std::vector<std::string> some(paths.begin() + static_cast<std::ptrdiff_t>(begin),
-                                      paths.begin() + static_cast<std::ptrdiff_t>(end));
-        auto query = [who, some = std::move(some)](QueryContext& context) {
-            Data data;
-            for (const auto& path : some) {
-                const auto answer = context.core().inspect().node(path, who);
-                if (answer.error != wire::ErrorCode::kOk || answer.node.data.null()) continue;
-                // Enough for a number, and one character more than is shown, so that truncation is visible.
-                data.emplace(path, answer.node.data.view().substr(0, kDataShown + 4));
-            }
-            return data;
-        };
-        all.merge(co_await ask(queries, std::move(query)));
-    }
-    co_return all;
-}
-
-std::map<std::string, std::size_t> limits_in(const Data& data) {
-    std::map<std::string, std::size_t> limits;
-    for (const auto& [path, text] : data) {
-        std::size_t limit = 0;
-        const auto* const end = text.data() + text.size();
-        const auto [stop, error] = std::from_chars(text.data(), end, limit);
-        if (error == std::errc{} && stop == end) limits.emplace(path, limit);
-    }
-    return limits;
-}
-
-// --- the answer ------------------------------------------------------------------------------------------------------
-
-json entry_json(const LockEntry& entry, const Data& data) {
-    const auto& node = entry.node;
-    json object{{"name", znode::base_name(node.path)},
-                {"path", node.path},
-                {"session", nullptr},
-                {"since_ms", nullptr},
-                {"data", nullptr},
-                {"mode", nullptr}};
-    if (node.session != SessionId::kNone) object["session"] = hex(node.session);
-    if (node.czxid != Zxid{}) object["since_ms"] = node.ctime_ms;
-    if (const auto found = data.find(node.path); found != data.end())
-        object["data"] = shown(found->second, Format::kAuto, kDataShown).value;
-    if (entry.mode == LockEntry::Mode::kRead) object["mode"] = "read";
-    if (entry.mode == LockEntry::Mode::kWrite) object["mode"] = "write";
-    return object;
-}
-
-json entries_json(const std::vector<LockEntry>& entries, const Data& data) {
+json entries_json(const LockView& lock, const std::vector<LockEntry>& entries, const LockDetails& details) {
     auto list = json::array();
-    for (const auto& entry : entries) {
-        if (list.size() == kEntriesShown) break;
-        list.push_back(entry_json(entry, data));
+    for (const auto& entry : std::span(entries).first(std::min(entries.size(), kEntriesShown))) {
+        const auto& node = entry.node;
+        const auto found = details.nodes.find(node.path);
+        const auto seen = found == details.nodes.end() ? NodeGlimpse{} : found->second;
+        json object{{"name", znode::base_name(node.path)},
+                    {"path", node.path},
+                    {"session", node.session == SessionId::kNone ? json() : json(hex(node.session))},
+                    {"since_ms", node.czxid == Zxid{} ? json() : json(node.ctime_ms)},
+                    {"held_since_ms", &entries == &lock.holders ? held_since(lock, entry, seen) : json()},
+                    {"data", seen.data ? json(shown(*seen.data, Format::kAuto, kDataShown).value) : json()},
+                    {"mode", nullptr}};
+        if (entry.mode == LockEntry::Mode::kRead) object["mode"] = "read";
+        if (entry.mode == LockEntry::Mode::kWrite) object["mode"] = "write";
+        put_client(object, details.clients.find(node.session));
+        list.push_back(std::move(object));
     }
     return list;
 }
 
-/// Paths of the holders and waiters whose data are shown. After kEntriesShownMax of them, further locks get no data.
-std::vector<std::string> paths_shown(const std::vector<LockView>& locks) {
-    std::vector<std::string> paths;
-    for (const auto& lock : locks) {
-        for (const auto* entries : {&lock.holders, &lock.waiting})
-            for (std::size_t i = 0; i < std::min(entries->size(), kEntriesShown); ++i)
-                paths.push_back((*entries)[i].node.path);
-        if (paths.size() > kEntriesShownMax) break;
-    }
-    return paths;
+json lock_json(const LockView& lock, const LockDetails& details) {
+    return {{"path", lock.path},
+            {"kind", name_of(lock.kind)},
+            {"layout", lock.layout},
+            {"limit", lock.limit ? json(*lock.limit) : json()},
+            {"deadlock", details.in_rings.contains(lock.path)},
+            {"holders", entries_json(lock, lock.holders, details)},
+            {"holders_total", lock.holders.size()},
+            {"waiting", entries_json(lock, lock.waiting, details)},
+            {"waiting_total", lock.waiting.size() + lock.unlisted}};
 }
 
-asio::awaitable<net::HttpResponse> list_locks(Services& services, std::shared_ptr<Answers> answers, Call call) {
-    const auto wanted = wanted_locks(call);
-    auto key = Answers::key(call.caller, wanted);
-    if (const auto* body = answers->find(key)) co_return json_reply(*body);
-    auto walked = co_await walk(TreeReader(services.queries, call.caller), wanted.below);
-    if (walked.error != wire::ErrorCode::kOk) co_return error_reply(walked.error, wanted.below);
-    const auto& who = call.caller.identities;
-    const auto limits = limits_in(co_await read(services.queries, who, walked.finder.limits_wanted()));
-    auto locks = walked.finder.find(limits);
-    if (locks.size() > wanted.limit) {
-        locks.resize(wanted.limit);
-        walked.complete = false;
+json rings_json(const std::vector<WaitRing>& rings) {
+    auto list = json::array();
+    for (const auto& ring : std::span(rings).first(std::min(rings.size(), kRingsShown))) {
+        auto& steps = list.emplace_back(json::array());
+        for (const auto& [session, lock] : ring) steps.push_back({{"session", hex(session)}, {"waits_for", lock}});
     }
-    const auto data = co_await read(services.queries, who, paths_shown(locks));
-    json body{{"locks", json::array()}, {"scanned", walked.nodes_read}, {"complete", walked.complete}};
-    for (const auto& lock : locks)
-        body["locks"].push_back({{"path", lock.path},
-                                 {"kind", name_of(lock.kind)},
-                                 {"layout", lock.layout},
-                                 {"holders", entries_json(lock.holders, data)},
-                                 {"holders_total", lock.holders.size()},
-                                 {"waiting", entries_json(lock.waiting, data)},
-                                 {"waiting_total", lock.waiting.size()}});
-    answers->keep(std::move(key), body);
-    co_return json_reply(body);
+    return list;
+}
+
+asio::awaitable<LockDetails> details_of(Services& services, const Caller& caller, std::vector<ServerId> servers,
+                                        const std::vector<LockView>& locks) {
+    std::vector<std::string> paths;
+    std::set<SessionId> sessions;
+    for (const auto& lock : locks) {
+        for (const auto* entries : {&lock.holders, &lock.waiting}) {
+            for (const auto& entry : std::span(*entries).first(std::min(entries->size(), kEntriesShown))) {
+                paths.push_back(entry.node.path);
+                sessions.insert(entry.node.session);
+            }
+        }
+        if (paths.size() > kEntriesShownMax) break;
+    }
+    LockDetails details;
+    details.nodes = co_await glimpse(services.queries, caller.identities, std::move(paths));
+    const ClientsQuestion question{.sessions = {sessions.begin(), sessions.end()}};
+    details.clients = co_await find_clients(services.members, std::move(servers), question);
+    co_return details;
+}
+
+bool takes_part(const LockView& lock, SessionId session) {
+    const auto is_its = [&](const LockEntry& entry) { return entry.node.session == session; };
+    return std::ranges::any_of(lock.holders, is_its) || std::ranges::any_of(lock.waiting, is_its);
 }
 
 asio::awaitable<net::HttpResponse> get_locks(Services& services, std::shared_ptr<Answers> answers, Call call) {
-    try {
-        co_return co_await list_locks(services, std::move(answers), std::move(call));
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters parameters(call.request);
+    const auto below = parameters.text("below").value_or("/");
+    const auto limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
+    const auto of = parameters.text("session");
+    const auto session = of ? session_parameter(*of) : SessionId::kNone;
+    const auto servers = services.members.named(parameters.text("servers"));
+    parameters.finish();
+    auto key = Answers::key(call);
+    if (const auto* body = answers->find(key)) co_return json_reply(*body);
+
+    auto found = co_await search_locks(services.queries, call.caller, below, limit);
+    if (found.error != wire::ErrorCode::kOk) co_return error_reply(found.error, below);
+    auto& locks = found.locks;
+    const auto rings = wait_rings(locks);
+    if (of) std::erase_if(locks, [&](const LockView& lock) { return !takes_part(lock, session); });
+    const auto total = locks.size() + (of ? 0 : found.queues_unlisted);
+    locks.resize(std::min(locks.size(), limit));
+    auto details = co_await details_of(services, call.caller, servers, locks);
+    for (const auto& ring : rings)
+        for (const auto& step : ring) details.in_rings.insert(step.lock);
+
+    json body{{"locks", json::array()},     {"total", total},
+              {"scanned", found.looked_at}, {"complete", found.complete && locks.size() == total},
+              {"rings", rings_json(rings)}, {"rings_total", rings.size()}};
+    put_missing(body, details.clients.missing);
+    for (const auto& lock : locks) body["locks"].push_back(lock_json(lock, details));
+    answers->keep(std::move(key), body);
+    co_return json_reply(body);
 }
 
 }  // namespace

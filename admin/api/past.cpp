@@ -1,9 +1,9 @@
 // GET /api/v1/past: a subtree at an earlier moment, and its changes since. POST /api/v1/undo: brings it back.
 //
 // Access    The past is read without regard to ACLs, like a backup. An undo writes with the caller's permissions.
+#include "admin/api/audit.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/writer.hpp"
-#include "admin/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/node_values.hpp"
@@ -23,23 +23,11 @@ using nlohmann::json;
 constexpr std::size_t kPastBytesMax = 64 << 20;
 constexpr std::size_t kDifferencesMax = 1000;
 constexpr std::size_t kDifferenceBytesMax = 4096;  // of each node's data
-constexpr std::size_t kAuditBytesMax = 64 << 20;
 
 backup::Target target_in(const std::string& text) {
     const auto target = backup::parse_target(text, backup::wall_clock());
     if (!target) throw BadRequest{target.error().where};
     return *target;
-}
-
-/// The audit log knows the clients of this server only.
-void add_users(const AuditLog& audit, const std::string& path, std::vector<backup::Change>& changes) {
-    if (!audit.enabled() || changes.empty()) return;
-    std::map<json, std::string> users;  // by zxid
-    for (auto& record :
-         audit.search({.path = path, .result = "success", .limit = changes.size(), .bytes_max = kAuditBytesMax})
-             .records)
-        if (record["user"].is_string()) users[record["zxid"]] = record["user"];
-    for (auto& change : changes) change.user = users[hex(change.zxid)];
 }
 
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
@@ -60,9 +48,7 @@ Result<backup::Past> read_past(Services& services, backup::PastQuery query) {
             query.target = {.zxid = archive->names().front().zxid};
     }
     query.bytes_max = kPastBytesMax;
-    auto past = backup::look_back(query, archive ? &*archive : nullptr, source.get());
-    if (past) add_users(services.audit, query.path, past->changes);
-    return past;
+    return backup::look_back(query, archive ? &*archive : nullptr, source.get());
 }
 
 json past_node_json(const backup::PastNode* node) {
@@ -72,13 +58,16 @@ json past_node_json(const backup::PastNode* node) {
             {"ephemeral", node->stat.ephemeral_owner != 0}};
 }
 
-json past_json(const backup::Past& past) {
+json past_json(const backup::Past& past, const Authors& authors) {
     auto changes = json::array();
     for (const auto& change : past.changes) {
+        const auto author = authors.by_zxid.find(hex(change.zxid));
+        const bool known = author != authors.by_zxid.end();
         changes.push_back({{"zxid", hex(change.zxid)},
                            {"time_ms", change.time_ms},
                            {"session", hex(change.session)},
                            {"user", change.user.empty() ? json() : json(change.user)},
+                           {"server", known ? json(std::to_underlying(author->second.server)) : json()},
                            {"operation", change.operation},
                            {"path", change.path}});
     }
@@ -89,9 +78,11 @@ json past_json(const backup::Past& past) {
                                {"what", one.what()},
                                {"then", past_node_json(one.then)},
                                {"now", past_node_json(one.now)}});
-    return {{"zxid", hex(past.zxid)},     {"zxid_end", hex(past.zxid_end)},
-            {"changes", changes},         {"changes_total", past.changes_total},
-            {"differences", differences}, {"differences_total", all.size()}};
+    json body{{"zxid", hex(past.zxid)},     {"zxid_end", hex(past.zxid_end)},
+              {"changes", changes},         {"changes_total", past.changes_total},
+              {"differences", differences}, {"differences_total", all.size()}};
+    put_missing(body, authors.missing);
+    return body;
 }
 
 boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs& jobs, Call call) {
@@ -104,9 +95,13 @@ boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs&
     parameters.finish();
     if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
     const auto read = [&services, query] { return read_past(services, query); };
-    const auto past = co_await jobs.run(read);
+    auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
-    if (!binary) co_return json_reply(past_json(*past));
+    const auto authors = co_await find_authors(services, query.path, past->changes.size());
+    for (auto& change : past->changes)
+        if (const auto author = authors.by_zxid.find(hex(change.zxid)); author != authors.by_zxid.end())
+            change.user = author->second.user;
+    if (!binary) co_return json_reply(past_json(*past, authors));
     net::HttpResponse response;
     response.content_type = "application/octet-stream";
     response.body = wire::encoded(*past);

@@ -1,6 +1,5 @@
-// GET /api/v1/storage, /top and /stages: disk usage, busiest paths, and where the time of writes is spent.
+// GET /api/v1/storage and /stages: disk usage, and where the time of writes is spent.
 #include "admin/ask.hpp"
-#include "admin/body.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/stages.hpp"
@@ -20,9 +19,6 @@ namespace {
 namespace asio = boost::asio;
 namespace fs = std::filesystem;
 using nlohmann::json;
-
-constexpr std::size_t kTopDefault = 20;
-constexpr std::size_t kTopMax = 1000;
 
 std::int64_t wall_ms() {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -81,40 +77,6 @@ asio::awaitable<net::HttpResponse> storage(Services& services, Call) {
     co_return json_reply(body);
 }
 
-// --- the busiest paths -----------------------------------------------------------------------------------------------
-
-struct Busy {
-    std::vector<core::PathLoad> paths;
-    Millis uptime{0};
-};
-
-asio::awaitable<net::HttpResponse> top(Services& services, Call call) {
-    const auto by = call.request.parameter("by").value_or("reads");
-    std::uint64_t core::PathLoad::* member = nullptr;
-    if (by == "reads") member = &core::PathLoad::reads;
-    if (by == "writes") member = &core::PathLoad::writes;
-    if (by == "bytes") member = &core::PathLoad::bytes;
-    if (member == nullptr) co_return error_reply(400, "BadArguments", "by must be reads, writes or bytes");
-    const auto limit = count_in(call.request, "limit", kTopDefault, kTopMax);
-    if (!limit) co_return error_reply(400, "BadArguments", "limit must be a number above 0");
-
-    auto query = [](QueryContext& context) {
-        return Busy{context.core().inspect().top_paths(), context.core().status().uptime};
-    };
-    auto busy = co_await ask(services.queries, std::move(query));
-    std::ranges::stable_sort(busy.paths, std::ranges::greater{}, member);
-    if (busy.paths.size() > *limit) busy.paths.resize(*limit);
-    json paths = json::array();
-    for (const auto& load : busy.paths) {
-        if (load.*member == 0) break;
-        paths.push_back({{"path", load.path}, {"reads", load.reads}, {"writes", load.writes}, {"bytes", load.bytes}});
-    }
-    json body;
-    body["since_ms"] = wall_ms() - busy.uptime.count();
-    body["paths"] = std::move(paths);
-    co_return json_reply(body);
-}
-
 // --- stages ----------------------------------------------------------------------------------------------------------
 
 asio::awaitable<net::HttpResponse> stages(Services& services, Call) {
@@ -141,7 +103,6 @@ void add_running_routes(Router& router, Services& services) {
             {"GET", path, Role::kReader, [&services, answer](Call call) { return answer(services, std::move(call)); }});
     };
     add("/api/v1/storage", storage);
-    add("/api/v1/top", top);
     add("/api/v1/stages", stages);
 }
 

@@ -4,14 +4,17 @@
 #include "admin/ask.hpp"
 #include "admin/audit_log.hpp"
 #include "admin/body.hpp"
+#include "admin/client_facts.hpp"
 #include "admin/clients.hpp"
 #include "admin/reply.hpp"
+#include "base/host_port.hpp"
 #include "base/time.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <chrono>
 #include <string>
@@ -24,63 +27,32 @@ namespace {
 namespace asio = boost::asio;
 using nlohmann::json;
 
-constexpr std::size_t kListedMax = 1000;        // ephemerals and watches listed per session
-constexpr std::size_t kSessionsPerQuery = 250;  // sessions per query
+constexpr std::size_t kSessionsSearchedMax = 20'000;  // for one page of those that match
 constexpr int kCloseAttemptsMax = 8;
 
-struct SeenSession {
-    core::SessionView session;
-    std::optional<core::ConnectionStatus> connection;  // nullopt: not connected to this server
-};
-
-struct SessionsSlice {
-    std::vector<SeenSession> sessions;
-    SessionId next = SessionId::kNone;
-    std::size_t total = 0;
-};
-
-SeenSession seen(const core::Core& core, const core::SessionView& session) {
-    SeenSession seen{.session = session, .connection = std::nullopt};
-    if (session.connection) seen.connection = core.inspect().connection(*session.connection);
-    return seen;
-}
-
-/// "host:port", with brackets around an IPv6 address: "[::1]:4711".
-std::string endpoint(const core::ConnectionStatus& connection) {
-    const bool v6 = connection.address.find(':') != std::string::npos;
-    return (v6 ? '[' + connection.address + ']' : connection.address) + ':' + std::to_string(connection.port);
-}
-
-std::int64_t ms_since(Instant then) {
-    return std::max<std::int64_t>((instant_of(std::chrono::steady_clock::now()) - then).count(), 0);
-}
-
-json session_json(const SeenSession& seen) {
-    json object{{"id", hex(seen.session.id)},
-                {"timeout_ms", seen.session.timeout.count()},
-                {"connected", seen.connection.has_value()},
-                {"identities", json::array()},
-                {"watches", seen.session.watches},
-                {"ephemerals", seen.session.ephemerals}};
-    for (const auto* name : {"address", "established_ms", "last_zxid", "last_activity_ms"}) object[name] = nullptr;
-    for (const auto* name : {"received", "sent", "outstanding"}) object[name] = 0;
-    if (!seen.connection) return object;
-    const auto& connection = *seen.connection;
-    object["address"] = endpoint(connection);
-    object["identities"] = connection.identities;
-    object["established_ms"] = static_cast<std::int64_t>(connection.established);
-    if (connection.zxid_last != kZxidUnknown) object["last_zxid"] = hex(connection.zxid_last);
-    if (connection.responded_last != Instant{}) object["last_activity_ms"] = ms_since(connection.responded_last);
-    object["received"] = connection.traffic.received;
-    object["sent"] = connection.traffic.sent;
-    object["outstanding"] = connection.queued;
+json session_json(const core::SessionView& session, const ClientFacts* client) {
+    json object{{"id", hex(session.id)},
+                {"timeout_ms", session.timeout.count()},
+                {"connected", client != nullptr},
+                {"ephemerals", session.ephemerals}};
+    put_client(object, client);
+    for (const auto* name : {"established_ms", "last_zxid", "last_activity_ms"}) object[name] = nullptr;
+    for (const auto* name : {"watches", "received", "sent", "outstanding"}) object[name] = 0;
+    if (!client) return object;
+    object["established_ms"] = std::to_underlying(client->established);
+    if (client->zxid_last != kZxidUnknown) object["last_zxid"] = hex(client->zxid_last);
+    if (client->silent_ms >= 0) object["last_activity_ms"] = client->silent_ms;
+    object["watches"] = client->watches;
+    object["received"] = client->received;
+    object["sent"] = client->sent;
+    object["outstanding"] = client->outstanding;
     return object;
 }
 
 json connection_json(const core::ConnectionStatus& connection) {
     const auto& traffic = connection.traffic;
     json object{{"id", static_cast<std::uint64_t>(connection.connection)},
-                {"address", endpoint(connection)},
+                {"address", host_port_text(connection.address, connection.port)},
                 {"identities", connection.identities},
                 {"session", nullptr},
                 {"queued", connection.queued},
@@ -104,47 +76,71 @@ struct Page {
     std::optional<std::uint64_t> from;  // first id of the page; nullopt: the first page
 };
 
-Page page_of(const Call& call) {
-    Parameters parameters(call.request);
+Page page_of(Parameters& parameters) {
     Page page;
     page.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
     if (const auto cursor = parameters.text("cursor")) {
         page.from = parse_hex(*cursor);
-        if (!page.from) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
+        if (!page.from) throw BadRequest{kBadCursor};
     }
-    parameters.finish();
     return page;
 }
 
-asio::awaitable<SessionsSlice> read_sessions(Queries& queries, std::optional<SessionId> from, std::size_t max) {
-    auto query = [from, max](QueryContext& context) {
-        const auto& core = context.core();
-        auto page =
-            core.inspect().sessions_page(from.value_or(SessionId{std::numeric_limits<std::int64_t>::min()}), max);
-        SessionsSlice slice{.sessions = {}, .next = page.next, .total = page.total};
-        for (const auto& session : page.sessions) slice.sessions.push_back(seen(core, session));
-        return slice;
+/// Whether its id, address or one of its identities contains the text, in upper or lower case.
+bool session_matches(SessionId id, const ClientFacts* client, std::string_view wanted) {
+    const auto has = [&](std::string_view text) {
+        const auto lower = [](unsigned char c) { return std::tolower(c); };
+        return !std::ranges::search(text, wanted, {}, lower, lower).empty();
     };
-    co_return co_await ask(queries, std::move(query));
+    return wanted.empty() || has(hex(id)) ||
+           (client && (has(client->address) || std::ranges::any_of(client->identities, has)));
 }
 
-asio::awaitable<net::HttpResponse> list_sessions(Services& services, Page page) {
-    auto sessions = json::array();
-    std::optional<SessionId> from;
-    if (page.from) from = SessionId{static_cast<std::int64_t>(*page.from)};
-    SessionsSlice slice;
+asio::awaitable<net::HttpResponse> get_sessions(Services& services, Call call) {
+    Parameters parameters(call.request);
+    const auto page = page_of(parameters);
+    const auto match = parameters.text("match").value_or("");
+    auto servers = services.members.named(parameters.text("servers"));
+    parameters.finish();
+
+    json body{{"sessions", json::array()}};
+    auto& listed = body["sessions"];
+    Missing missing;
+    auto next = SessionId{page.from ? static_cast<std::int64_t>(*page.from) : INT64_MIN};
+    const auto per_query = match.empty() ? page.limit : std::size_t{kPageMax};
+    std::size_t searched = 0;
     do {
-        slice =
-            co_await read_sessions(services.queries, from, std::min(kSessionsPerQuery, page.limit - sessions.size()));
-        for (const auto& each : slice.sessions) sessions.push_back(session_json(each));
-        from = slice.next;
-    } while (slice.next != SessionId::kNone && sessions.size() < page.limit);
-    json body{{"total", slice.total}, {"sessions", std::move(sessions)}, {"next", nullptr}};
-    if (slice.next != SessionId::kNone) body["next"] = hex(slice.next);
+        auto query = [next, per_query](QueryContext& context) {
+            return context.core().inspect().sessions_page(next, per_query);
+        };
+        const auto slice = co_await ask(services.queries, std::move(query));
+        ClientsQuestion question;
+        for (const auto& session : slice.sessions) question.sessions.push_back(session.id);
+        auto found = co_await find_clients(services.members, servers, question);
+        std::erase_if(servers, [&](ServerId server) { return found.missing.contains(server); });
+        missing.merge(found.missing);
+        body["total"] = slice.total;
+        searched += slice.sessions.size();
+        next = slice.next;
+        for (const auto& session : slice.sessions) {
+            const auto* client = found.find(session.id);
+            if (!session_matches(session.id, client, match)) continue;
+            if (listed.size() == page.limit) {
+                next = session.id;
+                break;
+            }
+            listed.push_back(session_json(session, client));
+        }
+    } while (next != SessionId::kNone && listed.size() < page.limit && searched < kSessionsSearchedMax);
+    body["next"] = next == SessionId::kNone ? json() : json(hex(next));
+    put_missing(body, missing);
     co_return json_reply(body);
 }
 
-asio::awaitable<net::HttpResponse> list_connections(Services& services, Page page) {
+asio::awaitable<net::HttpResponse> get_connections(Services& services, Call call) {
+    Parameters parameters(call.request);
+    const auto page = page_of(parameters);
+    parameters.finish();
     struct Answer {
         std::vector<core::ConnectionStatus> connections;
         std::size_t total = 0;
@@ -167,23 +163,6 @@ asio::awaitable<net::HttpResponse> list_connections(Services& services, Page pag
 
 // --- one session -----------------------------------------------------------------------------------------------------
 
-struct Details {
-    SeenSession seen;
-    std::vector<std::string> ephemerals;
-    std::vector<core::WatchView> watches;
-};
-
-std::optional<Details> details_of(const core::Core& core, SessionId id) {
-    const auto session = core.inspect().session(id);
-    if (!session) return std::nullopt;
-    Details details{seen(core, *session), core.inspect().ephemerals_of(id, kListedMax), {}};
-    if (session->connection) {
-        details.watches = core.inspect().watches_page({.connection = *session->connection}, kListedMax).watches;
-        std::erase_if(details.watches, [&](const auto& watch) { return watch.connection != *session->connection; });
-    }
-    return details;
-}
-
 net::HttpResponse no_session(std::string_view id) {
     return error_reply(404, "NotFound", fmt::format("there is no session {}", id));
 }
@@ -195,20 +174,29 @@ std::optional<SessionId> session_in(const Call& call) {
 }
 
 asio::awaitable<net::HttpResponse> show_session(Services& services, Call call) {
-    Parameters(call.request).finish();
+    Parameters parameters(call.request);
+    const auto servers = services.members.named(parameters.text("servers"));
+    parameters.finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
-    auto query = [id = *id](QueryContext& context) { return details_of(context.core(), id); };
-    const auto details = co_await ask(services.queries, std::move(query));
-    if (!details) co_return no_session(call.rest);
-    auto body = session_json(details->seen);
-    body["ephemerals_paths"] = details->ephemerals;
+    const ClientsQuestion question{.sessions = {*id}, .with_watches = true, .sight = Sight::of(call.caller)};
+    auto query = [id = *id, sight = question.sight](QueryContext& context) {
+        const auto& core = context.core();
+        auto paths = core.inspect().ephemerals_of(id, kSessionPathsMax);
+        for (auto& path : paths) path = sight.shown(core, std::move(path));
+        return std::pair(core.inspect().session(id), std::move(paths));
+    };
+    const auto own = co_await ask(services.queries, std::move(query));
+    if (!own.first) co_return no_session(call.rest);
+    const auto found = co_await find_clients(services.members, servers, question);
+    const auto* client = found.find(*id);
+    auto body = session_json(*own.first, client);
+    body["ephemerals_paths"] = own.second;
     body["watches_list"] = json::array();
-    for (const auto& watch : details->watches) {
-        json kinds = json::array();
-        for (const auto kind : watch.kinds) kinds.push_back(name_of(kind));
-        body["watches_list"].push_back({{"path", watch.path}, {"kinds", std::move(kinds)}});
-    }
+    if (client)
+        for (const auto& [path, kinds] : client->watch_list)
+            body["watches_list"].push_back({{"path", path}, {"kinds", kinds}});
+    put_missing(body, found.missing);
     co_return json_reply(body);
 }
 
@@ -247,30 +235,6 @@ asio::awaitable<net::HttpResponse> close_session(Services& services, Call call) 
     co_return error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt");
 }
 
-using SessionHandler = asio::awaitable<net::HttpResponse> (*)(Services&, Call);
-
-/// Awaits the handler here, so that a BadRequest becomes a response.
-template <SessionHandler kHandler>
-asio::awaitable<net::HttpResponse> guarded(Services& services, Call call) {
-    try {
-        co_return co_await kHandler(services, std::move(call));
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
-}
-
-asio::awaitable<net::HttpResponse> get_sessions(Services& services, Call call) {
-    co_return co_await list_sessions(services, page_of(call));
-}
-asio::awaitable<net::HttpResponse> get_connections(Services& services, Call call) {
-    co_return co_await list_connections(services, page_of(call));
-}
-
-template <SessionHandler kHandler>
-Handler handler(Services& services) {
-    return [&services](Call call) { return guarded<kHandler>(services, std::move(call)); };
-}
-
 }  // namespace
 
 std::optional<std::uint64_t> parse_hex(std::string_view text) {
@@ -282,11 +246,21 @@ std::optional<std::uint64_t> parse_hex(std::string_view text) {
     return value;
 }
 
+SessionId session_parameter(std::string_view text) {
+    const auto id = parse_hex(text);
+    if (!id || *id == 0) throw BadRequest{"the parameter session must be an id such as 0x1a2b"};
+    return SessionId{static_cast<std::int64_t>(*id)};
+}
+
 void add_session_routes(Router& router, Services& services) {
-    router.add({"GET", "/api/v1/sessions", Role::kReader, handler<get_sessions>(services)});
-    router.add({"GET", "/api/v1/sessions/*", Role::kReader, handler<show_session>(services)});
-    router.add({"DELETE", "/api/v1/sessions/*", Role::kOperator, handler<close_session>(services)});
-    router.add({"GET", "/api/v1/connections", Role::kReader, handler<get_connections>(services)});
+    const auto with = [&services](auto handler) {
+        return [&services, handler](Call call) { return handler(services, std::move(call)); };
+    };
+    serve_clients(services.members, services.queries);
+    router.add({"GET", "/api/v1/sessions", Role::kReader, with(get_sessions)});
+    router.add({"GET", "/api/v1/sessions/*", Role::kReader, with(show_session)});
+    router.add({"DELETE", "/api/v1/sessions/*", Role::kOperator, with(close_session)});
+    router.add({"GET", "/api/v1/connections", Role::kReader, with(get_connections)});
     add_watch_routes(router, services);
 }
 

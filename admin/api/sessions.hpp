@@ -14,8 +14,8 @@ namespace zabd::server::admin {
 /// Parses an id such as "0x1a2b", with at most 16 digits. nullopt: invalid.
 [[nodiscard]] std::optional<std::uint64_t> parse_hex(std::string_view text);
 
-/// "data", "child", "persistent" or "recursive".
-[[nodiscard]] std::string_view name_of(znode::WatchKind kind);
+/// The parameter `session`. Throws BadRequest.
+[[nodiscard]] SessionId session_parameter(std::string_view text);
 
 void add_watch_routes(Router& router, Services& services);  // watch_lists.cpp
 

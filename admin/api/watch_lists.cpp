@@ -1,7 +1,8 @@
-// GET /api/v1/watches: watches of this server's connections, by path or by session.
+// GET /api/v1/watches: watches by path or by session. Each member knows those of its own clients.
 #include "admin/api/sessions.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/client_facts.hpp"
 #include "admin/reply.hpp"
 #include "znode/path.hpp"
 
@@ -9,7 +10,6 @@
 #include <nlohmann/json.hpp>
 
 #include <charconv>
-#include <limits>
 #include <map>
 #include <string>
 #include <utility>
@@ -22,184 +22,286 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::size_t kWatchesPerQuery = 500;     // watches per query
-constexpr std::size_t kWatchesReadMax = 200'000;  // watches read per request
+constexpr std::size_t kWatchesReadMax = 200'000;  // watches read per request and member
 constexpr std::size_t kWatchersListedMax = 1000;  // listed per path
 
-constexpr const char* kBadCursor = "invalid cursor: use the value of next from the previous page";
-
 struct WantedWatches {
-    bool by_path = true;
-    std::size_t limit = 0;
+    std::int64_t limit = 0;
     std::string below = "/";
-    std::optional<SessionId> session;
-    std::string cursor;
+    SessionId session = SessionId::kNone;  // kNone: all
+    Sight sight{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.limit, self.below, self.session, self.sight); }
 };
 
-WantedWatches wanted_watches(const Call& call) {
-    Parameters parameters(call.request);
-    WantedWatches wanted;
-    const auto by = parameters.text("by").value_or("path");
-    if (by != "path" && by != "session") throw BadRequest{"the parameter by must be path or session"};
-    wanted.by_path = by == "path";
-    wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
-    wanted.below = parameters.text("below").value_or("/");
-    wanted.cursor = parameters.text("cursor").value_or("");
-    if (const auto session = parameters.text("session")) {
-        const auto id = parse_hex(*session);
-        if (!id) throw BadRequest{"the parameter session must be an id such as 0x1a2b"};
-        wanted.session = SessionId{static_cast<std::int64_t>(*id)};
+/// Reads this server's watches in slices. Paths are hidden before they are compared, so that no filter finds them.
+class WatchReader {
+public:
+    WatchReader(Queries& queries, WantedWatches wanted, core::WatchCursor from)
+        : queries_(queries), wanted_(std::move(wanted)), next_(from) {}
+
+    /// Those of the next `max` that are wanted.
+    asio::awaitable<std::vector<core::WatchView>> read(std::size_t max) {
+        auto query = [wanted = wanted_, from = *next_, max](QueryContext& context) {
+            return slice(context.core(), wanted, from, max);
+        };
+        auto answer = co_await ask(queries_, std::move(query));
+        read_ += answer.watches.size();
+        next_ = answer.next;
+        total_ = static_cast<std::int64_t>(answer.total);
+        std::erase_if(answer.watches,
+                      [&](const auto& watch) { return !znode::is_at_or_below(watch.path, wanted_.below); });
+        co_return std::move(answer.watches);
     }
-    parameters.finish();
-    return wanted;
-}
+    [[nodiscard]] bool goes_on() const { return next_ && read_ < kWatchesReadMax; }
+    [[nodiscard]] const std::optional<core::WatchCursor>& next() const { return next_; }
+    /// Of all watches, wanted or not.
+    [[nodiscard]] std::int64_t total() const { return total_; }
 
-bool matches(const WantedWatches& wanted, const core::WatchView& watch) {
-    return znode::is_at_or_below(watch.path, wanted.below) && (!wanted.session || watch.session == *wanted.session);
-}
+private:
+    static core::WatchesAnswer slice(const core::Core& core, const WantedWatches& wanted, core::WatchCursor from,
+                                     std::size_t max) {
+        const bool of_one = wanted.session != SessionId::kNone;
+        if (of_one) {
+            const auto session = core.inspect().session(wanted.session);
+            if (!session || !session->connection) return {.total = core.status().watches};
+            if (from.connection != *session->connection) from = {.connection = *session->connection};
+        }
+        auto answer = core.inspect().watches_page(from, max);
+        if (of_one) {
+            std::erase_if(answer.watches, [&](const auto& watch) { return watch.connection != from.connection; });
+            if (answer.next && answer.next->connection != from.connection) answer.next.reset();
+        }
+        for (auto& watch : answer.watches) watch.path = wanted.sight.shown(core, std::move(watch.path));
+        return answer;
+    }
 
-json kinds_json(const std::vector<znode::WatchKind>& kinds) {
-    auto names = json::array();
-    for (const auto kind : kinds) names.push_back(name_of(kind));
-    return names;
-}
-
-asio::awaitable<core::WatchesAnswer> read_watches(Queries& queries, core::WatchCursor from, std::size_t max) {
-    auto query = [from, max](QueryContext& context) { return context.core().inspect().watches_page(from, max); };
-    co_return co_await ask(queries, std::move(query));
-}
-
-/// The cursor of the session's first watch. nullopt: the session is not connected to this server.
-asio::awaitable<std::optional<core::WatchCursor>> start_of(Queries& queries, const WantedWatches& wanted) {
-    if (!wanted.session) co_return core::WatchCursor{};
-    auto query = [id = *wanted.session](QueryContext& context) -> std::optional<core::WatchCursor> {
-        const auto session = context.core().inspect().session(id);
-        if (!session || !session->connection) return std::nullopt;
-        return core::WatchCursor{.connection = *session->connection};
-    };
-    co_return co_await ask(queries, std::move(query));
-}
+    Queries& queries_;
+    const WantedWatches wanted_;
+    std::optional<core::WatchCursor> next_;
+    std::size_t read_ = 0;
+    std::int64_t total_ = 0;
+};
 
 // --- by path ---------------------------------------------------------------------------------------------------------
 
-struct Watchers {
-    json listed = json::array();
-    std::size_t total = 0;
+struct Watcher {
+    SessionId session = SessionId::kNone;
+    std::vector<std::string> kinds{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.session, self.kinds); }
+};
+struct WatchedPath {
+    std::string path;
+    std::int64_t total = 0;
+    std::vector<Watcher> listed{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.path, self.total, self.listed); }
+};
+struct ByPath {
+    static constexpr Topic kTopic = Topic::kWatchesByPath;
+    struct Answer {
+        std::int64_t total = 0;
+        bool complete = true;
+        std::vector<WatchedPath> paths{};  // the first ones, and one more than the limit
+
+        static void fields(auto& self, auto&& visit) { visit(self.total, self.complete, self.paths); }
+    };
+    WantedWatches wanted;
+    std::string from;
+
+    static void fields(auto& self, auto&& visit) { visit(self.wanted, self.from); }
 };
 
 /// The core orders watches by connection, so each page reads all of them; only one page is kept in memory.
-asio::awaitable<net::HttpResponse> by_path(Services& services, WantedWatches wanted) {
-    std::map<std::string, Watchers> paths;
-    std::size_t read_count = 0;
-    std::size_t total = 0;
-    auto cursor = co_await start_of(services.queries, wanted);
-    const auto connection = cursor ? cursor->connection : ConnectionId::kNone;
-    while (cursor && read_count < kWatchesReadMax && (!wanted.session || cursor->connection == connection)) {
-        const auto slice = co_await read_watches(services.queries, *cursor, kWatchesPerQuery);
-        read_count += slice.watches.size();
-        total = slice.total;
-        for (const auto& watch : slice.watches) {
-            if (!matches(wanted, watch) || watch.path < wanted.cursor) continue;
-            auto& watchers = paths[watch.path];
-            ++watchers.total;
-            if (watchers.listed.size() < kWatchersListedMax)
-                watchers.listed.push_back({{"session", hex(watch.session)}, {"kinds", kinds_json(watch.kinds)}});
-            if (paths.size() > wanted.limit + 1) paths.erase(std::prev(paths.end()));
+asio::awaitable<ByPath::Answer> answer_by_path(Queries& queries, ByPath question) {
+    std::map<std::string, WatchedPath> paths;
+    WatchReader reader(queries, question.wanted, {});
+    while (reader.goes_on()) {
+        const auto watches = co_await reader.read(kWatchesPerQuery);
+        for (const auto& watch : watches) {
+            if (watch.path < question.from) continue;
+            auto& watched = paths.try_emplace(watch.path, WatchedPath{watch.path}).first->second;
+            ++watched.total;
+            if (watched.listed.size() < kWatchersListedMax) watched.listed.push_back({watch.session, kinds_of(watch)});
+            if (std::ssize(paths) - 1 > question.wanted.limit) paths.erase(std::prev(paths.end()));
         }
-        cursor = slice.next;
     }
-    const bool complete = !cursor || (wanted.session && cursor->connection != connection);
+    ByPath::Answer answer{.total = reader.total(), .complete = !reader.next()};
+    for (auto& [path, watched] : paths) answer.paths.push_back(std::move(watched));
+    co_return answer;
+}
+
+json merged_by_path(const Gathered<ByPath::Answer>& gathered, std::int64_t limit) {
+    struct Merged {
+        json listed = json::array();
+        std::int64_t total = 0;
+    };
+    std::map<std::string_view, Merged> paths;
+    std::int64_t total = 0;
+    bool complete = true;
+    for (const auto& [server, answer] : gathered.answers) {
+        total += answer.total;
+        complete = complete && answer.complete;
+        for (const auto& watched : answer.paths) {
+            auto& merged = paths[watched.path];
+            merged.total += watched.total;
+            for (const auto& [session, kinds] : watched.listed)
+                if (merged.listed.size() < kWatchersListedMax)
+                    merged.listed.push_back(
+                        {{"session", hex(session)}, {"server", std::to_underlying(server)}, {"kinds", kinds}});
+        }
+    }
     json body{{"total", total}, {"complete", complete}, {"paths", json::array()}, {"next", nullptr}};
-    for (auto& [path, watchers] : paths) {
-        if (body["paths"].size() == wanted.limit) {
+    for (auto& [path, merged] : paths) {
+        if (std::ssize(body["paths"]) == limit) {
             body["next"] = path;
             break;
         }
         body["paths"].push_back(
-            {{"path", path}, {"watchers", std::move(watchers.listed)}, {"watchers_total", watchers.total}});
+            {{"path", path}, {"watchers", std::move(merged.listed)}, {"watchers_total", merged.total}});
     }
-    co_return json_reply(body);
+    put_missing(body, gathered.missing);
+    return body;
 }
 
 // --- by session ------------------------------------------------------------------------------------------------------
 
-std::string text_of(const core::WatchCursor& cursor) {
-    return fmt::format("{}-{}", static_cast<std::uint64_t>(cursor.connection), cursor.offset);
+/// The members follow each other in the order of their ids. As text: "server-connection-offset".
+struct WatchPlace {
+    std::int64_t server = 0;
+    std::int64_t connection = 0;
+    std::int64_t offset = 0;
+
+    static void fields(auto& self, auto&& visit) { visit(self.server, self.connection, self.offset); }
+};
+
+std::string text_of(const WatchPlace& place) {
+    return fmt::format("{}-{}-{}", place.server, place.connection, place.offset);
 }
 
-core::WatchCursor parse_cursor(std::string_view text) {
-    const auto number = [&](std::string_view digits) {
-        std::uint64_t value = 0;
-        const auto* const end = digits.data() + digits.size();
-        const auto [stop, error] = std::from_chars(digits.data(), end, value);
-        if (error != std::errc{} || stop != end) throw BadRequest{kBadCursor};
-        return value;
-    };
-    const auto dash = text.find('-');
-    if (dash == std::string_view::npos) throw BadRequest{kBadCursor};
-    return {.connection = ConnectionId{number(text.substr(0, dash))}, .offset = number(text.substr(dash + 1))};
+WatchPlace parse_watch_place(std::string_view text) {
+    WatchPlace place;
+    if (text.empty()) return place;
+    const auto* at = text.data();
+    const auto* const end = at + text.size();
+    for (auto* number : {&place.server, &place.connection, &place.offset}) {
+        const auto [stop, error] = std::from_chars(at, end, *number);
+        const bool last = number == &place.offset;
+        if (error != std::errc{} || *number < 0 || (last ? stop != end : stop == end || *stop != '-'))
+            throw BadRequest{kBadCursor};
+        at = last ? stop : stop + 1;
+    }
+    return place;
 }
+
+struct WatchingSession {
+    SessionId session = SessionId::kNone;
+    std::vector<WatchFacts> watches{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.session, self.watches); }
+};
+struct BySession {
+    static constexpr Topic kTopic = Topic::kWatchesBySession;
+    struct Answer {
+        std::int64_t total = 0;
+        std::int64_t listed = 0;
+        bool more = false;
+        WatchPlace next{};
+        std::vector<WatchingSession> sessions{};
+
+        static void fields(auto& self, auto&& visit) {
+            visit(self.total, self.listed, self.more, self.next, self.sessions);
+        }
+    };
+    WantedWatches wanted;
+    WatchPlace from;
+
+    static void fields(auto& self, auto&& visit) { visit(self.wanted, self.from); }
+};
 
 /// The limit applies to watches, not sessions, because a session can have any number of watches.
-asio::awaitable<net::HttpResponse> by_session(Services& services, WantedWatches wanted) {
-    auto sessions = json::array();
-    std::size_t listed = 0;
-    std::size_t read_count = 0;
-    std::size_t total = 0;
-    auto cursor = co_await start_of(services.queries, wanted);
-    const auto connection = cursor ? cursor->connection : ConnectionId::kNone;
-    if (cursor && !wanted.cursor.empty()) cursor = parse_cursor(wanted.cursor);
-    auto last = ConnectionId::kNone;
-    while (cursor && listed < wanted.limit && read_count < kWatchesReadMax) {
-        if (wanted.session && cursor->connection != connection) {
-            cursor.reset();
-            break;
+asio::awaitable<BySession::Answer> answer_by_session(Services& services, BySession question) {
+    const std::int64_t self = std::to_underlying(services.members.self());
+    const auto from = question.from.server == self ? question.from : WatchPlace{};
+    const auto limit = self < question.from.server ? 0 : question.wanted.limit;  // then only its total is wanted
+    WatchReader reader(
+        services.queries, question.wanted,
+        {ConnectionId{static_cast<std::uint64_t>(from.connection)}, static_cast<std::size_t>(from.offset)});
+    BySession::Answer answer;
+    do {
+        const auto room = static_cast<std::size_t>(limit - answer.listed);
+        const auto watches = co_await reader.read(std::min(kWatchesPerQuery, room));
+        for (const auto& watch : watches) {
+            ++answer.listed;
+            if (answer.sessions.empty() || answer.sessions.back().session != watch.session)
+                answer.sessions.push_back({watch.session});
+            answer.sessions.back().watches.push_back({watch.path, kinds_of(watch)});
         }
-        const auto slice =
-            co_await read_watches(services.queries, *cursor, std::min(kWatchesPerQuery, wanted.limit - listed));
-        read_count += slice.watches.size();
-        total = slice.total;
-        for (const auto& watch : slice.watches) {
-            if (!matches(wanted, watch)) continue;
-            ++listed;
-            if (sessions.empty() || watch.connection != last)
-                sessions.push_back({{"session", hex(watch.session)}, {"watches", json::array()}});
-            last = watch.connection;
-            sessions.back()["watches"].push_back({{"path", watch.path}, {"kinds", kinds_json(watch.kinds)}});
-        }
-        cursor = slice.next;
+    } while (reader.goes_on() && answer.listed < limit);
+    answer.total = reader.total();
+    if (const auto& next = reader.next(); next && limit != 0) {
+        answer.more = true;
+        answer.next = {self, static_cast<std::int64_t>(next->connection), static_cast<std::int64_t>(next->offset)};
     }
-    const bool more = cursor && (!wanted.session || cursor->connection == connection);
-    json body{{"total", total},
-              {"complete", !more || listed >= wanted.limit},
-              {"sessions", std::move(sessions)},
-              {"next", nullptr}};
-    if (more) body["next"] = text_of(*cursor);
-    co_return json_reply(body);
+    co_return answer;
 }
 
-asio::awaitable<net::HttpResponse> get_watches(Services& services, Call call) {
-    try {
-        auto wanted = wanted_watches(call);
-        if (wanted.by_path) co_return co_await by_path(services, std::move(wanted));
-        co_return co_await by_session(services, std::move(wanted));
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
+json merged_by_session(const Gathered<BySession::Answer>& gathered, std::int64_t limit) {
+    json body{{"complete", true}, {"sessions", json::array()}, {"next", nullptr}};
+    std::int64_t total = 0;
+    std::int64_t listed = 0;
+    for (const auto& [server, answer] : gathered.answers) {
+        total += answer.total;
+        if (body["next"].is_null() && listed + answer.listed > limit)
+            body["next"] = text_of(WatchPlace{.server = std::to_underlying(server)});
+        if (!body["next"].is_null()) continue;
+        listed += answer.listed;
+        for (const auto& [session, watches] : answer.sessions) {
+            auto list = json::array();
+            for (const auto& [path, kinds] : watches) list.push_back({{"path", path}, {"kinds", kinds}});
+            body["sessions"].push_back(
+                {{"session", hex(session)}, {"server", std::to_underlying(server)}, {"watches", std::move(list)}});
+        }
+        if (!answer.more) continue;
+        body["next"] = text_of(answer.next);
+        body["complete"] = answer.listed == limit;
     }
+    body["total"] = total;
+    put_missing(body, gathered.missing);
+    return body;
+}
+
+// --- the route -------------------------------------------------------------------------------------------------------
+
+asio::awaitable<net::HttpResponse> get_watches(Services& services, Call call) {
+    Parameters parameters(call.request);
+    const auto by = parameters.text("by").value_or("path");
+    if (by != "path" && by != "session") throw BadRequest{"the parameter by must be path or session"};
+    WantedWatches wanted{.limit = parameters.number("limit", 1, kPageMax).value_or(kPageDefault),
+                         .below = parameters.text("below").value_or("/"),
+                         .sight = Sight::of(call.caller)};
+    if (const auto session = parameters.text("session")) wanted.session = session_parameter(*session);
+    const auto cursor = parameters.text("cursor").value_or("");
+    const auto servers = services.members.named(parameters.text("servers"));
+    parameters.finish();
+    if (by == "path") {
+        const ByPath question{wanted, cursor};
+        const auto gathered = co_await services.members.ask(servers, question);
+        co_return json_reply(merged_by_path(gathered, wanted.limit));
+    }
+    const BySession question{wanted, parse_watch_place(cursor)};
+    const auto gathered = co_await services.members.ask(servers, question);
+    co_return json_reply(merged_by_session(gathered, wanted.limit));
 }
 
 }  // namespace
 
-std::string_view name_of(znode::WatchKind kind) {
-    switch (kind) {
-        case znode::WatchKind::kData: break;
-        case znode::WatchKind::kChild: return "child";
-        case znode::WatchKind::kPersistent: return "persistent";
-        case znode::WatchKind::kPersistentRecursive: return "recursive";
-    }
-    return "data";
-}
-
 void add_watch_routes(Router& router, Services& services) {
+    services.members.serve<ByPath>(
+        [&services](ByPath question) { return answer_by_path(services.queries, std::move(question)); });
+    services.members.serve<BySession>(
+        [&services](BySession question) { return answer_by_session(services, std::move(question)); });
     router.add({"GET", "/api/v1/watches", Role::kReader,
                 [&services](Call call) { return get_watches(services, std::move(call)); }});
 }

@@ -1,8 +1,9 @@
-// The view of the audit log, newest records first. The server does the filtering.
+// The view of the audit logs of all members, newest records first. The server does the filtering.
 
 import { get } from './api.js';
 import { badge, empty, errorBox, h, loading } from './dom.js';
-import { nodeLink, sessionLink, time } from './format.js';
+import { time } from './format.js';
+import { ALL, MissingNote, pathAnchor, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
 const FIELDS = [
@@ -48,7 +49,9 @@ export function open(shell, route) {
     const result = h('div');
     const status = h('div.status');
     const back = Number(route.query.get('since'));
+    const missing = new MissingNote();
     const parameters = {
+        ...ALL,
         ...Object.fromEntries(inputs.map((one) => [one.name, one.value])),
         since_ms: back ? Date.now() - back : undefined,
     };
@@ -71,6 +74,7 @@ export function open(shell, route) {
                 since,
                 h('button.primary', { type: 'submit' }, 'Search'),
             ),
+            missing.element,
             result,
             status,
         ),
@@ -84,14 +88,12 @@ export function open(shell, route) {
             const answer = await get('/api/v1/audit', { ...parameters, limit: 100, cursor }, abort.signal);
             records = [...records, ...answer.records.map((record, i) => ({ ...record, key: records.length + i }))];
             table.update(records);
+            missing.show(answer.missing);
             result.replaceChildren(
                 records.length
                     ? table.element
                     : answer.enabled
-                      ? empty(
-                            'No records',
-                            "No record in this server's log matches. Each server records only its own clients.",
-                        )
+                      ? empty('No records', answer.next ? 'None of the newest records matches.' : 'No record matches.')
                       : empty(
                             'The audit log is off',
                             'To enable it, set audit.enable=true in zoo.cfg and restart the server.',
@@ -120,7 +122,7 @@ const COLUMNS = [
     {
         title: 'Path',
         wide: true,
-        cell: (row) => (row.path ? h('a.name', { href: nodeLink(row.path) }, row.path) : '–'),
+        cell: (row) => (row.path ? pathAnchor(row.path) : '–'),
     },
     {
         title: 'Result',
@@ -128,8 +130,9 @@ const COLUMNS = [
     },
     {
         title: 'Session',
-        cell: (row) => (row.session ? h('a.mono', { href: sessionLink(row.session) }, row.session) : '–'),
+        cell: (row) => (row.session ? sessionAnchor(row.session) : '–'),
     },
+    serverColumn,
     { title: 'Address', cell: (row) => h('span.mono', row.address ?? '–') },
     { title: 'Zxid', cell: (row) => h('code', row.zxid ?? '–') },
 ];

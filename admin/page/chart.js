@@ -10,10 +10,11 @@ const HEIGHT = 110;
 const BUCKETS = 240; // points on the x axis; each shows the maximum of its rows, so that no peak is lost
 
 export class Chart {
-    /// lines: [[column, name]]. `point(share)` is called with the pointer's position from 0 (left) to 1 (right), or
+    /// lines: [[column, name]]; show(value) gives its text.
+    /// `point(share)` is called with the pointer's position from 0 (left) to 1 (right), or
     /// null when it leaves the chart.
-    constructor({ title, unit, lines, from_zero = true }, point) {
-        Object.assign(this, { title, unit, lines, from_zero });
+    constructor({ title, show = figure, lines, from_zero = true }, point) {
+        Object.assign(this, { title, show, lines, from_zero });
         this.values = h('span.chart-values');
         this.cursor = svg('line', { class: 'cursor', y1: 0, y2: HEIGHT, x1: -1, x2: -1 });
         this.plots = lines.map((_, i) => svg('path', { class: `plot plot-${i}` }));
@@ -61,8 +62,8 @@ export class Chart {
         this.low = low === high && !this.from_zero ? Math.max(0, low - 1) : low;
         this.series.forEach((series, i) => this.plots[i].setAttribute('d', this.#path(series)));
         this.area.setAttribute('d', this.#area(this.series[0]));
-        this.top.textContent = `${figure(this.high)}${this.unit ? ` ${this.unit}` : ''}`;
-        this.bottom.textContent = this.from_zero ? '' : figure(this.low);
+        this.top.textContent = this.show(this.high);
+        this.bottom.textContent = this.from_zero ? '' : this.show(this.low);
         this.from.textContent = moment(from, history.seconds);
         this.until.textContent = moment(history.until, history.seconds);
         this.point(this.share);
@@ -88,8 +89,7 @@ export class Chart {
                         'span.chart-value',
                         h('span.legend', { class: `legend-${i}` }),
                         this.lines.length > 1 ? `${name} ` : '',
-                        h('b', figure(value)),
-                        this.unit ? ` ${this.unit}` : '',
+                        h('b', value === null ? '–' : this.show(value)),
                     );
                 }),
         );

@@ -1,13 +1,15 @@
-// The view Load: charts of the last minutes, hour, day or month, time per stage of a write, and the busiest nodes.
+// The view Load: charts of some minutes, an hour, a day or a month, and why that span was slow.
 
 import { get } from './api.js';
 import { Chart } from './chart.js';
-import { empty, errorBox, h, loading, panel } from './dom.js';
-import { bytes, count, figure, moment, nodeLink } from './format.js';
+import { errorBox, h, loading } from './dom.js';
+import { figure, latency, micros, moment, zone } from './format.js';
 import { poll } from './poll.js';
-import { Table } from './table.js';
+import { segments } from './servers.js';
+import { whySlow } from './why_slow.js';
 
 const RANGES = [
+    [60, '1 min'],
     [300, '5 min'],
     [900, '15 min'],
     [3600, '1 h'],
@@ -15,10 +17,11 @@ const RANGES = [
     [31 * 86400, '31 days'],
 ];
 const ROWS_SHOWN_MIN = 60;
+const perSecond = (value) => `${figure(value)} /s`;
 const CHARTS = [
     {
         title: 'Operations',
-        unit: '/s',
+        show: perSecond,
         lines: [
             ['ops', 'all'],
             ['reads', 'reads'],
@@ -26,7 +29,7 @@ const CHARTS = [
     },
     {
         title: 'Latency',
-        unit: 'ms',
+        show: latency,
         lines: [
             ['latency_avg_ms', 'avg'],
             ['latency_max_ms', 'max'],
@@ -34,40 +37,68 @@ const CHARTS = [
     },
     {
         title: 'Log fsync',
-        unit: 'µs',
+        show: micros,
         lines: [
             ['sync_avg_us', 'avg'],
             ['sync_max_us', 'max'],
         ],
     },
-    { title: 'Queued requests', unit: '', lines: [['outstanding', 'queued']] },
+    { title: 'Queued requests', lines: [['outstanding', 'queued']] },
     {
         title: 'Clients',
-        unit: '',
         lines: [
             ['connections', 'connections'],
             ['sessions', 'sessions'],
         ],
     },
-    { title: 'Transactions', unit: '/s', lines: [['zxid_rate', 'committed']] },
-    { title: 'Nodes', unit: '', lines: [['nodes', 'nodes']], from_zero: false },
-    { title: 'Watches', unit: '', lines: [['watches', 'watches']] },
+    { title: 'Transactions', show: perSecond, lines: [['zxid_rate', 'committed']] },
+    { title: 'Nodes', lines: [['nodes', 'nodes']], from_zero: false },
+    { title: 'Watches', lines: [['watches', 'watches']] },
 ];
 
 /// The length of a row in seconds, and the parameter of the API that asks for so many of them.
-function rowsOf(range) {
-    if (range <= 3600) return [1, 'seconds'];
+function rowsOf(range, at) {
+    const recent = at === undefined || at - range * 1000 > Date.now() - 3600_000; // seconds are kept for an hour
+    if (range <= 3600 && recent) return [1, 'seconds'];
     return range <= 86400 ? [60, 'minutes'] : [3600, 'hours'];
 }
 
-export function open(shell, route) {
-    const seconds = RANGES.some(([range]) => String(range) === route.query.get('seconds'))
-        ? Number(route.query.get('seconds'))
-        : 900;
-    const [length, unit] = rowsOf(seconds);
-    const by = ['reads', 'writes', 'bytes'].includes(route.query.get('by')) ? route.query.get('by') : 'writes';
+/// What the address of the view asks for. `at` is the end of the span in ms; undefined: now.
+function chosenIn(query) {
+    const oneOf = (name, values) => (values.includes(query.get(name)) ? query.get(name) : values[0]);
+    return {
+        seconds: Number(oneOf('seconds', ['900', ...RANGES.map(([range]) => String(range))])),
+        at: /^\d{12,14}$/.test(query.get('at')) ? Number(query.get('at')) : undefined,
+        by: oneOf('by', ['writes', 'reads', 'bytes']),
+        clients: oneOf('clients', ['cost', 'requests', 'bytes']),
+        group: oneOf('group', ['session', 'address']),
+    };
+}
+
+/// The end of the span, in the browser's zone.
+function untilField(at, choose) {
+    const local = (ms) => new Date(ms - new Date(ms).getTimezoneOffset() * 60000).toISOString().slice(0, 16);
+    const field = h('input', { type: 'datetime-local', value: at ? local(at) : '', 'aria-label': 'Until' });
+    const submit = (event) => {
+        event.preventDefault();
+        choose(field.value ? new Date(field.value).getTime() : undefined);
+    };
+    return h(
+        'form.inline',
+        { on: { submit } },
+        h('label', 'until ', field, ` ${zone(at ?? Date.now())}`),
+        h('button.small', { type: 'submit' }, 'Show'),
+        at ? h('button.small', { type: 'button', on: { click: () => choose(undefined) } }, 'Now') : null,
+    );
+}
+
+export function open(shell, route, who) {
+    const chosen = chosenIn(route.query);
+    const { seconds, at: until } = chosen;
+    const [length, unit] = rowsOf(seconds, until);
     const go = (change) => {
-        location.hash = `#/charts?${new URLSearchParams({ seconds, by, ...change })}`;
+        const set = Object.entries({ ...chosen, ...change }).filter(([, value]) => value !== undefined);
+        location.hash = `#/charts?${new URLSearchParams(set)}`;
     };
     const trouble = h('div');
     const grid = h('div.charts', loading('Loading the figures'));
@@ -77,23 +108,8 @@ export function open(shell, route) {
         const at = all.map((chart) => chart.point(share)).find((ms) => ms !== null);
         readout.textContent = at ? moment(at, seconds) : '';
     }
-    const stages = h('div', loading());
-    const top = h('div', loading());
-    const stage_table = stageTable();
-    const top_table = topTable();
-    const segments = (label, options, value, choose) =>
-        h(
-            'div.segments',
-            { role: 'group', 'aria-label': label },
-            options.map(([name, title]) =>
-                h(
-                    'button',
-                    { type: 'button', 'aria-pressed': String(name === value), on: { click: () => choose(name) } },
-                    title,
-                ),
-            ),
-        );
-    shell.setAddress('/api/v1/history', { [unit]: seconds / length });
+    const why = whySlow(chosen, go, who);
+    shell.setAddress('/api/v1/history', { [unit]: seconds / length, at: until });
     shell.view.replaceChildren(
         h(
             'div.page',
@@ -101,28 +117,13 @@ export function open(shell, route) {
                 'div.page-head',
                 h('h1', 'Load'),
                 segments('Range', RANGES, seconds, (range) => go({ seconds: range })),
+                untilField(until, (at) => go({ at })),
                 readout,
             ),
             trouble,
+            why.summary,
             grid,
-            h(
-                'div.columns-even',
-                panel('Time per stage of a write', null, stages),
-                panel(
-                    'Busiest nodes',
-                    segments(
-                        'By',
-                        [
-                            ['reads', 'reads'],
-                            ['writes', 'writes'],
-                            ['bytes', 'bytes'],
-                        ],
-                        by,
-                        (one) => go({ by: one }),
-                    ),
-                    top,
-                ),
-            ),
+            why.element,
         ),
     );
     let history = null;
@@ -131,7 +132,7 @@ export function open(shell, route) {
             // Request only the rows since the last answer. That may be long ago, because a hidden tab does not poll.
             const rows = seconds / length;
             const missing = history ? Math.ceil((Date.now() - history.until) / 1000 / length) + 10 : rows;
-            const answer = await get('/api/v1/history', { [unit]: Math.max(20, Math.min(rows, missing)) }, signal);
+            const answer = await get('/api/v1/history', { [unit]: Math.min(rows, Math.max(20, missing)), at: until }, signal);
             history = merged(history, answer, seconds);
             if (!grid.contains(all[0].element)) grid.replaceChildren(...all.map((chart) => chart.element));
             all.forEach((chart) => chart.update(history));
@@ -140,28 +141,10 @@ export function open(shell, route) {
             if (!signal.aborted) trouble.replaceChildren(errorBox(error, () => reading.now()));
         }
     });
-    const tables = poll(3000, async (signal) => {
-        await Promise.all([
-            get('/api/v1/stages', {}, signal).then(
-                (answer) => {
-                    stage_table.update(answer.stages);
-                    stages.replaceChildren(answer.stages.length ? stage_table.element : empty('No requests yet'));
-                },
-                (error) => signal.aborted || stages.replaceChildren(errorBox(error)),
-            ),
-            get('/api/v1/top', { by, limit: 15 }, signal).then(
-                (answer) => {
-                    top_table.update(answer.paths);
-                    top.replaceChildren(answer.paths.length ? top_table.element : empty('No requests yet'));
-                },
-                (error) => signal.aborted || top.replaceChildren(errorBox(error)),
-            ),
-        ]);
-    });
     return {
         close() {
             reading.stop();
-            tables.stop();
+            why.stop();
         },
     };
 }
@@ -185,29 +168,4 @@ function merged(known, answer, seconds) {
         seconds: shown,
         interval_ms: answer.interval_ms,
     };
-}
-
-function stageTable() {
-    return new Table(
-        [
-            { title: 'Stage', wide: true, cell: (row) => row.stage },
-            { title: 'Requests', right: true, cell: (row) => count(row.count) },
-            { title: 'p50', right: true, cell: (row) => `${figure(row.p50_us)} µs` },
-            { title: 'p99', right: true, cell: (row) => `${figure(row.p99_us)} µs` },
-            { title: 'max', right: true, cell: (row) => `${figure(row.max_us)} µs` },
-        ],
-        { key: (row) => row.stage, label: 'Stages' },
-    );
-}
-
-function topTable() {
-    return new Table(
-        [
-            { title: 'Path', wide: true, cell: (row) => h('a.name', { href: nodeLink(row.path) }, row.path) },
-            { title: 'Reads', right: true, cell: (row) => count(row.reads) },
-            { title: 'Writes', right: true, cell: (row) => count(row.writes) },
-            { title: 'Bytes', right: true, cell: (row) => bytes(row.bytes) },
-        ],
-        { key: (row) => row.path, label: 'Busiest nodes' },
-    );
 }

@@ -3,7 +3,7 @@
 import { get, post } from './api.js';
 import { confirmAction, note } from './dialog.js';
 import { badge, empty, errorBox, flash, h, loading, panel } from './dom.js';
-import { ago, count, duration, figure, time, zxidParts } from './format.js';
+import { ago, count, duration, latency, time, zxidParts } from './format.js';
 import * as live from './live.js';
 import { changeMembers } from './members.js';
 import { poll } from './poll.js';
@@ -113,12 +113,18 @@ function drawServers(element, ensemble) {
         const state = JSON.stringify(rest);
         const card = old?.dataset.state === state ? old : drawServer(server);
         card.dataset.state = state;
-        card.querySelector('.age').textContent = server.self ? '' : `${duration(age)} ago`;
+        card.querySelector('.age').textContent = ageOf(server, age);
         if (old && old.dataset.role !== card.dataset.role) flash(card);
         return card;
     });
     const same = cards.length === before.size && cards.every((card, i) => card === element.children[i]);
     if (!same) element.replaceChildren(...cards);
+}
+
+/// `age_ms` is the time since it was asked, whether or not it has answered.
+function ageOf(server, age_ms) {
+    if (server.problem === 'no answer') return 'no answer';
+    return server.self || server.problem !== null ? '' : `answered ${age_ms < 1000 ? 'just now' : `${duration(age_ms)} ago`}`;
 }
 
 function drawServer(server) {
@@ -150,7 +156,7 @@ function drawServer(server) {
             server.self ? badge('this server', 'plain') : null,
             server.observer ? badge('non-voting', 'plain') : null,
             h('span.grow'),
-            h('span.quiet.small.age', { title: 'Time since its last answer' }),
+            h('span.quiet.small.age'),
         ),
         h('p.mono.address-line', `${server.host}:${server.client_port ?? '–'}`),
         unheard ? h('p.small.unheard', server.problem) : null,
@@ -164,7 +170,7 @@ function drawServer(server) {
             ),
             fact('clients', count(server.connections)),
             fact('queued', count(server.outstanding)),
-            fact('latency', server.latency_avg_ms === null ? '–' : `${figure(server.latency_avg_ms)} ms`),
+            fact('latency', latency(server.latency_avg_ms)),
             fact('ports', `${server.quorum_port ?? '–'} · ${server.election_port ?? '–'}`, 'quorum · election'),
             fact('version', server.version ?? '–'),
         ),

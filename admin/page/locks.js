@@ -3,12 +3,15 @@
 
 import { get } from './api.js';
 import { badge, empty, errorBox, flash, h, loading } from './dom.js';
-import { ago, count, nodeLink, sessionLink, time } from './format.js';
+import { ago, count, duration, nodeLink, time } from './format.js';
 import * as live from './live.js';
 import { poll, throttled } from './poll.js';
+import { ALL, logins, MissingNote, serverMark, sessionAnchor } from './servers.js';
 import { icon } from './svg.js';
 
+const AGES_MS = 10_000; // how often an unchanged lock is drawn again, for its ages
 const WAITING_SHOWN = 40;
+const QUEUED_SHOWN = 3; // of a queue, whose length matters more than its entries
 const HELD = {
     lock: 'holds',
     read_write_lock: 'holds',
@@ -18,26 +21,33 @@ const HELD = {
     queue: 'claimed',
 };
 
+export const lockLink = (below) => `#/locks?${new URLSearchParams({ below })}`;
+
 export function open(shell, route) {
     const below = route.query.get('below') || '/';
     const list = h('div.locks', loading('Searching for locks'));
     const trouble = h('div');
     const total = h('span.quiet');
+    const missing = new MissingNote();
+    const rings = h('div');
     const field = h('input', { type: 'text', value: below, 'aria-label': 'Below', spellcheck: 'false' });
-    const cards = new Map(); // path -> {element, signature}
+    const cards = new Map(); // key -> {element, signature}
     const soon = throttled(250, () => reading.now());
     const reading = poll(4000, async (signal) => {
         try {
-            const answer = await get('/api/v1/locks', { below, limit: 200 }, signal);
+            const answer = await get('/api/v1/locks', { ...ALL, below, limit: 200 }, signal);
             trouble.replaceChildren();
             draw(answer);
         } catch (error) {
             if (!signal.aborted) trouble.replaceChildren(errorBox(error, () => reading.now()));
         }
     });
-    const draw = ({ locks, scanned, complete }) => {
-        const rest = complete ? '' : '; the list is incomplete: choose a path further down';
-        total.textContent = `${count(locks.length)} found in ${count(scanned)} nodes${rest}`;
+    const draw = (answer) => {
+        const { locks } = answer;
+        const cut = locks.length < answer.total ? `The first ${count(locks.length)} of ` : answer.complete ? '' : 'At least ';
+        total.textContent = `${cut}${count(answer.total)}${answer.complete ? ' found' : '; choose a path further down'}`;
+        missing.show(answer.missing);
+        rings.replaceChildren(...answer.rings.map(drawRing));
         live.follow(
             'locks',
             locks.slice(0, 45).map((lock) => lock.path),
@@ -45,14 +55,15 @@ export function open(shell, route) {
         );
         const kept = new Map();
         for (const lock of locks) {
-            const before = cards.get(lock.path);
-            const signature = JSON.stringify(lock);
+            const key = `${lock.layout} ${lock.kind} ${lock.path}`; // contenders of two layouts may share a path
+            const before = cards.get(key);
+            const signature = JSON.stringify([lock, Math.floor(Date.now() / AGES_MS)]);
             const card = before?.signature === signature ? before : { signature, element: drawLock(lock, before) };
             card.holders = lock.holders.map((one) => one.path);
-            kept.set(lock.path, card);
+            kept.set(key, card);
         }
         cards.clear();
-        kept.forEach((card, path) => cards.set(path, card));
+        kept.forEach((card, key) => cards.set(key, card));
         list.replaceChildren(
             ...(locks.length
                 ? [...kept.values()].map((card) => card.element)
@@ -65,7 +76,7 @@ export function open(shell, route) {
                   ]),
         );
     };
-    shell.setAddress('/api/v1/locks', { below });
+    shell.setAddress('/api/v1/locks', { ...ALL, below });
     shell.view.replaceChildren(
         h(
             'div.page',
@@ -80,7 +91,7 @@ export function open(shell, route) {
                         on: {
                             submit: (event) => {
                                 event.preventDefault();
-                                location.hash = `#/locks?${new URLSearchParams({ below: field.value || '/' })}`;
+                                location.hash = lockLink(field.value || '/');
                             },
                         },
                     },
@@ -88,6 +99,8 @@ export function open(shell, route) {
                 ),
             ),
             trouble,
+            missing.element,
+            rings,
             list,
         ),
     );
@@ -100,8 +113,27 @@ export function open(shell, route) {
     };
 }
 
+function drawRing(ring) {
+    const step = ({ session, waits_for }, i) => [
+        i === 0 ? [sessionAnchor(session), ' waits for '] : ', which waits for ',
+        h('a.name', { href: lockLink(waits_for) }, waits_for),
+        ', held by ',
+        sessionAnchor(ring[(i + 1) % ring.length].session),
+    ];
+    return h('p.ring', { role: 'alert' }, h('b', 'Sessions wait for each other: '), ring.map(step), '.');
+}
+
+function summaryOf(lock) {
+    if (lock.kind === 'queue') return `length ${count(lock.waiting_total + lock.holders_total)}`;
+    const leases = lock.limit === null ? `${count(lock.holders_total)} held` : `${count(lock.holders_total)} of ${count(lock.limit)} held`;
+    const waiting = lock.waiting_total ? `${count(lock.waiting_total)} waiting` : 'none waiting';
+    return lock.kind === 'semaphore' ? `${leases}, ${waiting}` : waiting;
+}
+
+const more = (shown, total) => (total > shown.length ? h('li.place.rest', `and ${count(total - shown.length)} more`) : null);
+
 function drawLock(lock, before) {
-    const waiting = lock.waiting.slice(0, WAITING_SHOWN);
+    const waiting = lock.waiting.slice(0, lock.kind === 'queue' ? QUEUED_SHOWN : WAITING_SHOWN);
     const element = h(
         'section.lock',
         { 'aria-label': lock.path, data: { path: lock.path } },
@@ -110,18 +142,17 @@ function drawLock(lock, before) {
             h('a.name', { href: nodeLink(lock.path) }, lock.path),
             badge(lock.kind.replaceAll('_', ' ')),
             badge(lock.layout, 'plain'),
-            h('span.quiet', lock.waiting.length ? `${count(lock.waiting.length)} waiting` : 'none waiting'),
+            lock.deadlock ? badge('in a ring', 'bad') : null,
+            h('span.quiet', summaryOf(lock)),
         ),
         h(
             'ol.queue',
             { 'aria-label': 'Queue' },
-            lock.holders.length
-                ? lock.holders.map((one) => place(one, 'holder', HELD[lock.kind] ?? 'holds'))
-                : h('li.place.free', h('span.place-role', 'free')),
+            lock.holders.map((one) => place(one, 'holder', HELD[lock.kind] ?? 'holds')),
+            more(lock.holders, lock.holders_total),
+            lock.holders.length || lock.kind === 'queue' ? null : h('li.place.free', h('span.place-role', 'free')),
             waiting.map((one, i) => place(one, 'waiting', String(i + 1))),
-            lock.waiting.length > waiting.length
-                ? h('li.place.rest', `and ${count(lock.waiting.length - waiting.length)} more`)
-                : null,
+            more(waiting, lock.waiting_total),
         ),
     );
     if (before && before.holders.join() !== lock.holders.map((one) => one.path).join()) {
@@ -131,18 +162,20 @@ function drawLock(lock, before) {
 }
 
 function place(entry, kind, role) {
+    const held = entry.held_since_ms !== null;
     return h(
         'li.place',
-        { class: kind, title: `${entry.path}\nsince ${time(entry.since_ms, true)}` },
+        { class: kind, title: `${entry.path}\n${held ? 'held since' : 'created'} ${time(entry.held_since_ms ?? entry.since_ms, true)}` },
         kind === 'waiting' ? h('span.arrow', icon('right')) : null,
         h('span.place-role', role, entry.mode ? ` ${entry.mode}` : ''),
         h('a.name', { href: nodeLink(entry.path) }, entry.data || entry.name),
         h(
             'span.place-foot',
-            entry.session
-                ? h('a.mono', { href: sessionLink(entry.session) }, entry.session)
-                : h('span.quiet', 'no session'),
-            h('span.quiet', ago(entry.since_ms)),
+            entry.session ? sessionAnchor(entry.session) : null,
+            entry.address ? h('span.mono', entry.address) : null,
+            logins(entry).map((login) => h('span', login)),
+            serverMark(entry.server),
+            h('span.quiet', held ? `for ${duration(Math.max(0, Date.now() - entry.held_since_ms))}` : `came ${ago(entry.since_ms)}`),
         ),
     );
 }

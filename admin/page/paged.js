@@ -10,8 +10,9 @@ const PAGE_MAX = 1000;
 
 export class Paged {
     /// `path` and parameters() define the request, items(answer) returns its entries, draw(items, answer) shows them.
-    constructor({ path, parameters = () => ({}), items, draw, interval_ms = 4000 }) {
-        Object.assign(this, { path, parameters, items, draw });
+    /// size(items) counts what the limit of a page counts, and total(answer) says how many of these there are.
+    constructor({ path, parameters = () => ({}), items, draw, size = (all) => all.length, total = (answer) => answer.total, interval_ms = 4000 }) {
+        Object.assign(this, { path, parameters, items, draw, size, total });
         this.shown = [];
         this.next = null;
         this.status = h('div.status', loading());
@@ -28,11 +29,11 @@ export class Paged {
 
     async #read(signal) {
         try {
-            const limit = Math.min(PAGE_MAX, Math.max(PAGE, this.shown.length));
+            const limit = Math.min(PAGE_MAX, Math.max(PAGE, this.size(this.shown)));
             const answer = await get(this.path, { ...this.parameters(), limit }, signal);
             const fresh = this.items(answer);
             // Entries beyond PAGE_MAX are not read again.
-            if (this.shown.length > PAGE_MAX && answer.next) this.shown = [...fresh, ...this.shown.slice(fresh.length)];
+            if (this.size(this.shown) > PAGE_MAX && answer.next) this.shown = [...fresh, ...this.shown.slice(fresh.length)];
             else [this.shown, this.next] = [fresh, answer.next];
             this.#draw(answer);
         } catch (error) {
@@ -53,13 +54,13 @@ export class Paged {
 
     #draw(answer) {
         this.draw(this.shown, answer);
-        const of = answer.total === undefined ? '' : ` of ${count(answer.total)}`;
+        const of = this.total(answer) === undefined ? '' : ` of ${count(this.total(answer))}`;
         this.status.replaceChildren(
             this.next
                 ? h(
                       'button.link',
                       { type: 'button', on: { click: () => this.more() } },
-                      `Show more: ${count(this.shown.length)}${of}`,
+                      `Show more: ${count(this.size(this.shown))}${of}`,
                   )
                 : '',
         );

@@ -1,10 +1,11 @@
-// The view of one session: its connection, ephemeral nodes and watches.
+// The view of one session: its client, locks, ephemeral nodes and watches.
 
-import { get, remove } from './api.js';
-import { confirmAction, note } from './dialog.js';
+import { get } from './api.js';
 import { badge, copyButton, empty, errorBox, h, loading, panel } from './dom.js';
-import { count, duration, nodeLink, time } from './format.js';
+import { count, duration, time } from './format.js';
+import { lockLink } from './locks.js';
 import { poll } from './poll.js';
+import { ALL, closeSession, MissingNote, pathAnchor, serverMark } from './servers.js';
 import { since, where } from './sessions.js';
 
 export function open(shell, route, who) {
@@ -12,24 +13,10 @@ export function open(shell, route, who) {
     const address = `/api/v1/sessions/${encodeURIComponent(id)}`;
     const body = h('div', loading('Reading the session'));
     const trouble = h('div');
-    const close = () =>
-        confirmAction(
-            `Close session ${id}`,
-            h('p', 'Its ephemeral nodes are deleted, and its client is told that the session has expired.'),
-            {
-                button: 'Close session',
-                act: async () => {
-                    await remove(address);
-                    return true;
-                },
-            },
-        ).then((done) => {
-            if (!done) return;
-            note(`Closed ${id}`);
-            reading.now();
-        });
+    const missing = new MissingNote();
+    const close = () => closeSession(id).then(() => reading.now());
     const button = h('button.danger-quiet', { type: 'button', on: { click: close } }, 'Close session');
-    shell.setAddress(address);
+    shell.setAddress(address, ALL);
     shell.view.replaceChildren(
         h(
             'div.page',
@@ -41,13 +28,19 @@ export function open(shell, route, who) {
                 who.can_write ? button : null,
             ),
             trouble,
+            missing.element,
             body,
         ),
     );
     let last = '';
     const reading = poll(3000, async (signal) => {
         try {
-            const session = await get(address, {}, signal);
+            const [session, locks] = await Promise.all([
+                get(address, ALL, signal),
+                get('/api/v1/locks', { session: id }, signal).catch((error) => ({ error: error.message })),
+            ]);
+            session.locks = locks.error ? locks : { total: locks.total, list: locks.locks.map((lock) => partIn(lock, session.id)) };
+            missing.show(session.missing);
             trouble.replaceChildren();
             const { last_activity_ms: _, received: __, sent: ___, ...steady } = session;
             if (JSON.stringify(steady) !== last) body.replaceChildren(detail(session));
@@ -71,11 +64,30 @@ export function open(shell, route, who) {
     return { close: () => reading.stop() };
 }
 
+function partIn({ path, kind, holders, deadlock }, id) {
+    return { path, kind, deadlock, holds: holders.some((holder) => holder.session === id) };
+}
+
+function lockPanel({ error, total, list }) {
+    if (error) return panel('Locks', null, h('p.quiet', error));
+    const item = (lock) =>
+        h(
+            'li',
+            h('a.name', { href: lockLink(lock.path) }, lock.path),
+            ' ',
+            lock.holds ? badge(lock.kind === 'election' ? 'leads' : 'holds', 'good') : badge('waits'),
+            lock.deadlock ? [' ', badge('in a ring', 'bad')] : null,
+        );
+    return panel(`Locks (${count(total)})`, null, list.length ? h('ul.plain', list.map(item)) : h('p.quiet', 'None.'), cutOff(list, total));
+}
+
+const cutOff = (shown, total) =>
+    shown.length < total ? h('p.hint', `The first ${count(shown.length)} of ${count(total)}.`) : null;
+
 function detail(session) {
     const fact = (name, ...value) => [h('dt', name), h('dd', ...value)];
     const paths = session.ephemerals_paths ?? [];
     const watches = session.watches_list ?? [];
-    const link = (path) => h('a.name', { href: nodeLink(path) }, path);
     return h(
         'div.columns-even',
         panel(
@@ -83,7 +95,7 @@ function detail(session) {
             null,
             h(
                 'dl.stat',
-                fact('client', where(session)),
+                fact('client', where(session), ' ', serverMark(session.server)),
                 fact('identities', session.identities.join(' · ') || '–'),
                 fact('timeout', duration(session.timeout_ms)),
                 fact(
@@ -96,16 +108,17 @@ function detail(session) {
                 fact('queued', session.connected ? count(session.outstanding) : '–'),
             ),
         ),
+        lockPanel(session.locks),
         panel(
             `Ephemeral nodes (${count(session.ephemerals)})`,
             null,
             paths.length
                 ? h(
                       'ul.plain',
-                      paths.map((path) => h('li', link(path))),
+                      paths.map((path) => h('li', pathAnchor(path))),
                   )
                 : h('p.quiet', 'None.'),
-            paths.length < session.ephemerals ? h('p.hint', `Only the first ${count(paths.length)} are shown.`) : null,
+            cutOff(paths, session.ephemerals),
         ),
         panel(
             `Watches (${count(session.watches)})`,
@@ -116,13 +129,14 @@ function detail(session) {
                       watches.map((watch) =>
                           h(
                               'li',
-                              link(watch.path),
+                              pathAnchor(watch.path),
                               ' ',
                               watch.kinds.map((kind) => badge(kind)),
                           ),
                       ),
                   )
                 : h('p.quiet', session.connected ? 'None.' : 'Only the server of its client knows them.'),
+            cutOff(watches, session.watches),
         ),
     );
 }

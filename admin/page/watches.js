@@ -1,59 +1,56 @@
-// The view of the watches on this server, by path or by session.
+// The view of the watches on all members, by path or by session.
 
 import { badge, empty, h } from './dom.js';
-import { count, nodeLink, sessionLink } from './format.js';
+import { count } from './format.js';
 import { Paged } from './paged.js';
+import { ALL, MissingNote, pathAnchor, segments, serverColumn, serverMark, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
+
+const SHOWN = 20; // in a row
+const kinds = (list) => list.map((kind) => badge(kind));
+const flow = (list, total, draw) =>
+    h('span.flow', list.slice(0, SHOWN).map(draw), total > SHOWN ? h('span.quiet', `and ${count(total - SHOWN)} more`) : null);
+
+const BY_PATH = [
+    { title: 'Path', by: (row) => row.path, cell: (row) => pathAnchor(row.path) },
+    { title: 'Watchers', right: true, by: (row) => row.watchers_total, cell: (row) => count(row.watchers_total) },
+    {
+        title: 'Sessions',
+        wide: true,
+        cell: (row) =>
+            flow(row.watchers, row.watchers_total, (one) => h('span', sessionAnchor(one.session), ' ', kinds(one.kinds), ' ', serverMark(one.server))),
+    },
+];
+const BY_SESSION = [
+    { title: 'Session', by: (row) => row.session, cell: (row) => sessionAnchor(row.session) },
+    serverColumn,
+    { title: 'Watches', right: true, by: (row) => row.watches.length, cell: (row) => `${row.cut ? 'at least ' : ''}${count(row.watches.length)}` },
+    {
+        title: 'Paths',
+        wide: true,
+        cell: (row) => flow(row.watches, row.watches.length, (one) => h('span', pathAnchor(one.path), ' ', kinds(one.kinds))),
+    },
+];
+
+/// A session's watches may go on in the next page.
+function joined(sessions, more) {
+    const rows = [];
+    for (const one of sessions) {
+        const last = rows.at(-1);
+        if (last?.session === one.session && last.server === one.server) last.watches.push(...one.watches);
+        else rows.push({ ...one, watches: [...one.watches] });
+    }
+    if (more && rows.length) rows.at(-1).cut = true;
+    return rows;
+}
 
 export function open(shell, route) {
     const by = route.query.get('by') === 'session' ? 'session' : 'path';
     const below = route.query.get('below') || '/';
-    const kinds = (list) => list.map((kind) => badge(kind));
-    const by_path = [
-        { title: 'Path', by: (row) => row.path, cell: (row) => h('a.name', { href: nodeLink(row.path) }, row.path) },
-        { title: 'Watchers', right: true, by: (row) => row.watchers.length, cell: (row) => count(row.watchers.length) },
-        {
-            title: 'Sessions',
-            wide: true,
-            cell: (row) =>
-                h(
-                    'span.flow',
-                    row.watchers
-                        .slice(0, 20)
-                        .map((one) =>
-                            h(
-                                'span',
-                                h('a.mono', { href: sessionLink(one.session) }, one.session),
-                                ' ',
-                                kinds(one.kinds),
-                            ),
-                        ),
-                ),
-        },
-    ];
-    const by_session = [
-        {
-            title: 'Session',
-            by: (row) => row.session,
-            cell: (row) => h('a.mono', { href: sessionLink(row.session) }, row.session),
-        },
-        { title: 'Watches', right: true, by: (row) => row.watches.length, cell: (row) => count(row.watches.length) },
-        {
-            title: 'Paths',
-            wide: true,
-            cell: (row) =>
-                h(
-                    'span.flow',
-                    row.watches
-                        .slice(0, 20)
-                        .map((one) =>
-                            h('span', h('a.name', { href: nodeLink(one.path) }, one.path), ' ', kinds(one.kinds)),
-                        ),
-                ),
-        },
-    ];
-    const table = new Table(by === 'path' ? by_path : by_session, {
-        key: (row) => row.path ?? row.session,
+    const parameters = { ...ALL, by, below: below === '/' ? undefined : below };
+    const missing = new MissingNote();
+    const table = new Table(by === 'path' ? BY_PATH : BY_SESSION, {
+        key: (row) => row.path ?? `${row.server} ${row.session}`,
         label: 'Watches',
     });
     const nothing = h('div');
@@ -64,42 +61,27 @@ export function open(shell, route) {
     const field = h('input', { type: 'text', value: below, 'aria-label': 'Below', spellcheck: 'false' });
     const list = new Paged({
         path: '/api/v1/watches',
-        parameters: () => ({ by, below: below === '/' ? undefined : below }),
+        parameters: () => parameters,
+        size: (items) => (by === 'path' ? items.length : items.reduce((sum, one) => sum + one.watches.length, 0)),
+        total: (answer) => (by === 'session' && below === '/' ? answer.total : undefined),
         items: (answer) => answer.paths ?? answer.sessions,
         draw: (items, answer) => {
             const rest = answer.complete === false ? '; the list is incomplete' : '';
-            total.textContent = `${count(answer.total)} watches on this server${rest}`;
-            table.update(items);
+            total.textContent = `${count(answer.total)} watches${rest}`;
+            missing.show(answer.missing);
+            table.update(by === 'path' ? items : joined(items, answer.next));
             table.element.hidden = items.length === 0;
-            nothing.replaceChildren(
-                items.length
-                    ? ''
-                    : empty('No watches on this server', 'A server knows only the watches of its own clients.'),
-            );
+            nothing.replaceChildren(items.length ? '' : empty('No watches'));
         },
     });
-    shell.setAddress('/api/v1/watches', { by, below: below === '/' ? undefined : below });
+    shell.setAddress('/api/v1/watches', parameters);
     shell.view.replaceChildren(
         h(
             'div.page',
             h(
                 'div.page-head',
                 h('h1', 'Watches'),
-                h(
-                    'div.segments',
-                    { role: 'group', 'aria-label': 'Grouped by' },
-                    ['path', 'session'].map((one) =>
-                        h(
-                            'button',
-                            {
-                                type: 'button',
-                                'aria-pressed': String(one === by),
-                                on: { click: () => go({ by: one }) },
-                            },
-                            `by ${one}`,
-                        ),
-                    ),
-                ),
+                segments('Grouped by', [['path', 'by path'], ['session', 'by session']], by, (one) => go({ by: one })),
                 total,
                 h('span.grow'),
                 h(
@@ -115,6 +97,7 @@ export function open(shell, route) {
                     h('label', 'below ', field),
                 ),
             ),
+            missing.element,
             table.element,
             nothing,
             list.status,

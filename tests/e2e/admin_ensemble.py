@@ -1,8 +1,17 @@
 """Ensembles each of whose zabd members has an HTTP endpoint of its own: ensemble.admin(2).get("/api/v1/ensemble")."""
 
+import contextlib
+
+from kazoo.client import KazooClient
+
 import harness
 from admin import WithAdmin, admin_config
 from ensemble import Ensemble
+
+
+def session_of(client):
+    """Of a kazoo client, as the API writes it."""
+    return f"{client.client_id[0] & 0xffffffffffffffff:#x}"
 
 
 class AdminEnsemble(Ensemble):
@@ -27,3 +36,14 @@ class AdminEnsemble(Ensemble):
 
     def await_overview(self, number, holds, seconds=20):
         return self.admin(number).await_answer("/api/v1/ensemble", holds, seconds=seconds)
+
+    @contextlib.contextmanager
+    def client_at(self, number, user=None):
+        """A kazoo client of that member alone. `user` logs in, with its name as the password."""
+        client = KazooClient(self.hosts(number), timeout=20, auth_data=[("digest", f"{user}:{user}")] if user else None)
+        client.start(timeout=30)
+        try:
+            yield client
+        finally:
+            client.stop()
+            client.close()

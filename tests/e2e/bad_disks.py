@@ -15,6 +15,8 @@ class BadDiskEnsemble(Ensemble):
         switch = self[number].directory / fault
         if fault == "full":
             switch.touch()
+        elif fault == "slow":
+            switch.with_name("hung").write_text("300")      # ms for each sync
         elif not switch.exists():
             os.mkfifo(switch)       # before each sync the shim opens it, and so waits for a writer
 

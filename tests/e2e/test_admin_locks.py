@@ -13,6 +13,7 @@ from kazoo.security import make_digest_acl
 
 import recipe_servers
 from admin import READER, admin_server
+from admin_ensemble import session_of
 
 API = "/api/v1/locks"
 _numbers = itertools.count(1)
@@ -49,10 +50,6 @@ def base(connect):
     path = f"/locks{next(_numbers)}"
     connect().ensure_path(path)
     return path
-
-
-def session_of(client):
-    return f"{client.client_id[0] & 0xffffffffffffffff:#x}"
 
 
 def locks_below(server, path):
@@ -135,7 +132,7 @@ def test_a_semaphore_of_kazoos_has_as_many_holders_as_leases(server, connect, ba
     await_lock(server, base, f"{base}/sem", ids[:2], ids[2:3])
     Background(clients[3].Semaphore(f"{base}/sem", max_leases=2))
     found = await_lock(server, base, f"{base}/sem", ids[:2], ids[2:])
-    assert (found["kind"], found["layout"]) == ("semaphore", "kazoo")
+    assert (found["kind"], found["layout"], found["limit"]) == ("semaphore", "kazoo", 2)
     assert [lock["path"] for lock in locks_below(server, base)] == [f"{base}/sem"]  # its queue is part of it
 
 
@@ -249,3 +246,37 @@ def test_the_list_of_locks_is_cut_at_its_limit(server, connect, base):
         one.enter(f"{base}/{n}", "lock-")
     _, body = server.get(f"{API}?below={base}&limit=2")
     assert [lock["path"] for lock in body["locks"]] == [f"{base}/0", f"{base}/1"] and body["complete"] is False
+    assert body["total"] == 3
+
+
+def test_a_lock_comes_before_long_queues_which_tell_their_length(server, connect, base):
+    client = connect()
+    for table in range(60):
+        client.create(f"{base}/clickhouse/{table:02}/queue/queue-", sequence=True, makepath=True)
+    transaction = client.transaction()
+    for _ in range(1500):
+        transaction.create(f"{base}/clickhouse/00/queue/queue-", sequence=True)
+    transaction.commit()
+    client.Lock(f"{base}/payment").acquire()
+    _, body = server.get(f"{API}?below={base}&limit=50")
+    assert (body["total"], len(body["locks"]), body["complete"]) == (61, 50, False)
+    assert [(lock["path"], lock["waiting_total"]) for lock in body["locks"][:3]] == [
+        (f"{base}/payment", 0), (f"{base}/clickhouse/00/queue", 1501), (f"{base}/clickhouse/01/queue", 1)]
+
+
+def test_a_contender_that_outlives_its_session_is_shown_as_the_holder(server, connect, base):
+    client = connect()
+    client.create(f"{base}/stuck/_c_{uuid.uuid4()}-lock-", sequence=True, makepath=True)
+    waiter = Curator(client)
+    waiter.enter(f"{base}/stuck", "lock-")
+    await_lock(server, base, f"{base}/stuck", [None], [waiter.id])
+
+
+def test_the_limit_of_a_semaphore_of_curators_is_known_once_somebody_waits(server, connect, base):
+    one, two, three = (Curator(connect()) for _ in range(3))
+    for holder in (one, two):
+        holder.enter(f"{base}/s/leases", "lease-")
+    assert await_lock(server, base, f"{base}/s", [one.id, two.id], [])["limit"] is None
+    three.enter(f"{base}/s/locks", "lock-")
+    three.enter(f"{base}/s/leases", "lease-")
+    assert await_lock(server, base, f"{base}/s", [one.id, two.id], [three.id])["limit"] == 2

@@ -166,6 +166,8 @@ CASES = {
     "restoreSnapshot": [("/commands/restore", 400)],
     "readConfig": [("/api/v1/config", 200)],
     "readTop": [("/api/v1/top", 200), ("/api/v1/top?by=writes&limit=1", 200), ("/api/v1/top?by=x", 400)],
+    "readLoad": [("/api/v1/load?servers=all", 200), ("/api/v1/load?group=address&by=bytes&seconds=60&at=12:00", 200),
+                 ("/api/v1/load?by=x", 400), ("/api/v1/load?servers=2", 400)],
     "readHistory": [("/api/v1/history", 200), ("/api/v1/history?seconds=5", 200), ("/api/v1/history?seconds=x", 400),
                     ("/api/v1/history?minutes=5&at=12:00", 200), ("/api/v1/history?at=noon", 400)],
     "listSlowRequests": [("/api/v1/slow-requests", 200), ("/api/v1/slow-requests?limit=0", 400)],

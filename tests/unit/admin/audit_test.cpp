@@ -64,7 +64,7 @@ void write_all(const Config& config, const std::vector<core::Audited>& records) 
 
 std::vector<std::string> paths(const AuditFound& found) {
     std::vector<std::string> result;
-    for (const auto& record : found.records) result.push_back(record.at("path"));
+    for (const auto& record : found.records) result.push_back(nlohmann::json::parse(record.line).at("path"));
     return result;
 }
 
@@ -194,7 +194,7 @@ TEST_CASE("files are rotated, and searched over all of them", "[admin][audit]") 
     std::vector<std::string> all;
     do {
         const auto found = (*log)->search(query);
-        CHECK(found.records.size() <= query.limit);
+        CHECK(std::ssize(found.records) <= query.limit);
         for (const auto& path : paths(found)) all.push_back(path);
         query.cursor = found.next;
     } while (!query.cursor.empty());
@@ -305,7 +305,7 @@ TEST_CASE("what there is no room for is counted and told", "[admin][audit]") {
     REQUIRE(log);
     const auto found = (*log)->search({.operation = "recordsDropped"});
     REQUIRE(found.records.size() == 1);
-    CHECK(found.records[0]["dropped"] == dropped);
+    CHECK(nlohmann::json::parse(found.records[0].line)["dropped"] == dropped);
 }
 
 }  // namespace

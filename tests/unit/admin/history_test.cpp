@@ -112,7 +112,8 @@ TEST_CASE("the last changes of role are kept, newest first", "[admin][history]")
     NoQueries queries;
     DiskJobs jobs;
     FiguresFile file("not-opened", jobs);
-    History history(io, queries, file, ServerId{1});
+    const StageHistograms stages;
+    History history(io, queries, file, stages, ServerId{1});
     CHECK(history.roles().empty());
     CHECK_FALSE(history.newest());
     constexpr std::size_t kMore = 3;

@@ -150,14 +150,17 @@ TEST_CASE("entries of a queue are in its order, and those that are claimed are h
                                 "/q queue curator: 5 | queue-0000000002 queue-0000000003"});
 }
 
-TEST_CASE("other nodes are none of these, and are not kept", "[admin][locks]") {
+TEST_CASE("other nodes are none of these", "[admin][locks]") {
     Tree tree;
     tree.persistent("/a/lock-0000000001");  // not ephemeral: some application's own
     tree.ephemeral("/a/lock-1", 1).ephemeral("/a/latch-", 1).ephemeral("/a/x-0000000001", 1).ephemeral("/a/n_", 1);
     tree.ephemeral("/a/queue-", 1).persistent("/a/queue-x").persistent("/a/entry-1").persistent("/a/lease-1");
     tree.persistent("/config").persistent("/a/" + std::string(kHex1)).persistent("/");
     CHECK(tree.found().empty());
-    CHECK(tree.finder.kept() == 0);
+    for (const auto* other : {"lock-0000000001", "queue-x", "entry-1", "lease-1", "config", "", kHex1})
+        CHECK_FALSE(lasts_in_recipe(other));
+    for (const auto* other : {"lock-1", "latch-", "x-0000000001", "n_", "queue-"})
+        CHECK_FALSE(is_name_of_recipe(other));
 }
 
 TEST_CASE("a node that may not be read still has its place in the queue", "[admin][locks]") {

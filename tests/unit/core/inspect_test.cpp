@@ -1,6 +1,5 @@
 #include "core/inspect.hpp"
 
-#include "core/path_loads.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 
@@ -214,25 +213,4 @@ TEST_CASE("sessions and their watches come page by page", "[core][inspect]") {
     }
     server.disconnect(sessions[0].connection);
     CHECK_FALSE(server.core().inspect().session(sessions[0].id)->connection.has_value());
-}
-
-TEST_CASE("the paths used most are known, of however many", "[core][inspect]") {
-    Server server;
-    const auto session = server.connect(40'000);
-    REQUIRE(server.create(session, "/hot", {}, "12345678") == ErrorCode::kOk);
-    std::mt19937 random(3);
-    for (int i = 0; i < 60'000; ++i) {
-        const bool hot = random() % 4 == 0;
-        const auto path = hot ? "/hot" : "/cold" + std::to_string(random() % 5000);
-        server.ask(session, 3, OpCode::kGetData, wire::ReadRequest{path, false});
-        server.next_reply(session);
-    }
-    const auto top = server.core().inspect().top_paths();
-    REQUIRE_FALSE(top.empty());
-    CHECK(top.size() <= PathLoads::kPathsMax);
-    CHECK(top.front().path == "/hot");
-    CHECK(top.front().reads > 10'000);
-    CHECK(top.front().reads < 20'000);
-    CHECK(top.front().writes == 0);
-    CHECK(top.front().bytes == top.front().reads * 8);
 }

@@ -1,17 +1,10 @@
-// GET /api/v1/audit: searches the audit log backwards through its files, a limited number of bytes per request.
+// Searches the audit log backwards through its files, a limited number of bytes at a time.
 //
 // Cursor    "<inode>:<offset>": all lines that begin at this offset or later were searched. A rotated file keeps its
 //           inode. If the file no longer exists, older records do not exist either.
 #include "admin/audit_log.hpp"
-#include "admin/http/http.hpp"
-#include "admin/reply.hpp"
-#include "admin/services.hpp"
 #include "znode/path.hpp"
 
-#include <boost/asio/awaitable.hpp>
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/thread_pool.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -21,18 +14,14 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
-#include <memory>
 #include <utility>
 
 namespace zabd::server::admin {
 namespace {
 
-namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::size_t kWindowBytes = 256 << 10;
-constexpr std::size_t kLimitDefault = 100;
-constexpr std::size_t kLimitMax = 1000;
 
 /// An open log file.
 class File {
@@ -103,11 +92,6 @@ std::optional<Place> parse_place(std::string_view text) {
     return place;
 }
 
-std::string text_of(const json& record, const char* field) {
-    const auto found = record.find(field);
-    return found != record.end() && found->is_string() ? found->get<std::string>() : std::string();
-}
-
 bool is_user(std::string_view users, std::string_view wanted) {
     if (users == wanted) return true;
     while (!users.empty()) {
@@ -129,7 +113,7 @@ public:
         std::uint64_t end = std::numeric_limits<std::uint64_t>::max();
         if (!query_.cursor.empty()) {
             const auto place = parse_place(query_.cursor);
-            if (!place) return {.records = {}, .next = {}, .cursor_bad = true};
+            if (!place) return {.cursor_bad = true};
             const auto file = std::ranges::find(files_, place->inode, &File::inode);
             if (file == files_.end()) return {};
             first = static_cast<std::size_t>(file - files_.begin());
@@ -141,7 +125,7 @@ public:
             while (at > 0) {
                 if (bytes_ >= query_.bytes_max) return stopped(file, at);
                 const auto next = search_window(file, at);
-                if (found_.records.size() >= query_.limit) return stopped(file, next);
+                if (std::ssize(found_.records) >= query_.limit) return stopped(file, next);
                 at = next;
             }
         }
@@ -149,8 +133,10 @@ public:
     }
 
 private:
+    static std::string place_in(const File& file, std::uint64_t at) { return fmt::format("{}:{}", file.inode(), at); }
+
     AuditFound stopped(const File& file, std::uint64_t at) {
-        found_.next = fmt::format("{}:{}", file.inode(), at);
+        found_.next = place_in(file, at);
         return std::move(found_);
     }
 
@@ -158,107 +144,50 @@ private:
     std::uint64_t search_window(const File& file, std::uint64_t end) {
         const auto begin = end > kWindowBytes ? end - kWindowBytes : 0;
         const auto window = file.read(begin, end);
-        bytes_ += kWindowBytes;
+        bytes_ += std::int64_t{kWindowBytes};
         std::string_view rest = window;
-        while (!rest.empty() && found_.records.size() < query_.limit) {
+        while (!rest.empty() && std::ssize(found_.records) < query_.limit) {
             const auto line_end = rest.ends_with('\n') ? rest.size() - 1 : rest.size();
             const auto before = line_end == 0 ? std::string_view::npos : rest.rfind('\n', line_end - 1);
             if (before == std::string_view::npos && begin != 0) break;  // the line begins before this window
             const auto line_begin = before == std::string_view::npos ? 0 : before + 1;
-            if (line_end != rest.size()) add_if_wanted(rest.substr(line_begin, line_end - line_begin));
+            if (line_end != rest.size())
+                add_if_wanted(rest.substr(line_begin, line_end - line_begin), file, begin + rest.size());
             rest = rest.substr(0, line_begin);
         }
         // A line longer than the window is not an audit record, and its parts are not valid JSON.
         return rest.size() == window.size() ? begin : begin + rest.size();
     }
 
-    void add_if_wanted(std::string_view line) {
-        auto record = json::parse(line, nullptr, false);
+    void add_if_wanted(std::string_view line, const File& file, std::uint64_t end) {
+        const auto record = json::parse(line, nullptr, false);
         if (!record.is_object()) return;
+        found_.reached = audit_field(record, "time");
         const auto is = [&](const char* field, const std::string& wanted) {
-            return wanted.empty() || text_of(record, field) == wanted;
+            return wanted.empty() || audit_field(record, field) == wanted;
         };
         const bool wanted = is("session", query_.session) && is("operation", query_.operation) &&
                             is("result", query_.result) &&
-                            (query_.user.empty() || is_user(text_of(record, "user"), query_.user)) &&
-                            (query_.path.empty() || znode::is_at_or_below(text_of(record, "path"), query_.path)) &&
-                            text_of(record, "time") >= since_;
-        if (wanted) found_.records.push_back(std::move(record));
+                            (query_.user.empty() || is_user(audit_field(record, "user"), query_.user)) &&
+                            (query_.path.empty() || znode::is_at_or_below(audit_field(record, "path"), query_.path)) &&
+                            found_.reached >= since_;
+        if (wanted) found_.records.push_back({std::string(line), found_.reached, place_in(file, end)});
     }
 
     const AuditQuery& query_;
     std::vector<File> files_;
     std::string since_;
-    std::size_t bytes_ = 0;
+    std::int64_t bytes_ = 0;
     AuditFound found_;
 };
-
-// --- the route -------------------------------------------------------------------------------------------------------
-
-std::optional<std::int64_t> number_of(const std::string& text) {
-    std::int64_t number = 0;
-    const auto* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, number);
-    if (parsed.ec != std::errc{} || parsed.ptr != end) return std::nullopt;
-    return number;
-}
-
-/// nullopt: the request is invalid, and `wrong` says why.
-std::optional<AuditQuery> query_of(const net::HttpRequest& request, std::string& wrong) {
-    const auto text = [&](std::string_view name) { return request.parameter(name).value_or(""); };
-    AuditQuery query;
-    query.user = text("user");
-    query.session = text("session");
-    query.path = text("path");
-    query.operation = text("operation");
-    query.result = text("result");
-    query.cursor = text("cursor");
-    query.limit = kLimitDefault;
-    if (query.path.size() > 1 && query.path.ends_with('/')) query.path.pop_back();
-    if (const auto limit = request.parameter("limit")) {
-        const auto number = number_of(*limit);
-        if (!number || *number < 1) wrong = "limit must be a number from 1 to 1000";
-        query.limit = std::min(static_cast<std::size_t>(std::max<std::int64_t>(number.value_or(1), 1)), kLimitMax);
-    }
-    if (const auto since = request.parameter("since_ms")) {
-        const auto number = number_of(*since);
-        constexpr std::int64_t kYear9999 = 253'402'300'799'999;
-        if (!number || *number < 0 || *number > kYear9999) wrong = "since_ms must be a time in ms since 1970";
-        query.since_ms = number.value_or(0);
-    }
-    if (!wrong.empty()) return std::nullopt;
-    return query;
-}
-
-asio::awaitable<AuditFound> search_in(const AuditLog& log, AuditQuery query) { co_return log.search(query); }
-
-/// Files are read on a separate thread, so that the admin thread does not wait for the disk.
-asio::awaitable<net::HttpResponse> audit(Services& services, asio::thread_pool& pool, Call call) {
-    std::string wrong;
-    const auto query = query_of(call.request, wrong);
-    if (!query) co_return error_reply(400, "BadArguments", wrong);
-    AuditFound found;
-    if (services.audit.enabled()) {
-        auto search = search_in(services.audit, *query);
-        found = co_await asio::co_spawn(pool, std::move(search), asio::use_awaitable);
-    }
-    if (found.cursor_bad)
-        co_return error_reply(400, "BadArguments", "invalid cursor: use the value of next from the previous page");
-    json body;
-    body["enabled"] = services.audit.enabled();
-    body["records"] = std::move(found.records);
-    body["next"] = found.next.empty() ? json() : json(found.next);
-    co_return json_reply(body);
-}
 
 }  // namespace
 
 AuditFound AuditLog::search(const AuditQuery& query) const { return Search(config_, query).run(); }
 
-void add_audit_routes(Router& router, Services& services) {
-    auto pool = std::make_shared<asio::thread_pool>(1);
-    router.add({"GET", "/api/v1/audit", Role::kReader,
-                [&services, pool = std::move(pool)](Call call) { return audit(services, *pool, std::move(call)); }});
+std::string audit_field(const json& record, const char* name) {
+    const auto found = record.find(name);
+    return found != record.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
 }  // namespace zabd::server::admin

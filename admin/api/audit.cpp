@@ -1,0 +1,166 @@
+// GET /api/v1/audit: a search in the audit logs. Each member records its own clients.
+#include "admin/api/audit.hpp"
+
+#include "admin/audit_pages.hpp"
+#include "admin/body.hpp"
+#include "admin/data_jobs.hpp"
+#include "admin/reply.hpp"
+#include "admin/sight.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace zabd::server::admin {
+namespace {
+
+namespace asio = boost::asio;
+using nlohmann::json;
+
+constexpr std::int64_t kAuthorsBytesMax = 64 << 20;
+constexpr std::chrono::seconds kAuthorsPatience{10};
+constexpr const char* kAuditOff = "its audit log is off";
+
+struct AuditQuestion {
+    static constexpr Topic kTopic = Topic::kAudit;
+    struct Answer {
+        bool enabled = false;
+        AuditFound found{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.enabled, self.found); }
+    };
+    struct Start {
+        std::int64_t server = 0;
+        std::string place{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.server, self.place); }
+    };
+    AuditQuery query;  // without a cursor
+    std::vector<Start> starts{};
+    Sight sight{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.query, self.starts, self.sight); }
+};
+
+/// Files are read on a separate thread, so that the admin thread does not wait for the disk.
+asio::awaitable<AuditQuestion::Answer> answer_audit(Services& services, DataJobs& jobs, AuditQuestion question) {
+    AuditQuestion::Answer answer{.enabled = services.audit.enabled()};
+    auto& query = question.query;
+    // Whether a search for a hidden path finds something would tell that the path exists.
+    const std::vector wanted{query.path};
+    const auto visible = co_await shown_of_past(services.queries, question.sight, wanted);
+    if (!answer.enabled || visible != wanted) co_return answer;
+    for (const auto& [server, place] : question.starts)
+        if (server == std::to_underlying(services.members.self())) query.cursor = place;
+    query.bytes_max = std::min(query.bytes_max, kAuthorsBytesMax);
+    const auto search = [&services, query] { return services.audit.search(query); };
+    answer.found = co_await jobs.run(search);
+    if (answer.found.cursor_bad) throw BadRequest{kBadCursor};
+    if (question.sight.everything) co_return answer;
+
+    std::vector<json> records;
+    std::vector<std::string> paths;
+    for (const auto& record : answer.found.records)
+        paths.push_back(audit_field(records.emplace_back(json::parse(record.line)), "path"));
+    const auto shown = co_await shown_of_past(services.queries, question.sight, paths);
+    for (std::size_t i = 0; i < records.size(); ++i) {
+        if (shown[i] == paths[i]) continue;
+        records[i]["path"] = shown[i];
+        answer.found.records[i].line = records[i].dump();
+    }
+    co_return answer;
+}
+
+AuditQuery audit_query_of(const net::HttpRequest& request) {
+    const auto text = [&](std::string_view name) { return request.parameter(name).value_or(""); };
+    AuditQuery query{.user = text("user"),
+                     .session = text("session"),
+                     .path = text("path"),
+                     .operation = text("operation"),
+                     .result = text("result")};
+    if (query.path.size() > 1 && query.path.ends_with('/')) query.path.pop_back();
+    const auto limit = count_in(request, "limit", kPageDefault, kPageMax);
+    if (!limit) throw BadRequest{"limit must be a number from 1 to 1000"};
+    query.limit = static_cast<std::int64_t>(*limit);
+    if (const auto since = request.parameter("since_ms")) {
+        constexpr std::int64_t kYear9999 = 253'402'300'799'999;
+        const auto* const end = since->data() + since->size();
+        const auto [stop, error] = std::from_chars(since->data(), end, query.since_ms);
+        if (error != std::errc{} || stop != end || query.since_ms < 0 || query.since_ms > kYear9999)
+            throw BadRequest{"since_ms must be a time in ms since 1970"};
+    }
+    return query;
+}
+
+/// Null: the line is not a flat JSON object, as the records are.
+json record_in(const AuditRecord& record) {
+    auto object = json::parse(record.line, nullptr, false);
+    return object.is_object() && std::ranges::all_of(object, &json::is_primitive) ? std::move(object) : json();
+}
+
+asio::awaitable<net::HttpResponse> get_audit(Services& services, Call call) {
+    AuditQuestion question{.query = audit_query_of(call.request), .sight = Sight::of(call.caller)};
+    auto servers = services.members.named(call.request.parameter("servers"));
+    auto places = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
+    if (!places) throw BadRequest{kBadCursor};
+    if (places->empty())
+        for (const auto server : servers) (*places)[server];
+    std::erase_if(servers, [&](ServerId server) { return !places->contains(server); });
+    for (const auto server : servers) question.starts.push_back({std::to_underlying(server), places->at(server)});
+    auto gathered = co_await services.members.ask(servers, question);
+
+    const bool enabled = services.audit.enabled() ||
+                         std::ranges::any_of(gathered.answers, [](const auto& one) { return one.second.enabled; });
+    std::map<ServerId, AuditFound> found;
+    for (auto& [server, answer] : gathered.answers) {
+        if (enabled && !answer.enabled) gathered.missing.emplace(server, kAuditOff);
+        found.emplace(server, std::move(answer.found));
+    }
+    const auto page = audit_page(*std::move(places), found, static_cast<std::size_t>(question.query.limit));
+    json body{{"enabled", enabled}, {"records", json::array()}, {"next", page.next.empty() ? json() : json(page.next)}};
+    put_missing(body, gathered.missing);
+    for (const auto& [server, record] : page.records) {
+        auto object = record_in(record);
+        if (object.is_null()) continue;
+        object["server"] = std::to_underlying(server);
+        body["records"].push_back(std::move(object));
+    }
+    co_return json_reply(body);
+}
+
+}  // namespace
+
+asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count) {
+    Authors authors;
+    if (count == 0) co_return authors;
+    const AuditQuestion question{.query = {.path = std::move(path),
+                                           .result = "success",
+                                           .limit = static_cast<std::int64_t>(count),
+                                           .bytes_max = kAuthorsBytesMax},
+                                 .sight = {.everything = true}};
+    const auto servers = services.members.named("all");
+    auto gathered = co_await services.members.ask(servers, question, kAuthorsPatience);
+    authors.missing = std::move(gathered.missing);
+    for (const auto& [server, answer] : gathered.answers) {
+        if (!answer.enabled) authors.missing.emplace(server, kAuditOff);
+        for (const auto& record : answer.found.records) {
+            const auto object = record_in(record);
+            authors.by_zxid[audit_field(object, "zxid")] = {server, audit_field(object, "user")};
+        }
+    }
+    co_return authors;
+}
+
+void add_audit_routes(Router& router, Services& services) {
+    services.members.serve<AuditQuestion>([&services, jobs = std::make_shared<DataJobs>()](AuditQuestion question) {
+        return answer_audit(services, *jobs, std::move(question));
+    });
+    router.add({"GET", "/api/v1/audit", Role::kReader,
+                [&services](Call call) { return get_audit(services, std::move(call)); }});
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,99 @@
+// GET /api/v1/slow-requests: the requests that took long, newest first.
+#include "admin/api/moments.hpp"
+#include "admin/member_queries.hpp"
+#include "admin/reply.hpp"
+#include "admin/services.hpp"
+#include "admin/sight.hpp"
+#include "admin/slow_requests.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace zabd::server::admin {
+namespace {
+
+namespace asio = boost::asio;
+using nlohmann::json;
+
+struct SlowQuestion {
+    static constexpr Topic kTopic = Topic::kSlowRequests;
+    struct Answer {
+        std::int64_t total = 0;  // kept of the span
+        std::vector<SlowRequest> requests{};
+
+        static void fields(auto& self, auto&& visit) { visit(self.total, self.requests); }
+    };
+    WallTime from{};
+    WallTime until{};
+    std::int64_t limit = 0;
+    Sight sight{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.from, self.until, self.limit, self.sight); }
+};
+
+asio::awaitable<SlowQuestion::Answer> answer_slow(Services& services, SlowQuestion question) {
+    SlowQuestion::Answer answer{.requests = services.slow_requests.until(question.until, SlowRequests::kKeptMax)};
+    auto& requests = answer.requests;
+    std::erase_if(requests, [&](const SlowRequest& request) { return request.at < question.from; });
+    answer.total = std::ssize(requests);
+    requests.resize(std::min(requests.size(), static_cast<std::size_t>(question.limit)));
+
+    constexpr std::string_view kPathField = " path=";  // the last one
+    std::vector<std::string> paths;
+    for (auto& request : requests) {
+        const auto field = request.detail.find(kPathField);
+        const auto begin = field == std::string::npos ? request.detail.size() : field + kPathField.size();
+        paths.push_back(request.detail.substr(begin));
+        request.detail.resize(begin);
+    }
+    const auto shown = co_await shown_of_past(services.queries, question.sight, paths);
+    for (std::size_t i = 0; i < requests.size(); ++i) requests[i].detail += shown[i];
+    co_return answer;
+}
+
+asio::awaitable<net::HttpResponse> get_slow_requests(Services& services, Call call) {
+    Parameters parameters(call.request);
+    const SlowQuestion question{
+        .from = WallTime{parameters.number("since_ms", 0, std::numeric_limits<std::int64_t>::max()).value_or(0)},
+        .until = moment_in(parameters.text("at")).value_or(WallTime{std::numeric_limits<std::int64_t>::max()}),
+        .limit = parameters.number("limit", 1, kPageMax).value_or(kPageDefault),
+        .sight = Sight::of(call.caller)};
+    const auto servers = services.members.named(parameters.text("servers"));
+    parameters.finish();
+    const auto gathered = co_await services.members.ask(servers, question);
+
+    std::vector<std::pair<ServerId, const SlowRequest*>> all;
+    std::int64_t total = 0;
+    for (const auto& [server, answer] : gathered.answers) {
+        total += answer.total;
+        for (const auto& request : answer.requests) all.emplace_back(server, &request);
+    }
+    std::ranges::stable_sort(all, std::ranges::greater{}, [](const auto& one) { return one.second->at; });
+    all.resize(std::min(all.size(), static_cast<std::size_t>(question.limit)));
+    json body{{"requests", json::array()}};
+    if (total > std::ssize(all)) body["total"] = total;
+    put_missing(body, gathered.missing);
+    for (const auto& [server, request] : all)
+        body["requests"].push_back({{"at_ms", std::to_underlying(request->at)},
+                                    {"server", std::to_underlying(server)},
+                                    {"session", request->session},
+                                    {"zxid", request->zxid},
+                                    {"detail", request->detail}});
+    co_return json_reply(body);
+}
+
+}  // namespace
+
+void add_slow_request_routes(Router& router, Services& services) {
+    services.members.serve<SlowQuestion>(
+        [&services](SlowQuestion question) { return answer_slow(services, std::move(question)); });
+    router.add({"GET", "/api/v1/slow-requests", Role::kReader,
+                [&services](Call call) { return get_slow_requests(services, std::move(call)); }});
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,108 @@
+#include "admin/client_facts.hpp"
+
+#include "admin/ask.hpp"
+#include "base/host_port.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+namespace zabd::server::admin {
+namespace {
+
+namespace asio = boost::asio;
+
+std::string_view name_of(znode::WatchKind kind) {
+    switch (kind) {
+        case znode::WatchKind::kData: break;
+        case znode::WatchKind::kChild: return "child";
+        case znode::WatchKind::kPersistent: return "persistent";
+        case znode::WatchKind::kPersistentRecursive: return "recursive";
+    }
+    return "data";
+}
+
+ClientFacts facts_of(core::ConnectionStatus connection, std::size_t watches) {
+    const auto silent = instant_of(std::chrono::steady_clock::now()) - connection.responded_last;
+    return {.session = connection.session,
+            .address = host_port_text(connection.address, connection.port),
+            .identities = std::move(connection.identities),
+            .established = connection.established,
+            .zxid_last = connection.zxid_last,
+            .silent_ms = connection.responded_last == Instant{} ? -1 : std::max<std::int64_t>(silent.count(), 0),
+            .received = static_cast<std::int64_t>(connection.traffic.received),
+            .sent = static_cast<std::int64_t>(connection.traffic.sent),
+            .outstanding = static_cast<std::int64_t>(connection.queued),
+            .watches = static_cast<std::int64_t>(watches)};
+}
+
+std::vector<ClientFacts> connected_here(const core::Core& core, const ClientsQuestion& question) {
+    std::vector<ClientFacts> found;
+    for (const auto id : question.sessions) {
+        const auto session = core.inspect().session(id);
+        auto connection =
+            session && session->connection ? core.inspect().connection(*session->connection) : std::nullopt;
+        if (!connection) continue;
+        const auto own = connection->connection;
+        auto& facts = found.emplace_back(facts_of(*std::move(connection), session->watches));
+        facts.session = id;
+        if (!question.with_watches) continue;
+        for (const auto& watch : core.inspect().watches_page({.connection = own}, kSessionPathsMax).watches)
+            if (watch.connection == own)
+                facts.watch_list.push_back({question.sight.shown(core, watch.path), kinds_of(watch)});
+    }
+    return found;
+}
+
+asio::awaitable<std::vector<ClientFacts>> answer_clients(Queries& queries, ClientsQuestion question) {
+    const std::ptrdiff_t per_query = question.with_watches ? 1 : 250;
+    const auto sessions = std::exchange(question.sessions, {});
+    std::vector<ClientFacts> found;
+    for (auto begin = sessions.begin(); begin != sessions.end(); begin += std::ssize(question.sessions)) {
+        question.sessions.assign(begin, begin + std::min(per_query, sessions.end() - begin));
+        auto query = [question](QueryContext& context) { return connected_here(context.core(), question); };
+        auto some = co_await ask(queries, std::move(query));
+        std::ranges::move(some, std::back_inserter(found));
+    }
+    co_return found;
+}
+
+}  // namespace
+
+std::vector<std::string> kinds_of(const core::WatchView& watch) {
+    std::vector<std::string> names;
+    names.reserve(watch.kinds.size());
+    for (const auto kind : watch.kinds) names.emplace_back(name_of(kind));
+    return names;
+}
+
+asio::awaitable<FoundClients> find_clients(MemberQueries& members, std::vector<ServerId> servers,
+                                           ClientsQuestion question) {
+    auto gathered = co_await members.ask(std::move(servers), std::move(question));
+    FoundClients found{{}, std::move(gathered.missing)};
+    for (auto& [server, clients] : gathered.answers) {
+        for (auto& client : clients) {
+            client.server = server;
+            auto& known = found.clients[client.session];
+            if (known.established <= client.established) known = std::move(client);
+        }
+    }
+    co_return found;
+}
+
+void put_client(nlohmann::json& object, const ClientFacts* client) {
+    using nlohmann::json;
+    object["server"] = client ? json(std::to_underlying(client->server)) : json();
+    object["address"] = client ? json(client->address) : json();
+    object["identities"] = client ? json(client->identities) : json::array();
+}
+
+void serve_clients(MemberQueries& members, Queries& queries) {
+    members.serve<ClientsQuestion>(
+        [&queries](ClientsQuestion question) { return answer_clients(queries, std::move(question)); });
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,124 @@
+// Puts a question to members of the ensemble, this one included, and answers theirs.
+//
+// Topics    A question is a record (wire/jute.hpp) with the members `kTopic` and `Answer`. Released records never
+//           change: a member refuses a topic that it does not know, so other fields need another topic.
+// Missing   A member that refuses, cannot be reached or answers too late is named with the reason.
+// Bounds    A member works on at most kAnsweringMax questions of others at a time, and refuses more.
+// Threads   receive() may be called from any thread, everything else on the admin thread.
+#pragma once
+
+#include "server/config/config.hpp"
+#include "server/queries.hpp"
+#include "wire/jute.hpp"
+#include "wire/member_message.hpp"
+
+#include <boost/asio/awaitable.hpp>
+#include <nlohmann/json_fwd.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace boost::asio {
+class io_context;
+}
+
+namespace zabd::server::admin {
+
+enum class Topic : std::int32_t {
+    kClients = 1,
+    kWatchesByPath = 2,
+    kWatchesBySession = 3,
+    kPaths = 4,
+    kLoad = 5,
+    kSlowRequests = 6,
+    kAudit = 7,
+};
+
+/// Members without an answer, and why.
+using Missing = std::map<ServerId, std::string>;
+/// Sets "missing", unless there are none.
+void put_missing(nlohmann::json& body, const Missing& missing);
+
+template <class Answer>
+struct Gathered {
+    std::map<ServerId, Answer> answers;
+    Missing missing;
+};
+
+class MemberQueries {
+public:
+    static constexpr std::size_t kAnsweringMax = 32;
+    static constexpr std::chrono::milliseconds kPatience{2000};
+
+    /// All arguments must outlive the object.
+    MemberQueries(boost::asio::io_context& io, Queries& queries, const Config& config);
+
+    /// 0 on a standalone server.
+    [[nodiscard]] ServerId self() const { return self_; }
+    /// Whom the parameter `servers` names: "all", or "this" and nothing for this server. Throws BadRequest.
+    [[nodiscard]] std::vector<ServerId> named(const std::optional<std::string>& servers) const;
+
+    template <class Question>
+    void serve(std::function<boost::asio::awaitable<typename Question::Answer>(Question)> answer) {
+        topics_[Question::kTopic] = [answer](std::string_view bytes) { return answer_as<Question>(answer, bytes); };
+    }
+
+    /// This server's own answer has no time limit, and what it throws is passed on.
+    template <class Question>
+    boost::asio::awaitable<Gathered<typename Question::Answer>> ask(std::vector<ServerId> servers, Question question,
+                                                                    std::chrono::milliseconds patience = kPatience) {
+        auto task = gather(std::move(servers), wire::encoded(Question::kTopic) + wire::encoded(question), patience);
+        auto raw = co_await std::move(task);
+        Gathered<typename Question::Answer> gathered{{}, std::move(raw.missing)};
+        for (const auto& [server, bytes] : raw.answers) {
+            if (auto answer = wire::decoded<typename Question::Answer>(bytes)) {
+                gathered.answers.emplace(server, *std::move(answer));
+            } else {
+                gathered.missing.emplace(server, "its answer is malformed");
+            }
+        }
+        co_return gathered;
+    }
+
+    void receive(wire::MemberMessage message);
+
+private:
+    struct Round;
+
+    template <class Question>
+    static boost::asio::awaitable<std::string> answer_as(auto answer, std::string_view bytes) {
+        auto question = wire::decoded<Question>(bytes);
+        if (!question) throw std::runtime_error("the question is malformed");
+        auto task = answer(*std::move(question));
+        const auto answered = co_await std::move(task);
+        co_return wire::encoded(answered);
+    }
+    boost::asio::awaitable<Gathered<std::string>> gather(std::vector<ServerId> servers, std::string question,
+                                                         std::chrono::milliseconds patience);
+    /// `question` begins with its topic, and must outlive the coroutine.
+    boost::asio::awaitable<std::string> answer_here(std::string_view question);
+    boost::asio::awaitable<void> answer_member(wire::MemberMessage question);
+    void handle(wire::MemberMessage message);
+    void reply(const wire::MemberMessage& question, wire::MemberMessage::Kind kind, std::string content);
+    void send(wire::MemberMessage message);
+
+    boost::asio::io_context& io_;
+    Queries& queries_;
+    const Config& config_;
+    const ServerId self_;
+    const bool answers_;
+    std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
+    std::map<std::int64_t, std::weak_ptr<Round>> rounds_;  // by the number of their question
+    std::int64_t next_number_;
+    std::size_t answering_ = 0;
+};
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,57 @@
+// Pieces for the views that show the clients of all members.
+
+import { remove } from './api.js';
+import { confirmAction, note } from './dialog.js';
+import { badge, breakable, h } from './dom.js';
+import { nodeLink, sessionLink } from './format.js';
+
+/// The parameter that asks all members.
+export const ALL = { servers: 'all' };
+const HIDDEN_REST = '/…';
+
+/// A line that names the members without an answer. It is hidden while there are none.
+export class MissingNote {
+    element = h('p.missing', { role: 'note', hidden: true });
+
+    show(missing = []) {
+        this.element.hidden = missing.length === 0;
+        this.element.textContent = missing
+            .map(({ server, reason }) => `Nothing from server ${server}: ${reason}.`)
+            .join(' ');
+    }
+}
+
+/// A standalone server has the id 0, and gets no mark.
+export const serverMark = (server) => (server ? badge(`server ${server}`, 'plain') : null);
+export const serverColumn = { title: 'Server', right: true, by: (row) => row.server, cell: (row) => String(row.server || '–') };
+
+export const sessionAnchor = (id) => h('a.mono', { href: sessionLink(id) }, id);
+
+export const pathAnchor = (path) =>
+    path.endsWith(HIDDEN_REST)
+        ? h('span.name.quiet', { title: 'An ACL hides the rest of this path, or has been deleted with it' }, breakable(path))
+        : h('a.name', { href: nodeLink(path) }, breakable(path));
+
+/// The identities that a client has proved. Its address is one too, but is shown anyway.
+export const logins = (client) => client.identities.filter((identity) => !identity.startsWith('ip:'));
+
+/// Resolves to true if the user has confirmed and the session is closed.
+export async function closeSession(id) {
+    const closed = await confirmAction(
+        `Close session ${id}`,
+        h('p', 'Its ephemeral nodes are deleted, and its client is told that the session has expired.'),
+        { button: 'Close session', act: () => remove(`/api/v1/sessions/${encodeURIComponent(id)}`) },
+    );
+    if (closed) note(`Closed ${id}`);
+    return Boolean(closed);
+}
+
+/// Buttons of which one is pressed. `options` are pairs of a value and its title.
+export const segments = (label, options, value, choose) =>
+    h(
+        'div.segments',
+        { role: 'group', 'aria-label': label },
+        options.map(([name, title]) =>
+            h('button', { type: 'button', 'aria-pressed': String(name === value), on: { click: () => choose(name) } }, title),
+        ),
+    );

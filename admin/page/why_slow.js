@@ -1,0 +1,177 @@
+// The part of the view Load that says why a span was slow: the slowest stage and server, the heaviest clients, the slow
+// requests and the busiest nodes, of all members.
+
+import { get, put } from './api.js';
+import { formDialog, note } from './dialog.js';
+import { empty, errorBox, h, loading, panel } from './dom.js';
+import { bytes, count, micros, time } from './format.js';
+import { poll } from './poll.js';
+import { ALL, closeSession, logins, MissingNote, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
+import { Table } from './table.js';
+
+const ROWS = 15;
+const STAGES = {
+    queue: 'waiting for their turn',
+    prepare: 'on the way to the leader’s log',
+    fsync: 'writing the log to disk',
+    quorum: 'waiting for other servers',
+    apply: 'being applied',
+    reply: 'being answered',
+};
+const choices = (...names) => names.map((name) => [name, name]);
+
+/// `chosen`: {seconds, at, by, clients, group}; go(change) shows the view with other choices.
+export function whySlow(chosen, go, who) {
+    const verdict = h('p.verdict');
+    const missing = new MissingNote();
+    const again = () => reading.now();
+    const clients = new Listing('Heaviest clients', clientColumns(who, again), (row) => row.session ?? row.address);
+    const stages = new Listing('Stages', STAGE_COLUMNS, (row) => row.server);
+    const slow = new Listing('Slow requests', SLOW_COLUMNS, (row) => row.key);
+    const nodes = new Listing('Busiest nodes', NODE_COLUMNS, (row) => row.path);
+
+    async function readSpan(signal) {
+        const { seconds, at, group } = chosen;
+        const load = await get('/api/v1/load', { ...ALL, seconds, at, group, by: chosen.clients, limit: ROWS }, signal);
+        missing.show(load.missing);
+        verdict.replaceChildren(verdictOf(load));
+        stages.show(load.servers, load.servers.length);
+        const rows = load.clients.map((row) => ({ ...row, share: Math.round((100 * row.cost_us) / (load.cost_us || 1)) }));
+        const known_from = Math.max(...load.servers.map((server) => server.known_from_ms));
+        clients.show(rows, load.clients_total, known_from > load.from_ms ? `Complete from ${time(known_from)} on.` : '');
+        return load;
+    }
+    async function readSlow(signal) {
+        const since_ms = Math.max(0, (chosen.at ?? Date.now()) - chosen.seconds * 1000);
+        const answer = await get('/api/v1/slow-requests', { ...ALL, since_ms, at: chosen.at, limit: ROWS }, signal);
+        slow.show(answer.requests.map((row, key) => ({ ...row, key })), answer.total);
+    }
+    async function readNodes(signal) {
+        const top = await get('/api/v1/top', { ...ALL, by: chosen.by, limit: ROWS }, signal);
+        const dropped = top.complete ? '' : ' Nodes with little use are not counted.';
+        nodes.show(top.paths, top.total, `Since ${time(top.since_ms)}, whatever the span.${dropped}`);
+    }
+    const reading = poll(3000, (signal) => {
+        const into = (...listings) => (error) => signal.aborted || listings.forEach((one) => one.fail(error));
+        return Promise.all([
+            readSpan(signal).catch(into(clients, stages)),
+            readSlow(signal).catch(into(slow)),
+            readNodes(signal).catch(into(nodes)),
+        ]);
+    });
+
+    const element = h(
+        'div.stack',
+        panel(
+            'Heaviest clients',
+            [
+                segments('Clients by', choices('cost', 'requests', 'bytes'), chosen.clients, (one) => go({ clients: one })),
+                segments('Group', choices('session', 'address'), chosen.group, (one) => go({ group: one })),
+            ],
+            clients.element,
+        ),
+        panel('Time per stage of a write', null, stages.element),
+        h(
+            'div.columns-even',
+            panel('Slow requests', null, slow.element),
+            panel('Busiest nodes', segments('By', choices('reads', 'writes', 'bytes'), chosen.by, (by) => go({ by })), nodes.element),
+        ),
+    );
+    return { summary: h('div', verdict, missing.element), element, stop: () => reading.stop() };
+}
+
+/// A table of the first rows of a list, which says how many there are.
+class Listing {
+    constructor(label, columns, key) {
+        this.table = new Table(columns, { key, label });
+        this.remark = h('p.hint');
+        this.element = h('div', loading());
+    }
+
+    show(rows, total, remark = '') {
+        this.table.update(rows);
+        const cut = rows.length < total ? `The first ${count(rows.length)} of ${count(total)}. ` : '';
+        this.remark.textContent = cut + remark;
+        if (!rows.length) this.element.replaceChildren(empty('None'), this.remark);
+        else if (!this.element.contains(this.table.element)) this.element.replaceChildren(this.table.element, this.remark);
+    }
+
+    fail(error) {
+        this.element.replaceChildren(errorBox(error));
+    }
+}
+
+function verdictOf({ slowest }) {
+    if (!slowest) return 'There was no write in this span.';
+    const where = slowest.server ? ` on server ${slowest.server}` : '';
+    return h('span', 'Slowest: ', h('b', `${slowest.stage}${where}`), `. Writes spent ${micros(slowest.avg_us)} on average ${STAGES[slowest.stage]}.`);
+}
+
+const timed = (average, highest, title) =>
+    average === null ? '–' : h('span', { title }, micros(average), h('span.quiet', ` / ${micros(highest)}`));
+
+const STAGE_COLUMNS = [
+    serverColumn,
+    ...Object.keys(STAGES).map((name) => ({
+        title: name,
+        right: true,
+        cell(row) {
+            const stage = row.stages.find((one) => one.stage === name);
+            if (!stage.count) return name === 'fsync' ? timed(row.sync_avg_us, row.sync_max_us, 'of the whole log') : '–';
+            return timed(stage.avg_us, stage.max_us, `99% within ${micros(stage.p99_us)}, of ${count(stage.count)} writes`);
+        },
+    })),
+];
+
+const SLOW_COLUMNS = [
+    { title: 'When', cell: (row) => time(row.at_ms) },
+    serverColumn,
+    { title: 'Session', cell: (row) => sessionAnchor(row.session) },
+    { title: 'Request', wide: true, cell: (row) => h('code', row.detail) },
+];
+
+const NODE_COLUMNS = [
+    { title: 'Path', wide: true, cell: (row) => pathAnchor(row.path) },
+    { title: 'Reads', right: true, cell: (row) => count(row.reads) },
+    { title: 'Writes', right: true, cell: (row) => count(row.writes) },
+    { title: 'Bytes', right: true, cell: (row) => bytes(row.bytes) },
+];
+
+function clientColumns(who, changed) {
+    const button = (title, click) => h('button.small', { type: 'button', on: { click } }, title);
+    const sessions = (row) => h('a', { href: `#/sessions?${new URLSearchParams({ match: row.address })}` }, count(row.sessions));
+    const actions = (row) =>
+        h('span.row-buttons', button('Limit', () => limit(row)), row.session && button('Close', () => closeSession(row.session).then(changed)));
+    return [
+        { title: 'Session', cell: (row) => (row.session ? sessionAnchor(row.session) : sessions(row)) },
+        { title: 'Client', wide: true, cell: (row) => h('span', h('span.mono', row.address), ' ', logins(row).join(' · ')) },
+        serverColumn,
+        { title: 'Requests', right: true, cell: (row) => count(row.requests) },
+        { title: 'Bytes', right: true, cell: (row) => bytes(row.bytes) },
+        {
+            title: 'Cost',
+            right: true,
+            cell: (row) => h('span', { title: 'Time of the server’s main thread, by estimate' }, micros(row.cost_us), h('span.quiet', ` ${row.share}%`)),
+        },
+        ...(who.can_write ? [{ title: 'Act', cell: actions }] : []),
+    ];
+}
+
+/// Rules are for tenants and not for sessions, so they also hold after the client has connected again.
+async function limit(client) {
+    const login = logins(client).find((identity) => /^(digest|sasl|x509):./.test(identity));
+    const field = (label, value) => h('input', { type: 'text', value, 'aria-label': label, spellcheck: 'false' });
+    const name = field('Name', (login ?? client.address).replace(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '').slice(0, 40));
+    const rule = field('Rule', `requests=100 bytes=262144 for ${login ? `identity ${login}` : `address ${client.address}`}`);
+    const content = h(
+        'div.stack',
+        h('p', 'Requests beyond these rates a second wait. The rule holds on every server, for all clients that it names.'),
+        h('label', 'Name ', name),
+        h('label', 'Rule ', rule),
+    );
+    const set = await formDialog('Limit this client', content, {
+        button: 'Set the limit',
+        act: () => put(`/api/v1/limits/${encodeURIComponent(name.value)}`, { rule: rule.value }),
+    });
+    if (set) note(`Set the limit ${set.name}`);
+}

@@ -1,0 +1,42 @@
+// Which paths a caller is shown outside the tree: in sessions, watches, figures and logs.
+//
+// Readers   see a path as far as they could find it by listing nodes. The rest reads "/…" (core::kHiddenRest).
+// Operators see every path. They may take a backup, which has them all.
+#pragma once
+
+#include "admin/router.hpp"
+#include "core/inspect.hpp"
+#include "server/queries.hpp"
+#include "wire/acl.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::server::admin {
+
+struct Sight {
+    bool everything = false;
+    std::vector<wire::Id> identities{};
+
+    [[nodiscard]] static Sight of(const Caller& caller) {
+        if (caller.role == Role::kOperator) return {.everything = true};
+        return {.identities = caller.identities};
+    }
+    /// Call it in a query.
+    [[nodiscard]] std::string shown(const core::Core& core, std::string path,
+                                    core::PathOf of = core::PathOf::kPresent) const {
+        return everything ? std::move(path) : core.inspect().shown_path(path, identities, of);
+    }
+
+    friend bool operator==(const Sight&, const Sight&) = default;
+    static void fields(auto& self, auto&& visit) { visit(self.everything, self.identities); }
+};
+
+/// Sight::shown() for paths of past requests, in their order. Asks the core in slices.
+[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> shown_of_past(Queries& queries, Sight sight,
+                                                                             std::vector<std::string> paths);
+
+}  // namespace zabd::server::admin

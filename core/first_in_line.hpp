@@ -1,0 +1,46 @@
+// Since when an ephemeral sequential node is the oldest child of its parent: in a lock's queue, since when it holds.
+// The tree does not know that, because it keeps no time of a deletion.
+//
+// Source    the transactions that this server applies, with their leader's time. So what happened before its
+//           checkpoint, or before a leader's snapshot, is not known.
+// Bounds    One entry for each parent whose first child has had to wait. At kParentsMax all are forgotten.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/txns.hpp"
+#include "znode/apply.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+namespace zabd::core {
+
+class FirstInLine {
+public:
+    static constexpr std::size_t kParentsMax = 100'000;
+
+    /// The state is that of `zxid`.
+    explicit FirstInLine(Zxid zxid) : known_after_(zxid) {}
+
+    /// A transaction, or a slice of it, has changed `tree` and has these triggers.
+    void applied(const wire::TxnHeader& header, const std::vector<znode::Trigger>& triggers, const znode::Tree& tree);
+    /// Transactions up to `zxid` have passed unseen.
+    void skip_to(Zxid zxid);
+
+    /// nullopt: the node is not the first, or the time is not known.
+    [[nodiscard]] std::optional<WallTime> since(const znode::Node& node, const znode::Tree& tree) const;
+
+private:
+    struct First {
+        NodeId node{};
+        WallTime since{};
+    };
+    boost::unordered_flat_map<NodeId, First> firsts_;  // by parent
+    Zxid known_after_;                                 // a later node without an entry has never waited
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,55 @@
+// What is known of the load on a server, by path and by client. loads.hpp says how exact it is.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace zabd::core {
+
+struct PathLoad {
+    std::string path;
+    std::uint64_t reads = 0, writes = 0, bytes = 0;
+};
+/// Since the start or the last srst.
+struct PathLoads {
+    std::vector<PathLoad> paths;  // those used most come first
+    bool complete = true;         // false: paths with little use were dropped
+};
+
+struct Usage {
+    std::int64_t requests = 0;
+    std::int64_t bytes = 0;  // of requests and of the replies to reads
+    std::int64_t cost = 0;   // in units of core::Work
+
+    Usage& operator+=(const Usage& other) {
+        requests += other.requests;
+        bytes += other.bytes;
+        cost += other.cost;
+        return *this;
+    }
+    static void fields(auto& self, auto&& visit) { visit(self.requests, self.bytes, self.cost); }
+};
+
+struct ClientLoad {
+    SessionId session = SessionId::kNone;
+    std::string address{};  // without the port
+    std::vector<std::string> identities{};
+    Usage usage{};
+
+    static void fields(auto& self, auto&& visit) { visit(self.session, self.address, self.identities, self.usage); }
+};
+
+/// The periods begin at multiples of this since 1970, so they are the same on all members.
+inline constexpr std::int64_t kLoadPeriodMs = 10'000;
+
+struct PeriodLoads {
+    WallTime begin{};
+    std::vector<ClientLoad> clients{};  // the costliest, in no order
+    Usage total{};                      // of all clients
+};
+
+}  // namespace zabd::core
