@@ -1,0 +1,59 @@
+// Reads an exported subtree: JSON lines, one node per line, parents before their children. There are two formats:
+//
+// zabctl    {"path":"/child","data":"text","acl":["world:anyone:r"]}. Paths are relative. There is no end line, so a
+//           cut is noticed only inside a line.
+// HTTP      what GET /api/v1/tree/PATH?recursive=true&data=true&acl=true and the page give. Paths are absolute, and the
+//           last line is {"end":true,"nodes":N}. Of an export of "/", /zookeeper is left out, as zabctl does.
+// Refused   a malformed line, no node at all, a missing end line, a wrong count, and a node whose data or ACL the export
+//           lacks or has only in part. Errors are kMalformed, and begin with "line N: " if one line is at fault.
+// Effects   none.
+#pragma once
+
+#include "base/result.hpp"
+#include "wire/acl.hpp"
+#include "znode/owner.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::backup {
+
+struct ExportedNode {
+    std::string path;                 // below the exported root: "" for the root itself, otherwise a valid path
+    std::optional<std::string> data;  // nullopt: null data
+    wire::AclList acl;                // not empty
+    /// Always kPersistent in zabctl's format. An import leaves out kEphemeral: such nodes belong to their sessions.
+    znode::Kind kind = znode::Kind::kPersistent;
+    std::int64_t ttl_ms = 0;  // above 0 for kTtl
+
+    /// Where the node goes if the exported root goes to `root`.
+    [[nodiscard]] std::string path_below(std::string_view root) const;
+};
+
+/// Servers show the password digests in an ACL only to clients that may change it; others see "x" instead.
+[[nodiscard]] bool hides_digests(const wire::AclList& acl);
+
+/// Reads line by line, and keeps no nodes. An export is whole only if finish() says so. Do not go on after an error.
+class ExportReader {
+public:
+    /// nullopt: the line is blank, is the end line, or has a node that is left out.
+    [[nodiscard]] Result<std::optional<ExportedNode>> read_line(std::string_view line);
+    [[nodiscard]] Result<void> finish() const;
+
+private:
+    std::optional<ExportedNode> node_in(std::string_view text);
+
+    std::size_t lines_ = 0;
+    std::size_t nodes_ = 0;                 // also those that are left out
+    std::optional<std::string> http_root_;  // set if the first node is in the format of HTTP
+    bool ended_ = false;
+};
+
+/// All nodes of a whole export, in its order.
+[[nodiscard]] Result<std::vector<ExportedNode>> read_export(std::string_view text);
+
+}  // namespace zabd::backup
