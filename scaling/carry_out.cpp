@@ -10,6 +10,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <chrono>
+#include <limits>
 #include <set>
 #include <utility>
 
@@ -74,6 +75,14 @@ asio::awaitable<zab::Configuration> read_members(client::Client& session) {
     auto members = zab::Configuration::parse(node.data);
     if (!members) throw Obstacle(std::string(kConfigPath) + ": " + members.error().where);
     co_return std::move(*members);
+}
+
+/// A reconfig needs WRITE permission on the node. ACL and identities do not tell whether the session has it, because of
+/// skipACL and the super user. Servers check it before the version, so a write that cannot succeed does.
+asio::awaitable<void> check_permission(client::Client& session) {
+    const client::VersionOptions impossible{.version = std::numeric_limits<std::int32_t>::min()};
+    const auto [error, stat] = co_await session.set(kConfigPath, "", impossible, kAsValue);
+    if (error == client::Errc::kNoAuth) throw client::failure_at(kConfigPath, error);
 }
 
 /// A server that lets no client read without credentials passes.
@@ -224,6 +233,7 @@ asio::awaitable<std::string> carry_out(client::Client& session, Change change, O
         options.report("nothing to do: these are the members already");
         co_return lines_text_of(members.lines);
     }
+    co_await check_permission(session);
     if (change.add) co_await check_newcomer(*change.add, members.lines, options);
     co_await check_quorums(members, *steps, change, options);
     auto version = members.version();

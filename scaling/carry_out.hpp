@@ -2,6 +2,7 @@
 //
 // Checks    the servers are asked at their client ports. The new one must answer, have its number, and serve no other
 //           ensemble. Those that serve must be a quorum before, between and after the steps.
+//           The session must be allowed to write /zookeeper/config.
 // Races     each step holds only for the version that the step before has made. One that is lost with the connection is
 //           asked for again.
 // Errors    are thrown. What was done until then stays, and is safe: at worst there is one observer more or less.

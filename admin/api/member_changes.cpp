@@ -41,6 +41,10 @@ boost::asio::awaitable<net::HttpResponse> change_members(Services& services, Cal
         const std::error_code error = failed.code();
         if (error == kReconfigInProgress || error == kReconfigDisabled)
             co_return error_reply(409, "NotNow", error.message());
+        if (error == kNoAuth)
+            co_return error_reply(403, "NoAuth",
+                                  "changing the members needs write permission on /zookeeper/config: sign in as the "
+                                  "super user, or as a user whom its ACL names");
         co_return failure_reply(error, znode::kConfigPath);
     }
 }

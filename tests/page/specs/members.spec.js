@@ -3,7 +3,6 @@
 import { expect, keep, order, test } from '../stage.js';
 
 test('an operator removes a server and adds it again, after seeing the checks', async ({ at }) => {
-    const { lines } = await order('permit_changes');
     const page = await at('ensemble', { server: 1 });
     const dialog = page.getByRole('dialog');
     const press = (name) => page.getByRole('button', { name, exact: true }).click();
@@ -11,6 +10,9 @@ test('an operator removes a server and adds it again, after seeing the checks', 
 
     await press('Change members');
     await dialog.getByRole('combobox').selectOption('3');
+    await press('Check');
+    await expect(dialog).toContainText('needs write permission on /zookeeper/config');
+    const { lines } = await order('permit_changes');
     await press('Check');
     await expect(dialog).toContainText('a quorum after step 1: 2 of 2 participants serve');
     await press('Take these steps');
