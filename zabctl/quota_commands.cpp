@@ -78,7 +78,7 @@ class SetQuota : public Command {
         if (wanted_ == Quota{}) throw Failure(kUsage, "setquota needs at least one of -n, -b, -N, -B");
         auto* client = co_await context.root_client();
         const auto path = context.chroot() + path_;
-        if (path == "/" || path.starts_with("/zookeeper")) {
+        if (path == "/" || path == "/zookeeper" || path.starts_with("/zookeeper/")) {
             throw Failure(kFailed, fmt::format("{} cannot have a quota", path_));
         }
         if (!co_await at(path_, client->exists(path))) throw failure_of(make_error_code(client::Errc::kNoNode), path_);
