@@ -68,17 +68,17 @@ std::optional<Millis> parse_age(const std::string& text) {
 std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
     const bool utc = text.ends_with('Z');
     const auto written = text.substr(0, text.size() - (utc ? 1 : 0));
-    for (const auto* format : {"%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
+    for (const auto* format : {"%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"}) {
         std::tm fields{};
         if (parse(written, format, fields)) return existing_time(fields, utc);
     }
     const std::time_t seconds = static_cast<std::int64_t>(now) / kMs;
-    for (const auto* format : {"%H:%M", "%H:%M:%S"}) {
+    for (const auto* format : {"%H:%M", "%H:%M:%S", "yesterday", "yesterdayT%H:%M", "yesterdayT%H:%M:%S"}) {
         std::tm fields{};
         utc ? ::gmtime_r(&seconds, &fields) : ::localtime_r(&seconds, &fields);
-        fields.tm_sec = 0;
+        fields.tm_hour = fields.tm_min = fields.tm_sec = 0;
         if (!parse(written, format, fields)) continue;
-        if (auto today = fields; time_of(today, utc) > now) {
+        if (auto today = fields; written.starts_with("yesterday") || time_of(today, utc) > now) {
             --fields.tm_mday;
             (void)::timegm(&fields);  // to the end of the month before
         }
