@@ -43,6 +43,13 @@ std::string parse_class(std::string_view& glob) {
 
 }  // namespace
 
+Match match_of(const std::optional<std::string>& name) {
+    if (!name || name == "substring") return Match::kSubstring;
+    if (name == "glob") return Match::kGlob;
+    if (name == "regex") return Match::kRegex;
+    throw BadRequest{"the parameter match must be substring, glob or regex"};
+}
+
 std::string regex_of_glob(std::string_view glob) {
     std::string regex;
     while (!glob.empty()) {

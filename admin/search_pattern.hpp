@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,9 @@ enum class Match : std::uint8_t {
     kGlob,       // the whole text, ignoring case: * and ? do not match /, ** does; [a-z], [!a-z], \x
     kRegex,      // anywhere in the text, RE2 syntax; (?i) ignores case
 };
+
+/// From the parameter match; without it, kSubstring. Throws BadRequest.
+[[nodiscard]] Match match_of(const std::optional<std::string>& name);
 
 class SearchPattern {
 public:

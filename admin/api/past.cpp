@@ -31,7 +31,8 @@ backup::Target target_in(const std::string& text) {
 }
 
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
-Result<backup::Past> read_past(Services& services, backup::PastQuery query) {
+/// With `begin_ms`, a time before the archive means its beginning, whose time is then stored there.
+Result<backup::Past> read_past(Services& services, backup::PastQuery query, json* begin_ms = nullptr) {
     const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
     const auto present = source->present();
     if (!present) return std::unexpected(present.error());
@@ -42,11 +43,11 @@ Result<backup::Past> read_past(Services& services, backup::PastQuery query) {
     std::optional<backup::Line> archive;
     if (const auto* own = catalog ? (*catalog)->find(present->lineage, present->point.zxid) : nullptr)
         archive.emplace(**catalog, *own);
-    if (!query.target.zxid && !query.target.time_ms) {
-        query.target = target_in("1h");
-        if (archive && archive->names().front().time_ms > query.target.time_ms)
-            query.target = {.zxid = archive->names().front().zxid};
-    }
+    const bool given = query.target.zxid || query.target.time_ms;
+    if (!given) query.target = target_in("1h");
+    const bool too_early = archive && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
+    if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
+    if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
     query.bytes_max = kPastBytesMax;
     return backup::look_back(query, archive ? &*archive : nullptr, source.get());
 }
@@ -94,14 +95,20 @@ boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs&
     const bool binary = parameters.flag("binary");
     parameters.finish();
     if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
-    const auto read = [&services, query] { return read_past(services, query); };
+    // The binary form has no place to say that it shows another moment than the one asked for.
+    const auto begin_ms = binary ? nullptr : std::make_shared<json>();
+    const auto read = [&services, query, begin_ms] { return read_past(services, query, begin_ms.get()); };
     auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
     const auto authors = co_await find_authors(services, query.path, past->changes.size());
     for (auto& change : past->changes)
         if (const auto author = authors.by_zxid.find(hex(change.zxid)); author != authors.by_zxid.end())
             change.user = author->second.user;
-    if (!binary) co_return json_reply(past_json(*past, authors));
+    if (!binary) {
+        auto answer = past_json(*past, authors);
+        answer["archive_begin_ms"] = *begin_ms;
+        co_return json_reply(answer);
+    }
     net::HttpResponse response;
     response.content_type = "application/octet-stream";
     response.body = wire::encoded(*past);

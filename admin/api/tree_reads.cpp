@@ -1,5 +1,6 @@
 #include "admin/api/tree_reads.hpp"
 
+#include "admin/api/tree_children.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
@@ -25,6 +26,7 @@ struct WantedChildren {
     std::size_t data_max = 0;
     std::size_t limit = 0;
     std::string cursor{};
+    std::optional<ChildOrder> order{};
 };
 
 WantedChildren wanted_children(const Call& call) {
@@ -37,6 +39,7 @@ WantedChildren wanted_children(const Call& call) {
         static_cast<std::size_t>(parameters.number("data_max", 0, kDataShownMax).value_or(kDataShownDefault));
     wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
     wanted.cursor = given_cursor(parameters.text("cursor").value_or(""));
+    wanted.order = child_order_of(parameters);
     for (const auto* other : {"recursive", "search", "size"}) static_cast<void>(parameters.flag(other));
     parameters.finish();
     return wanted;
@@ -58,6 +61,11 @@ asio::awaitable<net::HttpResponse> show(TreeReader reader, WantedChildren wanted
     const auto [error, node] = co_await reader.node(wanted.path);
     if (error != wire::ErrorCode::kOk && error != wire::ErrorCode::kNoAuth) co_return error_reply(error, wanted.path);
     auto object = json_of_node(node, wanted);
+    if (wanted.order && node.readable) {
+        SortedPage page{.path = wanted.path, .order = *wanted.order, .limit = wanted.limit, .cursor = wanted.cursor};
+        auto sorted = with_sorted_children(reader, std::move(page), std::move(object));
+        co_return co_await std::move(sorted);
+    }
     auto items = json::array();
     std::size_t total = 0;
     auto cursor = node.readable ? wanted.cursor : "";
@@ -176,6 +184,7 @@ void add_tree_routes(Router& router, Services& services) {
                     return get_tree(services, std::move(call));
                 }});
     add_tree_write_routes(router, services);
+    add_transfer_routes(router, services);
 }
 
 }  // namespace zabd::server::admin

@@ -60,5 +60,6 @@ void put_kind(nlohmann::json& object, const core::NodeView& node);
 [[nodiscard]] boost::asio::awaitable<net::HttpResponse> stream_tree(TreeReader reader, Call call);   // tree_stream.cpp
 
 void add_tree_write_routes(Router& router, Services& services);  // tree_writes.cpp
+void add_transfer_routes(Router& router, Services& services);    // tree_transfers.cpp
 
 }  // namespace zabd::server::admin

@@ -35,14 +35,9 @@ WantedMatches wanted_matches(const Call& call) {
     Parameters parameters(call.request);
     WantedMatches wanted{.below = znode_path(call)};
     wanted.pattern = parameters.text("search").value_or("");
-    const auto match = parameters.text("match").value_or("substring");
-    if (match == "glob")
-        wanted.match = Match::kGlob;
-    else if (match == "regex")
-        wanted.match = Match::kRegex;
-    else if (match != "substring")
-        throw BadRequest{"the parameter match must be substring, glob or regex"};
-    const auto in = parameters.text("in").value_or("name");
+    wanted.match = match_of(parameters.text("match"));
+    const bool spans_names = wanted.match != Match::kRegex && wanted.pattern.contains('/');
+    const auto in = parameters.text("in").value_or(spans_names ? "path" : "name");
     if (in != "name" && in != "path") throw BadRequest{"the parameter in must be name or path"};
     wanted.in_path = in == "path";
     wanted.limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));

@@ -17,7 +17,7 @@ const Server::Hooks kWithCheckpoint{.elsewhere = {}, .stepped = [] {}};
 
 /// /open/closed is for insiders. Everything else, also below it, is for everybody.
 struct GuardedTree {
-    Server server{Server::default_options(), {Instant{}, WallTime{1}}, kWithCheckpoint};
+    Server server{default_options(), {Instant{}, WallTime{1}}, kWithCheckpoint};
     Server::Session session = server.connect();
 
     GuardedTree() {
