@@ -7,6 +7,7 @@
 
 const KEY = 'zabd.credentials';
 const TIMEOUT_MS = 20000;
+const SLOW_TIMEOUT_MS = 300000;
 const listeners = new Set();
 
 export class ApiError extends Error {
@@ -71,8 +72,17 @@ export const post = (path, body) => call('POST', path, body);
 export const put = (path, body) => call('PUT', path, body);
 export const remove = (path, parameters) => call('DELETE', address(path, parameters));
 
+/// Like post(), for work that may take long. `body` may be a file.
+export const postSlowly = (path, body) => call('POST', path, body, undefined, SLOW_TIMEOUT_MS);
+
 /// Downloads lines of JSON as a file. If the last line, which marks the end, is missing, nothing is saved.
 export async function download(path, parameters, name) {
+    const { lines, end } = await fetchLines(path, parameters);
+    saveFile([lines], end, name);
+}
+
+/// Reads lines of JSON. Returns the last one, parsed, as `end`, and a Blob of the others as `lines`.
+export async function fetchLines(path, parameters) {
     const response = await fetch(address(path, parameters), {
         headers: headers(),
         credentials: 'omit',
@@ -82,9 +92,13 @@ export async function download(path, parameters, name) {
     });
     if (!response.ok) parseResponse(response, await response.text());
     const file = await response.blob().catch(() => null);
-    const end = file && (await file.slice(-200).text());
-    if (!end?.includes('"end":true'))
-        throw new ApiError(0, 'Incomplete', 'the connection broke before the end; no file was saved');
+    const end = file && (await file.slice(-200).text()).match(/(?<=\n)\{"end":true.*\}\n$/)?.[0];
+    if (!end) throw new ApiError(0, 'Incomplete', 'the connection broke before the end; no file was saved');
+    return { lines: file.slice(0, -end.length), end: JSON.parse(end) };
+}
+
+export function saveFile(lines, end, name) {
+    const file = new Blob([...lines, `${JSON.stringify(end)}\n`], { type: 'application/x-ndjson' });
     const link = document.createElement('a');
     link.href = URL.createObjectURL(file);
     link.download = name;
@@ -92,13 +106,16 @@ export async function download(path, parameters, name) {
     setTimeout(() => URL.revokeObjectURL(link.href), 60000);
 }
 
-async function call(method, where, body, signal) {
+async function call(method, where, body, signal, timeout_ms = TIMEOUT_MS) {
     const options = { method, headers: headers(), credentials: 'omit', cache: 'no-store' };
     options.signal = signal
-        ? AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
-        : AbortSignal.timeout(TIMEOUT_MS);
+        ? AbortSignal.any([signal, AbortSignal.timeout(timeout_ms)])
+        : AbortSignal.timeout(timeout_ms);
     if (method !== 'GET') options.headers['X-Zabd-Request'] = '1';
-    if (body !== undefined) {
+    if (body instanceof Blob) {
+        options.headers['Content-Type'] = 'application/octet-stream';
+        options.body = body;
+    } else if (body !== undefined) {
         options.headers['Content-Type'] = 'application/json';
         options.body = JSON.stringify(body);
     }
@@ -113,7 +130,7 @@ async function call(method, where, body, signal) {
         throw new ApiError(
             0,
             late ? 'Timeout' : 'Unreachable',
-            late ? `no answer within ${TIMEOUT_MS / 1000} s` : 'the server cannot be reached',
+            late ? `no answer within ${timeout_ms / 1000} s` : 'the server cannot be reached',
         );
     }
     return parseResponse(response, text);

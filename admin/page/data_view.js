@@ -5,13 +5,13 @@
 
 import { h } from './dom.js';
 
-const TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]|[^\s]/g;
+export const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*|true|false|null|[{}[\],:]|[^\s]/g;
 const INDENT = '  ';
 const UNPACKED_MAX = 1 << 20;
 
 /// [{kind: 'key' | 'string' | 'number' | 'word' | 'mark' | 'space', text}]
 export function jsonTokens(text) {
-    const raw = text.match(TOKEN) ?? [];
+    const raw = text.match(JSON_TOKEN) ?? [];
     const out = [];
     let depth = 0;
     const line = () => out.push({ kind: 'space', text: `\n${INDENT.repeat(depth)}` });

@@ -1,6 +1,7 @@
 // Dialogs, and notes that disappear after a few seconds.
 
 import { h, errorBox } from './dom.js';
+import { visible } from './format.js';
 import { icon } from './svg.js';
 
 /// Opens a modal dialog with the content of `body(close)`. Resolves to the argument of close(), or undefined if the
@@ -89,8 +90,10 @@ export function confirmAction(title, explanation, { button, typed = null, act })
                   autofocus: true,
                   'aria-label': `Type ${typed} to confirm`,
               });
-    const content = h('div.stack', explanation, field && h('label', 'Type ', h('code', typed), ' to confirm', field));
-    return formDialog(title, content, { button, danger: true, act, ready: () => !field || field.value === typed });
+    const label = field && h('label', h('span', 'Type ', h('code', typed), ' to confirm'), field);
+    const content = h('div.stack', explanation, label);
+    const ready = () => !field || visible(field.value) === visible(typed);
+    return formDialog(title, content, { button, danger: true, act, ready });
 }
 
 /// Shows a note for a few seconds; errors stay until the user dismisses them.

@@ -1,6 +1,7 @@
 // Helpers to build elements. Text, in particular from znodes, only becomes text nodes and attribute values, never
-// markup.
+// markup. Control characters and direction marks in it are made visible, except in the values of fields.
 
+import { visible } from './format.js';
 import { icon } from './svg.js';
 
 /// h('button.quiet', {title: 'x', on: {click}}, 'Save', icon('check')). Null and false children are ignored.
@@ -13,9 +14,10 @@ export function h(tag, properties, ...children) {
         properties = null;
     }
     for (const [key, value] of Object.entries(properties ?? {})) set(element, key, value);
-    element.append(
-        ...children.flat(Infinity).filter((child) => child !== null && child !== undefined && child !== false),
-    );
+    for (const child of children.flat(Infinity)) {
+        if (child === null || child === undefined || child === false) continue;
+        element.append(typeof child === 'string' ? visible(child) : child);
+    }
     return element;
 }
 
@@ -29,10 +31,15 @@ function set(element, key, value) {
         element.classList.add(...value.split(' ').filter(Boolean));
     } else if (key === 'value' || key === 'checked' || key === 'disabled' || key === 'hidden' || key === 'selected') {
         element[key] = value;
+    } else if (key === 'title' || key === 'aria-label') {
+        element.setAttribute(key, visible(String(value)));
     } else {
         element.setAttribute(key, value === true ? '' : value);
     }
 }
+
+/// A path or a key that may wrap after each slash or dot, so that no word of it is broken.
+export const breakable = (text) => text.split(/(?<=[/.,])/).map((part, i) => [i > 0 && h('wbr'), part]);
 
 /// A button with an icon. `label` is its tooltip, and its name for screen readers.
 export function iconButton(name, label, click, more = {}) {

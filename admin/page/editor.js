@@ -1,5 +1,5 @@
 // Editor for a znode's data. The user edits, reviews the differences and saves, on condition that the version has not
-// changed. If it has, the editor shows both texts and their differences, and the user decides; nothing is lost.
+// changed. If it has, the editor shows both texts and their differences, and the user merges them or picks one.
 //
 // Line ends A text field only has \n. If all lines end in \r\n, that is restored when saving. Data with mixed line ends
 //           is edited as hex, which preserves them.
@@ -8,7 +8,8 @@ import { get, put } from './api.js';
 import { prettyJson, wrapped } from './data_view.js';
 import { diffView } from './diff.js';
 import { errorBox, h } from './dom.js';
-import { ago, bytes, treeAddress } from './format.js';
+import { ago, bytes, treeAddress, visible } from './format.js';
+import { merge } from './merge.js';
 
 const DATA_MAX = 4 << 20;
 
@@ -111,7 +112,8 @@ export class Editor {
 
     #drawState() {
         const trouble = this.#invalid();
-        this.state.textContent = trouble ?? bytes(this.#size());
+        const unseen = visible(this.text.value) === this.text.value ? '' : ', with characters that only Review shows';
+        this.state.textContent = visible(trouble ?? bytes(this.#size()) + unseen);
         this.state.classList.toggle('bad', Boolean(trouble));
     }
 
@@ -205,10 +207,7 @@ export class Editor {
             this.text.value = theirs.text;
             this.#write();
         };
-        const keep = () => {
-            this.base = theirs;
-            this.#write();
-        };
+        const keep = () => this.#merge(theirs);
         const overwrite = () => {
             this.base = { ...theirs, format: this.base.format, crlf: this.base.crlf };
             this.#save(theirs.version);
@@ -247,6 +246,25 @@ export class Editor {
         );
     }
 
+    /// Goes on editing with the changes of both. Asks where they overlap.
+    #merge(theirs) {
+        const [base, mine] = [this.base.text, this.text.value];
+        const whole = (choose) =>
+            choose({ where: 'all data', mine, theirs: theirs.text }) === 'mine' ? mine : theirs.text;
+        // The lines of hex digits mean nothing in the data.
+        const binary = theirs.format === 'hex' && mine !== base && theirs.text !== base;
+        const merged = (choose) => (binary ? whole(choose) : merge(base, mine, theirs.text, choose));
+        const overlaps = [];
+        merged((overlap) => overlaps.push(overlap));
+        const finish = (sides) => {
+            this.text.value = merged(() => sides.shift());
+            this.base = theirs;
+            this.#write();
+        };
+        if (overlaps.length) this.body.replaceChildren(overlapsForm(overlaps, finish, () => this.#conflict()));
+        else finish([]);
+    }
+
     #key(event) {
         if ((event.ctrlKey || event.metaKey) && event.key === 's') {
             event.preventDefault();
@@ -255,4 +273,38 @@ export class Editor {
             this.closed(false);
         }
     }
+}
+
+/// Calls `finish` with 'mine' or 'theirs' for each overlap. The browser sees to it that each has an answer.
+function overlapsForm(overlaps, finish, back) {
+    const side = (number, value, title, text) =>
+        h(
+            'section',
+            h('label.choice', h('input', { type: 'radio', name: `overlap-${number}`, value, required: true }), title),
+            text === null ? h('p.quiet', 'Removed.') : h('pre.data', { tabindex: '0' }, text),
+        );
+    const submit = (event) => {
+        event.preventDefault();
+        finish([...new FormData(event.target).values()]);
+    };
+    return h(
+        'form.conflict',
+        { 'aria-label': 'Overlapping changes', on: { submit } },
+        h('h3', 'Both of you have changed these parts'),
+        h('p', 'Choose one side of each. All other changes of both stay.'),
+        overlaps.map(({ where, mine, theirs }, i) =>
+            h(
+                'div',
+                { role: 'radiogroup', 'aria-label': where },
+                h('h4', where),
+                h('div.sides', side(i, 'theirs', 'Theirs', theirs), side(i, 'mine', 'Mine', mine)),
+            ),
+        ),
+        h(
+            'footer',
+            h('span.grow'),
+            h('button', { type: 'button', on: { click: back } }, 'Back'),
+            h('button.primary', { type: 'submit' }, 'Merge'),
+        ),
+    );
 }

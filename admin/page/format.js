@@ -1,8 +1,12 @@
 // Formats numbers, sizes and times for people. Pure functions, except that some use the current time.
 
 const WHOLE = new Intl.NumberFormat('en-US');
+const THREE_DIGITS = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 });
+const two = (value) => String(Math.floor(value)).padStart(2, '0');
 
 export const count = (value) => (value === null || value === undefined ? '–' : WHOLE.format(value));
+
+export const nodes = (value) => `${count(value)} ${value === 1 ? 'node' : 'nodes'}`;
 
 export function figure(value) {
     if (value === null || value === undefined) return '–';
@@ -27,11 +31,21 @@ export function duration(ms) {
     if (ms < 1000) return `${Math.round(ms)} ms`;
     const seconds = ms / 1000;
     if (seconds < 60) return `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
-    const two = (value) => String(Math.floor(value)).padStart(2, '0');
     if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${two(seconds % 60)} s`;
     if (seconds < 86400) return `${Math.floor(seconds / 3600)} h ${two((seconds % 3600) / 60)} min`;
     return `${Math.floor(seconds / 86400)} d ${Math.floor((seconds % 86400) / 3600)} h`;
 }
+
+/// A time that was measured in µs: "850 µs", "1.25 ms", "15 ms", "4.2 s".
+export function micros(us) {
+    if (us === null || us === undefined) return '–';
+    if (us < 1) return '< 1 µs';
+    if (us < 999.5) return `${Math.round(us)} µs`;
+    return us < 999500 ? `${THREE_DIGITS.format(us / 1000)} ms` : duration(Math.max(1000, us / 1000));
+}
+
+/// A latency that the server counts in whole ms, or an average of such. Less than 1 was too short to measure.
+export const latency = (ms) => (ms === null || ms === undefined ? '–' : ms < 1 ? '< 1 ms' : micros(ms * 1000));
 
 export function ago(ms) {
     if (!ms) return '–';
@@ -46,24 +60,40 @@ export function ago(ms) {
     return `${WHOLE.format(Math.floor(seconds / size))} ${unit} ago`;
 }
 
-/// "2026-03-04 05:06:07" in local time, optionally with ms.
-export function time(ms, with_ms = false) {
-    if (ms === null || ms === undefined) return '–';
-    const at = new Date(ms);
-    const two = (value) => String(value).padStart(2, '0');
-    const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
-    const clock = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
-    return `${day} ${clock}${with_ms ? `.${String(at.getMilliseconds()).padStart(3, '0')}` : ''}`;
+/// The browser's zone at that time: "UTC", "UTC+9", "UTC-3:30".
+export function zone(ms) {
+    const east = -Math.round(new Date(ms).getTimezoneOffset());
+    const [hours, minutes] = [Math.floor(Math.abs(east) / 60), Math.abs(east) % 60];
+    return east === 0 ? 'UTC' : `UTC${east < 0 ? '-' : '+'}${hours}${minutes ? `:${two(minutes)}` : ''}`;
 }
 
-export const clock = (ms) => time(ms).slice(11);
+/// A part of "2026-03-04 05:06:07.089" in local time, with the zone.
+function local(ms, from, to) {
+    if (ms === null || ms === undefined) return '–';
+    const at = new Date(ms);
+    const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
+    const clock = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
+    return `${`${day} ${clock}.${String(at.getMilliseconds()).padStart(3, '0')}`.slice(from, to)} ${zone(ms)}`;
+}
+
+/// "2026-03-04 05:06:07 UTC+1", optionally with ms.
+export const time = (ms, with_ms = false) => local(ms, 0, with_ms ? 23 : 19);
+
+export const clock = (ms) => local(ms, 11, 19);
 
 /// A point of an axis that is `seconds` long: the clock, with the date if the axis is longer than an hour.
-export const moment = (ms, seconds) => (seconds > 3600 ? time(ms).slice(0, 16) : clock(ms));
+export const moment = (ms, seconds) => (seconds > 3600 ? local(ms, 0, 16) : clock(ms));
 
 /// The time if it is today, otherwise the date. The root and the nodes below /zookeeper have none.
 export const shortTime = (ms) =>
     !ms ? '–' : time(ms).slice(0, 10) === time(Date.now()).slice(0, 10) ? clock(ms) : time(ms).slice(0, 10);
+
+const UNSEEN = /(?![\t\n]|\r\n)[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\u2060\ufeff]/gu;
+
+/// Writes control characters, direction marks and spaces without width as "<U+202E>", so that a text cannot pose as
+/// another. Tabs and line ends stay. h() does this with all text.
+export const visible = (text) =>
+    text.replace(UNSEEN, (one) => `<U+${one.codePointAt(0).toString(16).toUpperCase().padStart(4, '0')}>`);
 
 /// "0x200000005" is epoch 2, counter 5.
 export function zxidParts(hex) {
@@ -80,6 +110,7 @@ export function zxidWords(hex) {
 export const parentOf = (path) => (path.lastIndexOf('/') <= 0 ? '/' : path.slice(0, path.lastIndexOf('/')));
 export const nameOf = (path) => (path === '/' ? '/' : path.slice(path.lastIndexOf('/') + 1));
 export const childOf = (path, name) => (path === '/' ? `/${name}` : `${path}/${name}`);
+export const isAtOrBelow = (path, top) => path === top || path.startsWith(childOf(top, ''));
 const encoded = (path) => (path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/'));
 
 /// Links within the page.
@@ -89,4 +120,6 @@ export const sessionLink = (id) => `#/session/${id}`;
 export const treeAddress = (path) => `/api/v1/tree${encoded(path)}`;
 export const aclAddress = (path) => `/api/v1/acl${encoded(path)}`;
 export const pastAddress = (path) => `/api/v1/past${encoded(path)}`;
+/// `what` is 'copy', 'move' or 'import'.
+export const transferAddress = (what, path) => `/api/v1/${what}${encoded(path)}`;
 export const undoAddress = (path) => `/api/v1/undo${encoded(path)}`;

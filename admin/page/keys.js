@@ -67,6 +67,7 @@ export function showHelp() {
                     'div',
                     group('In every view', [
                         row(['/'], 'Search, or go to a path'),
+                        row(['Tab'], 'Complete a path'),
                         row(['?'], 'Show this list'),
                         row(['Esc'], 'Close a dialog, leave a field'),
                     ]),

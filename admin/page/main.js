@@ -126,7 +126,8 @@ function signOut() {
 function searchFor(text) {
     const wanted = text.trim();
     if (!wanted) return;
-    if (wanted.startsWith('/')) location.hash = nodeLink(wanted.length > 1 ? wanted.replace(/\/+$/, '') : '/');
+    if (wanted.includes('*')) location.hash = `#/search?${new URLSearchParams({ q: wanted, match: 'glob' })}`;
+    else if (wanted.startsWith('/')) location.hash = nodeLink(wanted.replace(/\/+$/, '') || '/');
     else location.hash = `#/search?${new URLSearchParams({ q: wanted })}`;
     shell.search.blur();
 }

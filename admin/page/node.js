@@ -1,22 +1,22 @@
 // The panel of one node: its data, stat, ACL and children, updated while it is shown.
 
 import { aclView, editAcl } from './acl.js';
-import { download, get } from './api.js';
+import { get } from './api.js';
+import { Children } from './children.js';
 import { dataView, isGzip, unpacked } from './data_view.js';
 import { note } from './dialog.js';
 import { badge, copy, copyButton, empty, errorBox, flash, h, iconButton, loading, panel } from './dom.js';
 import { Editor } from './editor.js';
-import { bytes, count, duration, nameOf, nodeLink, parentOf, treeAddress } from './format.js';
+import { bytes, count, duration, isAtOrBelow, nodeLink, parentOf, treeAddress } from './format.js';
 import * as live from './live.js';
 import { showHistory } from './past.js';
 import { throttled } from './poll.js';
-import { Table } from './table.js';
+import { copyTree, exportTree, importTree, moveTree } from './transfers.js';
 import { pathLinks } from './tree.js';
 import { createChild, deleteNode } from './writes.js';
-import { childColumns, fillStat } from './node_stat.js';
+import { fillStat } from './node_stat.js';
 
 const REFRESH_MS = 300;
-const PAGE = 100;
 // The stat of a node that the user may not read.
 const UNKNOWN = {
     version: null,
@@ -46,6 +46,7 @@ export class NodePanel {
         this.path = path;
         this.format = 'auto';
         this.node = null;
+        this.children?.close();
         this.#endEdit();
         this.element.replaceChildren(h('div.head', h('div.title', pathLinks(path))), loading('Reading the node'));
         live.follow('node', [path], (event) => this.#event(event));
@@ -55,6 +56,7 @@ export class NodePanel {
 
     close() {
         this.refresh.cancel();
+        this.children?.close();
         live.follow('node', []);
         this.path = null;
     }
@@ -88,10 +90,7 @@ export class NodePanel {
         const wanted = this.format;
         const format = wanted === 'gzip' ? 'hex' : wanted;
         try {
-            const node = await get(treeAddress(path), {
-                format,
-                limit: this.node ? Math.max(PAGE, this.children_shown) : PAGE,
-            });
+            const node = await get(treeAddress(path), { format, limit: 1 });
             if (path !== this.path || wanted !== this.format) return; // a newer request is running
             node.stat ??= UNKNOWN;
             if (this.node && this.node.stat.czxid === node.stat.czxid) this.#update(node);
@@ -106,6 +105,7 @@ export class NodePanel {
     #gone() {
         const was = Boolean(this.node);
         this.node = null;
+        this.children?.close();
         if (this.editor) {
             // keep the user's text visible
             this.editor.trouble.replaceChildren(
@@ -120,6 +120,8 @@ export class NodePanel {
                 this.path,
                 ' ',
                 h('a', { href: nodeLink(parentOf(this.path)) }, 'Go to the parent'),
+                ' or ',
+                h('a', { href: `#/search?${new URLSearchParams({ q: this.path })}` }, 'search for this in paths'),
             ),
         );
     }
@@ -142,9 +144,12 @@ export class NodePanel {
 
     #draw(node) {
         this.node = node;
-        this.children_shown = node.children.items.length;
         const write = this.who.can_write;
-        const root = this.path === '/' || this.path.startsWith('/zookeeper');
+        const system = isAtOrBelow(this.path, '/zookeeper');
+        const own = write && node.readable && !system && this.path !== '/';
+        const lasting = node.kind !== 'ephemeral';
+        const transfer = (title, ask) =>
+            h('button', { type: 'button', on: { click: () => this.#transfer(ask) } }, title);
         this.kind = h('span.kinds');
         this.notice = h('div');
         this.data = h('div');
@@ -152,8 +157,8 @@ export class NodePanel {
         this.acl = h('div');
         this.size = h('span');
         this.data_tools = h('div.segments', { role: 'group', 'aria-label': 'Format' });
-        this.children = new Table(childColumns(), { key: (row) => row.path, label: 'Children' });
-        this.more = h('div');
+        this.children?.close();
+        this.children = new Children(node.path, write && !system, () => this.wrote(node.path));
         const edit =
             write && node.readable
                 ? h('button', { type: 'button', title: 'e', on: { click: () => this.edit() } }, 'Edit')
@@ -175,7 +180,6 @@ export class NodePanel {
                 ),
             ],
             this.children.element,
-            this.more,
         );
         this.element.replaceChildren(
             h(
@@ -192,7 +196,9 @@ export class NodePanel {
                     write
                         ? h('button', { type: 'button', title: 'n', on: { click: () => this.create() } }, 'New child')
                         : null,
-                    write && node.readable && !root
+                    write && !system && lasting && transfer('Import', importTree),
+                    own && lasting && [transfer('Copy', copyTree), transfer('Move', moveTree)],
+                    own
                         ? h('button.danger-quiet', { type: 'button', on: { click: () => this.remove() } }, 'Delete')
                         : null,
                 ),
@@ -220,7 +226,7 @@ export class NodePanel {
     #update(node) {
         const before = this.node;
         this.node = node;
-        this.children_shown = node.children.items.length;
+        this.children.refresh();
         this.notice.replaceChildren();
         this.editor?.changed(node.stat.version);
         this.#fill(before);
@@ -238,20 +244,6 @@ export class NodePanel {
         fillStat(this.stat, node, Boolean(before));
         this.acl.replaceChildren(
             node.readable || node.acl?.length ? aclView(node.acl) : h('p.quiet', 'You may not read it.'),
-        );
-        this.children.update(node.children.items);
-        const { total, items, next } = node.children;
-        this.children.element.hidden = total === 0;
-        this.more.replaceChildren(
-            total === 0
-                ? h('p.quiet', node.readable ? 'None.' : 'You may not read them.')
-                : next
-                  ? h(
-                        'button.link',
-                        { type: 'button', on: { click: () => this.#moreChildren() } },
-                        `Show more: ${count(items.length)} of ${count(total)}`,
-                    )
-                  : '',
         );
     }
 
@@ -295,22 +287,6 @@ export class NodePanel {
         this.#read();
     }
 
-    async #moreChildren() {
-        try {
-            const { children } = await get(treeAddress(this.path), {
-                limit: PAGE,
-                cursor: this.node.children.next,
-                data_max: 0,
-            });
-            const items = [...this.node.children.items, ...children.items];
-            this.node = { ...this.node, children: { ...children, items } };
-            this.children_shown = Math.min(1000, items.length);
-            this.#fill(this.node);
-        } catch (error) {
-            this.#trouble(error);
-        }
-    }
-
     async #measure() {
         this.size.replaceChildren(h('span.quiet', 'Counting nodes'));
         try {
@@ -327,11 +303,7 @@ export class NodePanel {
     async #export() {
         this.size.replaceChildren(h('span.quiet', 'Downloading'));
         try {
-            await download(
-                treeAddress(this.path),
-                { recursive: true, data: true, acl: true },
-                `${nameOf(this.path).replace('/', 'root')}.ndjson`,
-            );
+            await exportTree(this.path);
             this.size.replaceChildren();
         } catch (error) {
             this.size.replaceChildren(h('span.bad', error.message));
@@ -376,6 +348,15 @@ export class NodePanel {
         note(`Created ${path}`);
         this.wrote(path);
         location.hash = nodeLink(path);
+    }
+
+    async #transfer(ask) {
+        const source = this.path;
+        const target = await ask(source);
+        if (!target) return;
+        this.wrote(source);
+        this.wrote(target);
+        location.hash = nodeLink(target);
     }
 
     async remove() {

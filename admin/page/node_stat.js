@@ -40,6 +40,7 @@ function when(ms) {
         'span',
         { data: { is: String(ms) }, title: `${ms} ms since 1970` },
         time(ms, true),
+        ' ',
         ms ? h('span.quiet.small', ago(ms)) : '',
     );
 }
@@ -49,26 +50,27 @@ function zxid(hex) {
         'span',
         { data: { is: hex }, title: zxidWords(hex) },
         h('code', hex ?? '–'),
+        ' ',
         hex ? h('span.quiet.small', zxidWords(hex)) : '',
     );
 }
 
-/// Columns of the table of children.
+/// Columns of the table of children. `by` is the order in the API.
 export function childColumns() {
     return [
         {
             title: 'Name',
             wide: true,
-            by: (row) => row.name,
-            cell: (row) => h('span', kindMark(row), ' ', h('a.name', { href: nodeLink(row.path) }, row.name)),
+            by: 'name',
+            cell: (row) => h('span.entry', kindMark(row), ' ', h('a.name', { href: nodeLink(row.path) }, row.name)),
         },
-        { title: 'Children', right: true, by: (row) => row.num_children, cell: (row) => count(row.num_children) },
-        { title: 'Data', right: true, by: (row) => row.data_length, cell: (row) => bytes(row.data_length) },
-        { title: 'Version', right: true, by: (row) => row.version, cell: (row) => count(row.version) },
+        { title: 'Children', right: true, by: 'children', cell: (row) => count(row.num_children) },
+        { title: 'Data', right: true, by: 'size', cell: (row) => bytes(row.data_length) },
+        { title: 'Version', right: true, by: 'version', cell: (row) => count(row.version) },
         {
             title: 'Modified',
             right: true,
-            by: (row) => row.mtime_ms,
+            by: 'modified',
             cell: (row) => h('span', { title: time(row.mtime_ms, true) }, shortTime(row.mtime_ms)),
         },
     ];

@@ -4,7 +4,8 @@ import { get, post } from './api.js';
 import { formDialog, note } from './dialog.js';
 import { diffView } from './diff.js';
 import { errorBox, h, loading } from './dom.js';
-import { count, pastAddress, time, undoAddress } from './format.js';
+import { count, pastAddress, time, undoAddress, zone } from './format.js';
+import { typedMoment } from './moments.js';
 import { Table } from './table.js';
 
 const ROWS = 100;
@@ -57,9 +58,15 @@ function differencesView(past) {
     ];
 }
 
+/// Says which moment the dialog shows, and so what "Bring back" goes back to.
+function momentView({ ms }, { archive_begin_ms }) {
+    if (archive_begin_ms !== null) return h('p', `As of ${time(archive_begin_ms)}, where the archive begins`);
+    return ms === undefined ? '' : h('p', `As of ${time(ms, ms % 1000 !== 0)}`);
+}
+
 /// Resolves to true if the user has brought the nodes back.
 export function showHistory(path) {
-    const field = h('input', { type: 'text', autocomplete: 'off', placeholder: '10m, 15:00, or a zxid' });
+    const field = h('input', { type: 'text', autocomplete: 'off', placeholder: '10m, 15:00, yesterday, or a zxid' });
     const view = h('div.stack');
     let shown = null; // {at, past}
 
@@ -67,10 +74,12 @@ export function showHistory(path) {
         field.value = at;
         view.replaceChildren(loading('Reading the past'));
         try {
-            const past = await get(pastAddress(path), { at });
+            const moment = typedMoment(at);
+            const past = await get(pastAddress(path), { at: moment.at });
             if (at !== field.value) return;
             shown = { at, past };
-            view.replaceChildren(...changesView(past, load), ...(at ? differencesView(past) : []));
+            view.replaceChildren(momentView(moment, past), ...changesView(past, load));
+            if (moment.at) view.append(...differencesView(past));
         } catch (error) {
             if (at !== field.value) return;
             shown = null;
@@ -92,11 +101,12 @@ export function showHistory(path) {
         load(field.value);
     });
     load('');
-    return formDialog(`History of ${path}`, h('div.stack', h('label', 'Moment (Enter shows it)', field), view), {
+    const label = h('label', `Moment (Enter shows it; times are in ${zone(Date.now())})`, field);
+    return formDialog(`History of ${path}`, h('div.stack', label, view), {
         button: 'Bring back',
         danger: true,
         kind: 'wide',
-        ready: () => Boolean(shown?.at) && shown.at === field.value && shown.past.differences_total > 0,
+        ready: () => Boolean(shown?.at.trim()) && shown.at === field.value && shown.past.differences_total > 0,
         act: bringBack,
     });
 }

@@ -31,20 +31,22 @@ export function poll(interval_ms, act) {
 }
 
 /// Returns a function that calls `act` soon, but at most once per `interval_ms`. Calls during a run of `act` cause one
-/// more run.
-export function throttled(interval_ms, act) {
+/// more run. With `rest`, the pause after a run is that many times as long as the run took, so that a read that is
+/// expensive for the server is repeated less often.
+export function throttled(interval_ms, act, rest = 0) {
     let timer = null;
     let busy = false;
     let again = false;
-    let last = 0;
+    let next = 0; // the earliest time of a run
     const run = async () => {
         timer = null;
         busy = true;
-        last = Date.now();
+        const began = Date.now();
         try {
             await act();
         } finally {
             busy = false;
+            next = Math.max(began + interval_ms, Date.now() + rest * (Date.now() - began));
             if (again) {
                 again = false;
                 call();
@@ -53,7 +55,7 @@ export function throttled(interval_ms, act) {
     };
     const call = () => {
         if (busy) again = true;
-        else if (timer === null) timer = setTimeout(run, Math.max(30, last + interval_ms - Date.now()));
+        else if (timer === null) timer = setTimeout(run, Math.max(30, next - Date.now()));
     };
     call.cancel = () => {
         clearTimeout(timer);

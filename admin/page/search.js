@@ -1,8 +1,9 @@
 // The search for nodes by name or path: substring, glob or regular expression.
 
 import { get } from './api.js';
-import { empty, errorBox, h, loading } from './dom.js';
-import { bytes, count, nodeLink, parentOf, sessionLink, time, treeAddress } from './format.js';
+import { completePaths } from './completion.js';
+import { breakable, empty, errorBox, h, loading } from './dom.js';
+import { bytes, count, nodeLink, sessionLink, time, treeAddress } from './format.js';
 import { Table } from './table.js';
 
 const PAGE = 100;
@@ -23,6 +24,8 @@ export function open(shell, route) {
         match: route.query.get('match') || 'substring',
         in: route.query.get('in') || 'name',
     };
+    // No name has a slash.
+    if (wanted.match !== 'regex' && wanted.q.includes('/')) wanted.in = 'path';
     const field = h('input', {
         type: 'search',
         value: wanted.q,
@@ -40,7 +43,8 @@ export function open(shell, route) {
     const match = choice('Match', MATCHES, wanted.match);
     const place = choice('Search in', PLACES, wanted.in);
     const go = () => {
-        const query = { q: field.value, below: below.value || '/', match: match.value, in: place.value };
+        const top = below.value.replace(/\/+$/, '') || '/';
+        const query = { q: field.value, below: top, match: match.value, in: place.value };
         location.hash = `#/search?${new URLSearchParams(query)}`;
     };
     const result = h('div');
@@ -63,6 +67,7 @@ export function open(shell, route) {
                 match,
                 place,
                 h('label', 'below ', below),
+                completePaths(below),
                 h('button.primary', { type: 'submit' }, 'Search'),
             ),
             result,
@@ -70,20 +75,29 @@ export function open(shell, route) {
         ),
     );
     const abort = new AbortController();
-    const parameters = { search: wanted.q, match: wanted.match, in: wanted.in, limit: PAGE };
+    // A glob has to match the whole path, but the user need not begin at the root.
+    const floats = wanted.match === 'glob' && wanted.in === 'path' && /^(?!\/|\*\*)/.test(wanted.q);
+    const search = floats ? `**/${wanted.q}` : wanted.q;
+    const parameters = { search, match: wanted.match, in: wanted.in, limit: PAGE };
     shell.setAddress(treeAddress(wanted.below), wanted.q ? parameters : {});
     let found = [];
     let scanned = 0;
+    /// One request searches a part of a large tree, so this goes on until it has found a page more, or is stopped.
     async function look(cursor = null) {
-        status.replaceChildren(
-            loading('Searching'),
-            h('span.quiet', scanned ? `${count(scanned)} nodes searched` : ''),
-        );
+        let goal = found.length + PAGE;
+        const progress = h('span.quiet');
+        const stop = h('button.small', { type: 'button', on: { click: () => (goal = 0) } }, 'Stop');
+        status.replaceChildren(loading('Searching'), stop, progress);
         try {
-            const answer = await get(treeAddress(wanted.below), { ...parameters, cursor }, abort.signal);
-            found = [...found, ...answer.matches];
-            scanned += answer.scanned;
-            draw(answer.next);
+            do {
+                const part = { ...parameters, limit: goal - found.length, cursor };
+                const answer = await get(treeAddress(wanted.below), part, abort.signal);
+                found = [...found, ...answer.matches];
+                scanned += answer.scanned;
+                cursor = answer.next;
+                progress.textContent = `${count(found.length)} found, ${count(scanned)} nodes searched`;
+            } while (cursor && found.length < goal);
+            draw(cursor);
         } catch (error) {
             if (!abort.signal.aborted) status.replaceChildren(errorBox(error, () => look(cursor)));
         }
@@ -103,8 +117,9 @@ export function open(shell, route) {
                         h(
                             'a.name',
                             { href: nodeLink(row.path) },
-                            h('span.quiet', parentOf(row.path) === '/' ? '/' : `${parentOf(row.path)}/`),
-                            marked(row.name, wanted),
+                            h('span.quiet', breakable(row.path.slice(0, -row.name.length))),
+                            h('wbr'),
+                            h('span.entry', marked(row.name, wanted)),
                         ),
                     ),
             },
@@ -146,7 +161,8 @@ export function open(shell, route) {
 
 /// The name with the match highlighted, for substring searches.
 function marked(name, { q, match }) {
-    const at = match === 'substring' ? name.toLowerCase().indexOf(q.toLowerCase()) : -1;
+    const part = q.slice(q.lastIndexOf('/') + 1);
+    const at = part && match === 'substring' ? name.toLowerCase().indexOf(part.toLowerCase()) : -1;
     if (at < 0) return name;
-    return [name.slice(0, at), h('mark', name.slice(at, at + q.length)), name.slice(at + q.length)];
+    return [name.slice(0, at), h('mark', name.slice(at, at + part.length)), name.slice(at + part.length)];
 }

@@ -2,8 +2,8 @@
 
 import { get, put } from './api.js';
 import { note } from './dialog.js';
-import { badge, errorBox, h, loading, panel } from './dom.js';
-import { bytes, count, duration, figure } from './format.js';
+import { badge, breakable, errorBox, h, loading, panel } from './dom.js';
+import { bytes, count, duration, micros } from './format.js';
 import { poll } from './poll.js';
 import { Table } from './table.js';
 
@@ -49,8 +49,8 @@ export function open(shell, route, who) {
 function configTable({ file, settings }) {
     const table = new Table(
         [
-            { title: 'Key', by: (row) => row.key, cell: (row) => h('code', row.key) },
-            { title: 'Value', wide: true, cell: (row) => h('code', row.value) },
+            { title: 'Key', by: (row) => row.key, cell: (row) => h('code.key', breakable(row.key)) },
+            { title: 'Value', wide: true, cell: (row) => h('code', breakable(row.value)) },
             {
                 title: 'Source',
                 by: (row) => row.source,
@@ -79,7 +79,7 @@ function configTable({ file, settings }) {
             filter,
             h('label.choice', own, 'hide defaults'),
             h('span.grow'),
-            h('code.quiet', file || 'no configuration file'),
+            h('code.quiet', breakable(file || 'no configuration file')),
         ),
         table.element,
     );
@@ -114,8 +114,8 @@ function storageFacts({ data_dir, log_dir, log, checkpoint, syncs, disk, memory 
     const meter = h('meter', { min: 0, max: 1, high: 0.8, optimum: 0, value: used, 'aria-label': 'Disk used' });
     return h(
         'dl.stat',
-        fact('data directory', h('code', data_dir)),
-        fact('log directory', h('code', log_dir)),
+        fact('data directory', h('code', breakable(data_dir))),
+        fact('log directory', h('code', breakable(log_dir))),
         fact('log', bytes(log.bytes), log.segments === null ? '' : `, ${count(log.segments)} files`),
         fact('last zxid in log', h('code', log.last_zxid ?? '–')),
         fact(
@@ -126,7 +126,7 @@ function storageFacts({ data_dir, log_dir, log, checkpoint, syncs, disk, memory 
         fact('checkpoint zxid', h('code', checkpoint.zxid ?? '–')),
         fact(
             'log fsyncs',
-            `${count(syncs.count)}; average ${figure(syncs.avg_us)} µs, maximum ${figure(syncs.max_us)} µs`,
+            `${count(syncs.count)}; average ${micros(syncs.avg_us)}, maximum ${micros(syncs.max_us)}`,
         ),
         fact('disk', meter, ` ${bytes(disk.free_bytes)} free of ${bytes(disk.size_bytes)}`),
         fact('memory', `${bytes(memory.resident_bytes)}, of which ${bytes(memory.approximate_data_bytes)} are data`),

@@ -2,8 +2,9 @@
 // request behind the view.
 
 import { address, curl, credentials } from './api.js';
+import { completePaths } from './completion.js';
 import { badge, copyButton, h, iconButton } from './dom.js';
-import { count, figure } from './format.js';
+import { count, figure, latency } from './format.js';
 import { HealthLine } from './health.js';
 import * as live from './live.js';
 import { icon, svg } from './svg.js';
@@ -45,6 +46,7 @@ export class Shell {
             },
             icon('search'),
             this.search,
+            completePaths(this.search),
             h('kbd', '/'),
         );
         this.links = VIEWS.map((view) =>
@@ -152,11 +154,7 @@ export class Shell {
                 svg('svg', { viewBox: '0 0 60 16', class: 'spark-box', 'aria-hidden': 'true' }, this.spark),
                 h('span.fact-value', figure(figures.ops_per_s)),
             ),
-            fact(
-                'latency',
-                (figures.latency_avg_ms ?? null) === null ? '–' : `${figure(figures.latency_avg_ms)} ms`,
-                'Average of the last second',
-            ),
+            fact('latency', latency(figures.latency_avg_ms), 'Average of the last second'),
             fact('queued', count(figures.outstanding), 'Requests not yet answered'),
         );
     }

@@ -5,7 +5,9 @@ import { h } from './dom.js';
 /// columns: {title, cell(row) -> node or text, by?(row) -> sort key, right?: align right, wide?: takes the remaining
 /// width}
 export class Table {
-    constructor(columns, { key, label, order = null }) {
+    /// With `reorder(order)`, the caller sorts the rows, and `by` may be any value.
+    constructor(columns, { key, label, order = null, reorder = null }) {
+        this.reorder = reorder;
         this.columns = columns;
         this.key = key;
         this.order = order; // {column, down}, or null: the order of update()
@@ -39,18 +41,16 @@ export class Table {
 
     #draw(row, element = h('tr')) {
         element.replaceChildren(
-            ...this.columns.map((column) => {
-                const cell = h('td', { class: column.right ? 'right' : column.wide ? 'wide' : '' });
-                cell.append(column.cell(row) ?? '–');
-                return cell;
-            }),
+            ...this.columns.map((column) =>
+                h('td', { class: column.right ? 'right' : column.wide ? 'wide' : '' }, column.cell(row) ?? '–'),
+            ),
         );
         return element;
     }
 
     #ordered() {
         const by = this.order && this.columns[this.order.column].by;
-        if (!by) return this.rows;
+        if (!by || this.reorder) return this.rows;
         const sign = this.order.down ? -1 : 1;
         const compare = (a, b) =>
             a === b
@@ -83,6 +83,7 @@ export class Table {
         const again = this.order?.column === column;
         this.order = { column, down: again ? !this.order.down : Boolean(this.columns[column].right) };
         this.#drawHead();
-        this.update(this.rows);
+        if (this.reorder) this.reorder(this.order);
+        else this.update(this.rows);
     }
 }

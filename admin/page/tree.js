@@ -3,7 +3,7 @@
 
 import { get } from './api.js';
 import { flash, h } from './dom.js';
-import { bytes, childOf, count, nodeLink, parentOf, treeAddress } from './format.js';
+import { bytes, childOf, count, isAtOrBelow, nodeLink, parentOf, treeAddress, visible } from './format.js';
 import * as live from './live.js';
 import { throttled } from './poll.js';
 import { icon } from './svg.js';
@@ -12,6 +12,7 @@ const PAGE = 100;
 const PAGE_MAX = 1000;
 const FOLLOWED_MAX = 40; // the event stream has 50 paths; the others are for the rest of the view
 const REFRESH_MS = 400;
+const SORTED = { order: 'name', data_max: 0 };
 
 export class Tree {
     /// `choose(path)` is called when the user selects a node.
@@ -77,7 +78,7 @@ export class Tree {
                 open: false,
                 loading: null,
                 error: null,
-                refresh: throttled(REFRESH_MS, () => this.#reload(path)),
+                refresh: throttled(REFRESH_MS, () => this.#reload(path), 4),
             });
         }
         return this.branches.get(path);
@@ -98,7 +99,7 @@ export class Tree {
         branch.error = null;
         try {
             const cursor = more ? branch.next : undefined;
-            const { children } = await get(treeAddress(branch.path), { limit: PAGE, cursor, data_max: 0 });
+            const { children } = await get(treeAddress(branch.path), { ...SORTED, limit: PAGE, cursor });
             const before = more ? branch.items : [];
             const known = new Set(before.map((item) => item.path));
             this.#keep(branch, [...before, ...children.items.filter((item) => !known.has(item.path))]);
@@ -122,7 +123,7 @@ export class Tree {
         const before = new Map(branch.items.map((item) => [item.path, item]));
         const size = Math.min(PAGE_MAX, Math.max(PAGE, branch.items.length));
         try {
-            const { children } = await get(treeAddress(path), { limit: size, data_max: 0 });
+            const { children } = await get(treeAddress(path), { ...SORTED, limit: size });
             const fresh = new Set(children.items.map((item) => item.path));
             const beyond =
                 children.next && branch.items.length > PAGE_MAX
@@ -159,13 +160,13 @@ export class Tree {
 
     #forget(path) {
         for (const known of [...this.branches.keys()]) {
-            if (known === path || known.startsWith(`${path}/`)) {
+            if (isAtOrBelow(known, path)) {
                 this.branches.get(known).refresh.cancel();
                 this.branches.delete(known);
             }
         }
         for (const known of [...this.rows.keys()]) {
-            if (known === path || known.startsWith(`${path}/`)) this.rows.delete(known);
+            if (isAtOrBelow(known, path)) this.rows.delete(known);
         }
     }
 
@@ -250,7 +251,7 @@ export class Tree {
         if (row.dataset.state === state) return row;
         row.dataset.state = state;
         row.style.setProperty('--level', level - 1);
-        row.setAttribute('aria-label', `${item.name}, ${item.kind}, ${count(item.num_children)} children`);
+        row.setAttribute('aria-label', `${visible(item.name)}, ${item.kind}, ${count(item.num_children)} children`);
         for (const [name, value] of [
             ['level', level],
             ['posinset', position],
@@ -349,7 +350,7 @@ export function pathLinks(path) {
     const names = path.split('/').filter(Boolean);
     names.forEach((name, i) => {
         at += `/${name}`;
-        if (i > 0) parts.push(h('span.slash', '/'));
+        if (i > 0) parts.push(h('span.slash', '/'), h('wbr'));
         parts.push(i === names.length - 1 ? h('span.here', name) : h('a', { href: nodeLink(at) }, name));
     });
     return h('span.path', { title: path }, parts);

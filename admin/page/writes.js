@@ -4,8 +4,9 @@ import { aclFields } from './acl.js';
 import { get, post, remove } from './api.js';
 import { confirmAction, formDialog } from './dialog.js';
 import { h } from './dom.js';
-import { bytes, childOf, count, nameOf, treeAddress } from './format.js';
+import { bytes, childOf, count, nameOf, nodes, treeAddress, visible } from './format.js';
 
+const LISTED = 10;
 const OPEN = [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }];
 
 /// Resolves to the new node's path, or undefined if the user cancelled.
@@ -83,7 +84,7 @@ export function deleteNode(node) {
             size.textContent = `${least}${count(below.nodes)} nodes, ${ephemerals}, ${bytes(below.bytes)}.`;
         },
         (error) => {
-            size.textContent = error.message;
+            size.textContent = visible(error.message);
         },
     );
     return confirmAction(
@@ -98,4 +99,35 @@ export function deleteNode(node) {
             },
         },
     );
+}
+
+/// `rows` are items of a list of children. Resolves to true if all were deleted. A row without children is deleted only
+/// if it is still as it was shown. After a failure, the button goes on with the rest.
+export function deleteChildren(rows) {
+    const deep = rows.some((row) => row.num_children > 0);
+    const rest = [...rows];
+    const progress = h('p.quiet', { role: 'status' });
+    const line = (row) =>
+        h('li', h('code', row.path), row.num_children > 0 && ` and all below (children: ${count(row.num_children)})`);
+    const list = h(
+        'ul.plain',
+        rows.slice(0, LISTED).map(line),
+        rows.length > LISTED && h('li.quiet', `and ${count(rows.length - LISTED)} more`),
+    );
+    return confirmAction(`Delete ${nodes(rows.length)}${deep ? ' and all nodes below' : ''}`, [list, progress], {
+        button: deep ? 'Delete all' : 'Delete',
+        typed: deep ? 'delete' : null,
+        act: async () => {
+            while (rest.length && progress.isConnected) {
+                const { path, version, num_children } = rest[0];
+                const how = num_children > 0 ? { version: -1, recursive: true } : { version: version ?? -1 };
+                await remove(treeAddress(path), how).catch((error) => {
+                    if (error.status !== 404) throw error;
+                });
+                rest.shift();
+                progress.textContent = `${count(rows.length - rest.length)} of ${count(rows.length)} are deleted.`;
+            }
+            return true;
+        },
+    });
 }

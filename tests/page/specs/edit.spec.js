@@ -45,7 +45,7 @@ test('who saves after somebody else sees both and decides', async ({ at }) => {
     expect((await order('get', { path: '/edit/contended' })).data).toBe('a=theirs\nb=1\n'); // nothing was overwritten
 
     await press(page, 'Edit mine on top of theirs');
-    await editor(page, '/edit/contended').fill('a=theirs\nb=mine\n');
+    await expect(editor(page, '/edit/contended')).toHaveValue('a=theirs\nb=mine\n');
     await press(page, 'Review');
     await press(page, 'Save');
     await expect(page.getByText('Saved /edit/contended')).toBeVisible();
@@ -53,6 +53,23 @@ test('who saves after somebody else sees both and decides', async ({ at }) => {
         data: 'a=theirs\nb=mine\n',
         version: version + 1,
     });
+});
+
+test('a merge asks about the fields that both have changed, and about no others', async ({ at }) => {
+    await order('set', { path: '/edit/json', data: '{"a":1,"b":1,"c":1,"d":1}' });
+    const page = await at('tree/edit/json');
+    await press(page, 'Edit');
+    await editor(page, '/edit/json').fill('{"a":2,"b":2,"c":2,"d":1}');
+    await order('set', { path: '/edit/json', data: '{"a":1,"b":3,"c":3,"d":3}' });
+    await press(page, 'Compare');
+    await press(page, 'Edit mine on top of theirs');
+    await expect(page.getByRole('radiogroup')).toHaveCount(2);
+    await page.getByRole('radiogroup', { name: 'field b' }).getByLabel('Theirs').check();
+    await page.getByRole('radiogroup', { name: 'field c' }).getByLabel('Mine').check();
+    await keep(page, 'merge');
+    for (const button of ['Merge', 'Review', 'Save']) await press(page, button);
+    await expect(page.getByText('Saved /edit/json')).toBeVisible();
+    expect((await order('get', { path: '/edit/json' })).data).toBe('{"a":2,"b":3,"c":2,"d":3}');
 });
 
 test('overwriting is possible, but only the version that was shown', async ({ at }) => {

@@ -19,7 +19,7 @@ test('the tree is walked with the arrow keys', async ({ at }) => {
     const first = await page.evaluate(() => document.activeElement.dataset.path);
     expect(first).toMatch(/^\/app\/[^/]+$/);
     await page.keyboard.press('Enter');
-    await expect(page).toHaveURL(new RegExp(`#/tree${first}$`));
+    await expect(page).toHaveURL((url) => decodeURIComponent(url.hash) === `#/tree${first}`);
     await page.keyboard.press('ArrowLeft');
     await expect(row(page, '/app')).toBeFocused();
     await page.keyboard.press('ArrowLeft');

@@ -48,7 +48,7 @@ test('the load charts read out what the pointer is at', async ({ at }) => {
     const chart = page.getByRole('region', { name: 'Operations', exact: true });
     await expect(chart.locator('path.plot').first()).toHaveAttribute('d', /^M/);
     await chart.getByRole('img').hover();
-    await expect(page.locator('.readout')).toHaveText(/^\d\d:\d\d:\d\d$/);
+    await expect(page.locator('.readout')).toHaveText(/^\d\d:\d\d:\d\d UTC\S*$/);
 });
 
 test('the load charts go back a month', async ({ at }) => {

@@ -15,3 +15,30 @@ test('the history of a node shows its changes as text, and brings it back', asyn
     await bring_back.click();
     await expect(data(page)).toContainText('<b>good</b>');
 });
+
+test.describe('in another zone than the server', () => {
+    test.use({ timezoneId: 'Asia/Kathmandu' });
+
+    test('a time means in the history what it means elsewhere on the page', async ({ at }) => {
+        await order('set', { path: '/past/zoned', data: 'good' });
+        const page = await at('tree/past/zoned');
+        const modified = page.locator('dd[data-of=modified]');
+        await expect(modified).toContainText('UTC+5:45');
+        const shown = (await modified.textContent()).slice(0, 23);
+        await order('set', { path: '/past/zoned', data: 'bad' });
+        await page.getByRole('button', { name: 'History', exact: true }).click();
+        const dialog = page.getByRole('dialog');
+        const show = async (moment) => {
+            await dialog.getByRole('textbox').fill(moment);
+            await page.keyboard.press('Enter');
+        };
+        for (const early of ['yesterday', '2020-01-31', '9d']) {
+            await show(early);
+            await expect(dialog).toContainText(/As of .* UTC\+5:45, where the archive begins.*Nodes that differ/);
+        }
+        await show(shown);
+        await expect(dialog).toContainText(`As of ${shown.slice(0, 19)}`);
+        await page.getByRole('button', { name: 'Bring back' }).click();
+        await expect(data(page)).toContainText('good');
+    });
+});

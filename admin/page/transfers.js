@@ -1,0 +1,106 @@
+// Copy, move, import and export of subtrees.
+
+import { download, fetchLines, get, postSlowly, saveFile } from './api.js';
+import { completePaths } from './completion.js';
+import { formDialog, note } from './dialog.js';
+import { h } from './dom.js';
+import { childOf, count, nameOf, nodes, transferAddress, treeAddress } from './format.js';
+
+const EXPORTED = { recursive: true, data: true, acl: true };
+const DATA_MAX = 64 << 20;
+const EXISTING = [
+    ['fail', 'import nothing'],
+    ['skip', 'leave it as it is'],
+    ['overwrite', 'overwrite its data and ACL'],
+];
+
+function targetField(value) {
+    const field = h('input', { type: 'text', value, spellcheck: 'false', autocomplete: 'off', autocapitalize: 'off' });
+    const ready = () => /^\/$|^(\/[^/]+)+$/.test(field.value);
+    return { field, ready, element: [h('label', 'Target path', field), completePaths(field)] };
+}
+
+function told(verb, { path, written, skipped, ephemerals }) {
+    const left = [skipped && `${count(skipped)} existing`, ephemerals && `${count(ephemerals)} ephemeral`];
+    const without = skipped || ephemerals ? `; left out: ${left.filter(Boolean).join(', ')}` : '';
+    note(`${verb} ${nodes(written)} to ${path}${without}`);
+    return path;
+}
+
+/// Like the next two functions, resolves to the target's path, or undefined if the user cancelled.
+export function copyTree(path) {
+    const { field, ready, element } = targetField(`${path}-copy`);
+    const hint = h('p.hint', 'The node and all below it are copied with their ACLs, except ephemeral nodes.');
+    return formDialog(`Copy ${path}`, h('div.stack', element, hint), {
+        button: 'Copy',
+        ready,
+        act: async () => told('Copied', await postSlowly(transferAddress('copy', path), { to: field.value })),
+    });
+}
+
+export function moveTree(path) {
+    const { field, ready, element } = targetField(path);
+    const in_parts = h('input', { type: 'checkbox' });
+    const content = h(
+        'div.stack',
+        element,
+        h(
+            'p.hint',
+            'The node and all below it are created anew and deleted here. Versions, times and the counters of ',
+            'sequential nodes start again.',
+        ),
+        h('label.choice', in_parts, 'in several transactions, if one is too small'),
+    );
+    const body = () => ({ to: field.value, in_parts: in_parts.checked });
+    return formDialog(`Move ${path}`, content, {
+        button: 'Move',
+        danger: true,
+        ready: () => ready() && field.value !== path,
+        act: async () => told('Moved', await postSlowly(transferAddress('move', path), body())),
+    });
+}
+
+export function importTree(parent) {
+    const { field, ready, element } = targetField('');
+    const file = h('input', { type: 'file' });
+    file.addEventListener('change', () => {
+        if (file.files[0] && !field.value) field.value = childOf(parent, file.files[0].name.replace(/\.[^.]*$/, ''));
+    });
+    const existing = h(
+        'select',
+        EXISTING.map(([value, title]) => h('option', { value }, title)),
+    );
+    const content = h(
+        'div.stack',
+        h('label', 'File, from Export or from zabctl export', file),
+        element,
+        h('p.hint', 'The first node of the file goes to this path, and the others below it.'),
+        h('label', 'If a node exists', existing),
+    );
+    const where = () => `${transferAddress('import', field.value)}?existing=${existing.value}`;
+    return formDialog('Import a subtree', content, {
+        button: 'Import',
+        ready: () => file.files.length > 0 && ready(),
+        act: async () => told('Imported', await postSlowly(where(), file.files[0])),
+    });
+}
+
+const fileOf = (path) => `${nameOf(path).replace('/', 'root')}.ndjson`;
+
+export const exportTree = (path) => download(treeAddress(path), EXPORTED, fileOf(path));
+
+/// Saves what an export of `parent` would be if it had no other children.
+export async function exportChildren(parent, children) {
+    const { path, kind, ttl_ms, session, stat, data, acl } = await get(treeAddress(parent), {
+        limit: 1,
+        data_max: DATA_MAX,
+    });
+    const parts = [`${JSON.stringify({ acl, data, kind, path, session, stat, ttl_ms })}\n`];
+    let total = 1;
+    for (const child of children) {
+        const { lines, end } = await fetchLines(treeAddress(child.path), EXPORTED);
+        parts.push(lines);
+        total += end.nodes;
+    }
+    saveFile(parts, { end: true, nodes: total }, fileOf(parent));
+}
