@@ -6,6 +6,7 @@ import { diffView } from './diff.js';
 import { errorBox, h, loading } from './dom.js';
 import { count, pastAddress, time, undoAddress, zone } from './format.js';
 import { typedMoment } from './moments.js';
+import { MissingNote, serverMark } from './servers.js';
 import { Table } from './table.js';
 
 const ROWS = 100;
@@ -27,13 +28,16 @@ function changesView(past, choose) {
         { title: 'Time', cell: (change) => time(change.time_ms) },
         { title: 'Operation', cell: (change) => change.operation },
         { title: 'Node', cell: (change) => change.path, wide: true },
-        { title: 'User or session', cell: (change) => change.user ?? change.session },
+        { title: 'User or session', cell: (change) => h('span', change.user ?? change.session, ' ', serverMark(change.server)) },
         { title: 'Go back', cell: button },
     ];
     const shown = past.changes.slice(-ROWS).reverse();
+    const missing = new MissingNote();
+    missing.show(past.missing, 'No users');
     return [
         h('p.hint', `Changes from ${past.zxid} to ${past.zxid_end}: ${total(past.changes_total)}`),
         table('Changes', columns, shown),
+        missing.element,
     ];
 }
 

@@ -13,10 +13,10 @@ const HIDDEN_REST = '/…';
 export class MissingNote {
     element = h('p.missing', { role: 'note', hidden: true });
 
-    show(missing = []) {
+    show(missing = [], lacking = 'Nothing') {
         this.element.hidden = missing.length === 0;
         this.element.textContent = missing
-            .map(({ server, reason }) => `Nothing from server ${server}: ${reason}.`)
+            .map(({ server, reason }) => `${lacking} from server ${server}: ${reason}.`)
             .join(' ');
     }
 }

@@ -29,7 +29,7 @@ export const test = base.extend({
                 errors.push(message.text());
         });
         await use(async (view, { as = 'operator', server = stage.followers[0] } = {}) => {
-            const credentials = { header: `Bearer ${stage[as]}`, curl: '-H "Authorization: Bearer $ZABD_TOKEN"' };
+            const credentials = { header: as === 'super' ? `Basic ${btoa(stage.super)}` : `Bearer ${stage[as]}`, curl: '-H "Authorization: Bearer $ZABD_TOKEN"' };
             await page.addInitScript(
                 (value) => sessionStorage.setItem('zabd.credentials', JSON.stringify(value)),
                 credentials,

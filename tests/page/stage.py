@@ -75,7 +75,7 @@ class Stage:
         """Where the pages are, and who leads."""
         pages = {number: f"http://{harness.HOST}:{port}" for number, port in self.ensemble.admin_ports.items()}
         return {"pages": pages, "leader": self.ensemble.leader(), "followers": self.ensemble.followers(),
-                "operator": admin.OPERATOR, "reader": admin.READER}
+                "super": mixed.SUPER_AUTH.decode(), "operator": admin.OPERATOR, "reader": admin.READER}
 
     def set(self, order):
         """The data of a node, whatever its version; it is made if it is not there. Done when every page has it."""
@@ -97,13 +97,19 @@ class Stage:
         return {}
 
     def contend(self, order):
-        """A client of its own goes for the lock at `path`; done when it stands in the queue."""
-        client = self._new_client()
-        self._contenders[order["name"]] = client
+        """The client called `name` goes for the lock at `path`; done when it stands in the queue."""
+        client = self._named(order)
         before = len(self._queue(order["path"]))
         lock = client.Lock(order["path"], order["name"])
         threading.Thread(target=self._acquire, args=(lock,), daemon=True).start()
         self.ensemble.eventually(lambda: len(self._queue(order["path"])) > before, "nobody new in the queue", SECONDS)
+        return {"session": hex(client.client_id[0])}
+
+    def list_often(self, order):
+        """The client called `name` lists the workers many times, and watches them."""
+        client = self._named(order)
+        for waiting in [client.get_children_async("/app/workers", watch=self._ignore) for _ in range(500)]:
+            waiting.get(timeout=SECONDS)
         return {"session": hex(client.client_id[0])}
 
     def leave(self, order):
@@ -168,8 +174,20 @@ class Stage:
         with contextlib.suppress(Exception):       # its session ends while it waits or holds: that is the play
             lock.acquire()
 
-    def _new_client(self):
-        client = KazooClient(hosts=self.ensemble.hosts(), timeout=10)
+    @staticmethod
+    def _ignore(_):
+        pass
+
+    def _named(self, order):
+        """A new one connects to `server`, if the order names one, and logs in under its name."""
+        name = order["name"]
+        if name not in self._contenders:
+            self._contenders[name] = self._new_client(*([order["server"]] if "server" in order else []))
+            self._contenders[name].add_auth("digest", f"{name}:secret")
+        return self._contenders[name]
+
+    def _new_client(self, *numbers):
+        client = KazooClient(hosts=self.ensemble.hosts(*numbers), timeout=10)
         client.start(timeout=SECONDS)
         return client
 

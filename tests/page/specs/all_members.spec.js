@@ -1,0 +1,68 @@
+// The page of one follower shows the clients of the other servers.
+
+import { expect, keep, order, test } from '../stage.js';
+
+test('from a lock, one click leads to its holder on another server and to its other locks', async ({ at, stage }) => {
+    const server = stage.followers[1];
+    await order('contend', { path: '/ring/a', name: 'dora', server });
+    await order('contend', { path: '/ring/b', name: 'emil', server: stage.leader });
+    await order('contend', { path: '/ring/b', name: 'dora' });
+    await order('contend', { path: '/ring/a', name: 'emil' });
+    const page = await at('locks?below=/ring');
+    const holder = page.getByRole('region', { name: '/ring/a' }).locator('.holder');
+    await expect(holder).toContainText(new RegExp(`127\\.0\\.0\\.1:\\d+digest:doraserver ${server}for \\d`));
+    await expect(page.getByRole('alert')).toContainText('Sessions wait for each other');
+    await keep(page, 'ring');
+
+    await holder.locator('a.mono').click();
+    await expect(page.getByRole('region', { name: 'Connection' })).toContainText(`server ${server}`);
+    await expect(page.getByRole('region', { name: 'Locks (2)' }).locator('li')).toHaveText([
+        '/ring/a holds in a ring',
+        '/ring/b waits in a ring',
+    ]);
+    await keep(page, 'session');
+
+    await page.getByRole('heading').getByRole('link', { name: 'Sessions' }).click();
+    await page.getByRole('searchbox', { name: 'Filter' }).fill('EMIL');
+    await expect(page.getByRole('table', { name: 'Sessions' }).locator('tbody td:nth-child(2)')).toHaveText([String(stage.leader)]);
+    for (const name of ['dora', 'emil']) await order('leave', { name });
+});
+
+test('the heaviest client stands at the top, and can be limited and closed there', async ({ at, stage }) => {
+    const { session } = await order('list_often', { name: 'lister', server: stage.followers[1] });
+    const page = await at('watches', { as: 'super' });
+    await expect(page.getByRole('row', { name: '/app/workers' })).toContainText(session);
+    await page.keyboard.type('gc');
+    const top = page.getByRole('table', { name: 'Heaviest clients' }).locator('tbody tr').first();
+    await expect(top).toContainText(`${session}127.0.0.1 digest:lister${stage.followers[1]}500`);
+    await expect(page.locator('.verdict')).toContainText(/^Slowest: \w+ on server \d/);
+    await keep(page, 'load');
+
+    await top.getByRole('button', { name: 'Limit' }).click();
+    await expect(page.getByRole('textbox', { name: 'Rule' })).toHaveValue(/for identity digest:lister$/);
+    await page.getByRole('button', { name: 'Set the limit' }).click();
+    await expect(page.getByText('Set the limit digest-lister')).toBeVisible();
+    expect((await order('get', { path: '/zookeeper/zabd_limits' })).data).toContain('for identity digest:lister');
+    await top.getByRole('button', { name: 'Close' }).click();
+    await page.getByRole('button', { name: 'Close session' }).click();
+    await expect(page.getByText(`Closed ${session}`)).toBeVisible();
+    await order('leave', { name: 'lister' });
+
+    await page.getByLabel('Until').fill('2020-01-02T03:04');
+    await page.getByRole('button', { name: 'Show', exact: true }).click();
+    await expect(page.locator('.verdict')).toHaveText('There was no write in this span.');
+    await expect(page.getByRole('region', { name: 'Heaviest clients' })).not.toContainText(session);
+});
+
+test('a dead server is named, and has not just answered', async ({ at, stage }) => {
+    const number = stage.followers[1];
+    await order('kill', { number });
+    try {
+        const page = await at('sessions');
+        await expect(page.getByRole('note')).toHaveText(`Nothing from server ${number}: it is not connected.`);
+        await page.keyboard.type('ge');
+        await expect(page.getByRole('region', { name: `Server ${number}` }).locator('.age')).toHaveText('no answer');
+    } finally {
+        await order('start', { number });
+    }
+});
