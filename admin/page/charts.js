@@ -122,6 +122,7 @@ export function open(shell, route, who) {
             ),
             trouble,
             why.summary,
+            h('p.hint', 'The charts are of this server, the tables below them of all.'),
             grid,
             why.element,
         ),

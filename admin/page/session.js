@@ -89,7 +89,7 @@ function detail(session) {
     const paths = session.ephemerals_paths ?? [];
     const watches = session.watches_list ?? [];
     return h(
-        'div.columns-even',
+        'div.columns-even.of-paths',
         panel(
             'Connection',
             null,

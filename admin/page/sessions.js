@@ -43,7 +43,7 @@ export function open(shell, route) {
     const filter = h('input', {
         type: 'search',
         value: route.query.get('match') ?? '',
-        placeholder: 'Filter by id, address or identity',
+        placeholder: 'Id, address, identity',
         'aria-label': 'Filter',
         spellcheck: 'false',
     });

@@ -4,7 +4,7 @@
 import { get, put } from './api.js';
 import { formDialog, note } from './dialog.js';
 import { empty, errorBox, h, loading, panel } from './dom.js';
-import { bytes, count, micros, time } from './format.js';
+import { bytes, count, latency, micros, time } from './format.js';
 import { poll } from './poll.js';
 import { ALL, closeSession, logins, MissingNote, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
@@ -35,7 +35,7 @@ export function whySlow(chosen, go, who) {
         const load = await get('/api/v1/load', { ...ALL, seconds, at, group, by: chosen.clients, limit: ROWS }, signal);
         missing.show(load.missing);
         verdict.replaceChildren(verdictOf(load));
-        stages.show(load.servers, load.servers.length);
+        stages.show(load.servers, load.servers.length, 'Average / maximum. The latency is that of reads and writes.');
         const rows = load.clients.map((row) => ({ ...row, share: Math.round((100 * row.cost_us) / (load.cost_us || 1)) }));
         const known_from = Math.max(...load.servers.map((server) => server.known_from_ms));
         clients.show(rows, load.clients_total, known_from > load.from_ms ? `Complete from ${time(known_from)} on.` : '');
@@ -107,11 +107,17 @@ function verdictOf({ slowest }) {
     return h('span', 'Slowest: ', h('b', `${slowest.stage}${where}`), `. Writes spent ${micros(slowest.avg_us)} on average ${STAGES[slowest.stage]}.`);
 }
 
-const timed = (average, highest, title) =>
-    average === null ? '–' : h('span', { title }, micros(average), h('span.quiet', ` / ${micros(highest)}`));
+const timed = (average, highest, title, show = micros) =>
+    average === null ? '–' : h('span', { title }, show(average), h('span.quiet', ` / ${show(highest)}`));
 
 const STAGE_COLUMNS = [
     serverColumn,
+    { title: 'Requests', right: true, cell: (row) => count(row.requests) },
+    {
+        title: 'Latency',
+        right: true,
+        cell: (row) => timed(row.latency_avg_us, row.latency_max_us, null, (us) => latency(us / 1000)),
+    },
     ...Object.keys(STAGES).map((name) => ({
         title: name,
         right: true,
