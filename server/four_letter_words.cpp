@@ -19,7 +19,7 @@ namespace zabd::server {
 namespace {
 
 /// They are answered even while the server serves no requests.
-constexpr std::string_view kWordsAlwaysAnswered[] = {"envi", "gtmk", "isro", "ruok", "stmk"};
+constexpr std::string_view kWordsAlwaysAnswered[] = {"admn", "envi", "gtmk", "isro", "ruok", "stmk"};
 constexpr std::size_t kMaskBytes = 8;
 
 /// A text that is built from formatted parts.
@@ -130,12 +130,12 @@ ConnectionsByExpiry by_expiry(const core::SessionsStatus& sessions,
 }  // namespace
 
 std::optional<std::size_t> word_argument_bytes(std::string_view word) {
-    if (!std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
+    if (word != "admn" && !std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
     return word == "stmk" ? kMaskBytes : 0;
 }
 
 bool word_enabled(std::string_view word, const std::set<std::string>& enabled) {
-    return word == "srvr" || enabled.contains("*") || enabled.contains(std::string(word));
+    return word == "srvr" || word == "admn" || enabled.contains("*") || enabled.contains(std::string(word));
 }
 
 std::string not_enabled_text(std::string_view word) {
@@ -151,6 +151,13 @@ std::string not_serving_text() { return "This ZooKeeper instance is not currentl
 std::string isro_text(const core::Status& status) {
     if (status.state == core::ServerState::kReadOnly) return "ro";
     return status.serving ? "rw" : "null";
+}
+
+std::string admn_text(const AdminConfig& admin, std::uint16_t port) {
+    if (port == 0) return "Protocols: none\n";
+    const auto* const secure = admin.plain_too ? "http https" : "https";
+    return fmt::format("Protocols: {}\nPort: {}\nLoopback only: {}\n", admin.tls ? secure : "http", port,
+                       is_loopback(admin.address));
 }
 
 std::string srvr_text(const core::Status& status, const ServerFigures& figures, std::optional<ServerId> self) {

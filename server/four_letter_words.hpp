@@ -25,7 +25,7 @@ namespace zabd::server {
 
 /// Length in bytes of the argument that follows the word. nullopt: there is no such word.
 [[nodiscard]] std::optional<std::size_t> word_argument_bytes(std::string_view word);
-/// Whether the configuration allows the word. srvr is always allowed, and "*" in `enabled` allows all words.
+/// Whether the configuration allows the word. srvr and admn are always allowed, and "*" in `enabled` allows all words.
 [[nodiscard]] bool word_enabled(std::string_view word, const std::set<std::string>& enabled);
 [[nodiscard]] std::string not_enabled_text(std::string_view word);
 /// False for most words while this server serves no requests, as during an election. Answer not_serving_text() then.
@@ -117,6 +117,8 @@ struct Environment {
 [[nodiscard]] std::string cons_text(const std::vector<core::ConnectionStatus>& connections, ConnectionId asker);
 /// `voters`: the number of voters in the ensemble.
 [[nodiscard]] std::string mntr_text(const core::Status& status, const ServerFigures& figures, std::size_t voters = 1);
+/// zabd's own word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
+[[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port);
 [[nodiscard]] std::string isro_text(const core::Status& status);
 [[nodiscard]] std::string conf_text(const Config& config, const ServerFigures& figures);
 [[nodiscard]] std::string envi_text(const Environment& environment);

@@ -69,7 +69,10 @@ public:
     Result<void> listen(takeover::Inheritance taken);
     Result<void> run();
     [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
-    void set_surroundings(Surroundings surroundings) { surroundings_ = std::move(surroundings); }
+    void set_surroundings(Surroundings surroundings) {
+        surroundings_ = std::move(surroundings);
+        words_.set_admin_port(surroundings_.admin_port);
+    }
     void stop() {
         asio::post(io_, [this] { drain(); });
     }

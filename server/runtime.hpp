@@ -50,6 +50,7 @@ public:
     /// What the runtime needs of the process around it. The functions are called on the io thread.
     struct Surroundings {
         ServiceManager service_manager{};
+        std::uint16_t admin_port = 0;  // of the HTTP endpoint; 0: there is none
         /// The ports are this runtime's. After a take-over, it also serves.
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.

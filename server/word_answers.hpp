@@ -17,6 +17,8 @@ public:
     /// All outlive this.
     WordAnswers(const Config& config, const QueryContext& server, ResetStatistics reset);
 
+    void set_admin_port(std::uint16_t port) { admin_port_ = port; }
+
     /// If this is not empty, it is the answer, and answer() must not be called.
     [[nodiscard]] Listing listing(std::string_view word) const;
     /// `asker` marks its own connection in lists.
@@ -26,6 +28,7 @@ private:
     const Config& config_;
     const QueryContext& server_;
     ResetStatistics reset_;
+    std::uint16_t admin_port_ = 0;
     std::uint64_t trace_mask_;  // set by stmk, returned by gtmk; zabd has no traces
 };
 

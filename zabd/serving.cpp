@@ -153,6 +153,7 @@ Life::End Life::run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait) {
     const auto& service_manager = options_.service_manager;
     runtime.set_observer(admin.observer());
     runtime.set_surroundings({.service_manager = service_manager,
+                              .admin_port = admin.port(),
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
                               .check_reopening = [this] { return check_key_files(config_); },
                               .on_restart = [this] { return takeover::begin_successor(options_.arguments); }});
