@@ -103,7 +103,7 @@ class WhoAmI : public Command {
         std::string text = "Auth scheme: User";
         for (const auto& [scheme, id] : identities) {
             values.push_back({{"scheme", scheme}, {"id", id}});
-            text += fmt::format("\n{}: {}", scheme, id);
+            text += fmt::format("\n{}: {}", scheme, one_line(id));
         }
         context.output.show(values, text);
     }

@@ -4,7 +4,7 @@
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "zabctl/acl_text.hpp"
-#include "zabctl/command_failure.hpp"
+#include "zabctl/output.hpp"
 
 #include <boost/locale/utf.hpp>
 #include <fmt/chrono.h>
@@ -26,6 +26,8 @@ std::tm local_time(std::int64_t ms) {
     ::localtime_r(&seconds, &local);  // cannot fail: the year of every such time fits into an int
     return local;
 }
+
+std::string clock_text(std::int64_t ms) { return fmt::format("{:%Y-%m-%d %H:%M:%S %Z}", local_time(ms)); }
 
 Json json_of(const client::Stat& stat) {
     return {{"czxid", hex(stat.czxid.value)},
@@ -63,15 +65,6 @@ void put_data(Json& object, std::string_view data) {
     }
 }
 
-std::string parse_data(const Json& object) {
-    if (object.contains("data_base64")) {
-        auto data = from_base64(object.at("data_base64").get<std::string>());
-        if (!data) throw Failure(kFailed, "data_base64 is not base64");
-        return std::move(*data);
-    }
-    return object.value("data", std::string());
-}
-
 std::string text_of(const client::Stat& stat) {
     return fmt::format(
         "cZxid = {:#x}\nctime = {}\nmZxid = {:#x}\nmtime = {}\npZxid = {:#x}\ncversion = {}\ndataVersion = {}\n"
@@ -85,7 +78,8 @@ std::string text_of(const client::AclList& acl) {
     std::string text;
     for (const auto& entry : acl) {
         if (!text.empty()) text += '\n';
-        text += fmt::format("'{},'{}\n: {}", entry.id.scheme, entry.id.id, permission_letters(entry.permissions));
+        text += fmt::format("'{},'{}\n: {}", one_line(entry.id.scheme), one_line(entry.id.id),
+                            permission_letters(entry.permissions));
     }
     return text;
 }
@@ -99,20 +93,5 @@ std::string text_of(const client::Event& event) {
 }
 
 std::string text_of(const std::vector<std::string>& names) { return fmt::format("[{}]", fmt::join(names, ", ")); }
-
-std::string for_terminal(std::string_view data) {
-    const bool utf8 = is_utf8(data);
-    std::string text;
-    for (const char character : data) {
-        const auto byte = static_cast<unsigned char>(character);
-        const bool control = (byte < 0x20 && character != '\n' && character != '\t') || byte == 0x7f;
-        if (control || (byte >= 0x80 && !utf8)) {
-            text += fmt::format("\\x{:02x}", byte);
-        } else {
-            text += character;
-        }
-    }
-    return text;
-}
 
 }  // namespace zabd::zabctl

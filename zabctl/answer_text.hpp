@@ -23,19 +23,15 @@ using Json = nlohmann::ordered_json;  // keeps the order of members
 [[nodiscard]] Json json_of(const client::Event& event);
 /// Adds "data" or "data_base64".
 void put_data(Json& object, std::string_view data);
-/// Reads "data" or "data_base64"; returns empty data if neither is there. Throws Failure if the base64 is malformed.
-[[nodiscard]] std::string parse_data(const Json& object);
 
 /// Of milliseconds since 1970.
 [[nodiscard]] std::tm local_time(std::int64_t ms);
+/// "2026-11-23 15:00:30 CET".
+[[nodiscard]] std::string clock_text(std::int64_t ms);
 
 [[nodiscard]] std::string text_of(const client::Stat& stat);               // several lines, without a final newline
 [[nodiscard]] std::string text_of(const client::AclList& acl);             // the same
 [[nodiscard]] std::string text_of(const client::Event& event);             // one line
 [[nodiscard]] std::string text_of(const std::vector<std::string>& names);  // "[a, b]"
-
-/// Escapes control characters except newline and tab, and data that is not UTF-8, as \xNN: data must not control the
-/// terminal.
-[[nodiscard]] std::string for_terminal(std::string_view data);
 
 }  // namespace zabd::zabctl

@@ -2,6 +2,7 @@
 
 #include "zabctl/command_failure.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -61,6 +62,16 @@ void AtomicFile::copy_mode_of_target() const {
         ::umask(mask);
         ::fchmod(file_, 0666 & ~mask);
     }
+}
+
+bool AtomicFile::is_terminal() const {
+    std::error_code unknown;
+    if (!fs::is_character_file(target_, unknown)) return false;
+    const int device = ::open(target_.c_str(), O_WRONLY | O_NOCTTY | O_CLOEXEC);
+    if (device < 0) return false;
+    const bool terminal = ::isatty(device) == 1;
+    ::close(device);
+    return terminal;
 }
 
 void AtomicFile::check() const {

@@ -22,6 +22,7 @@ public:
     AtomicFile& operator=(const AtomicFile&) = delete;
 
     [[nodiscard]] std::ostream& stream() { return stream_; }
+    [[nodiscard]] bool is_terminal() const;
     /// Throws if a write has failed.
     void check() const;
     /// Syncs the temporary file to disk, then renames it to its target.

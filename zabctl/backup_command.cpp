@@ -25,7 +25,7 @@ class Backup : public Command {
     }
 
     boost::asio::awaitable<void> run(Context& context) override {
-        const auto endpoint = http_endpoint(context.settings, http_);
+        const auto endpoint = co_await http_endpoint(context, http_);
         const std::filesystem::path directory = directory_;
         std::error_code error;
         if (std::filesystem::create_directories(directory, error))
@@ -65,9 +65,9 @@ class Archive : public Command {
 
     boost::asio::awaitable<void> run(Context& context) override {
         constexpr client::Millis kArchiveTimeMax = std::chrono::minutes(10);  // it may need a base first
-        auto endpoint = http_endpoint(context.settings, http_);
+        auto endpoint = co_await http_endpoint(context, http_);
         endpoint.timeout = std::max(endpoint.timeout, kArchiveTimeMax);
-        endpoint.posts = true;
+        endpoint.method = "POST";
         const auto answer = co_await http_get(endpoint, "/api/v1/archive");
         context.output.show(answer, "archived up to zxid=" + printable(answer.value("zxid", "")));
     }

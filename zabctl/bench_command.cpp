@@ -38,17 +38,22 @@ class Bench : public Command {
     Latencies writes_{"write", {}};
 
     void declare(CLI::App& app) override {
-        app.add_option("--clients", clients_, "Number of sessions")->check(CLI::Range(1, 1000))->capture_default_str();
+        app.add_option("--clients", clients_, "Number of sessions, at most 1000")
+            ->type_name("N")
+            ->check(from_to(1, 1000))
+            ->capture_default_str();
         app.add_option("--seconds", seconds_, "Duration: 30s, 2m, or a number of seconds")
             ->transform(time_in_seconds())
-            ->check(CLI::PositiveNumber)
+            ->check(above_zero())
             ->type_name(kTimeType)
             ->capture_default_str();
         app.add_option("--write-percent", write_percent_, "Percentage of writes; the other operations are reads")
-            ->check(CLI::Range(0, 100))
+            ->type_name("N")
+            ->check(from_to(0, 100))
             ->capture_default_str();
-        app.add_option("--size", data_bytes_, "Data size of each node in bytes")
-            ->check(CLI::Range(0, 1'000'000))
+        app.add_option("--size", data_bytes_, "Data size of each node in bytes, at most 1000000")
+            ->type_name("N")
+            ->check(from_to(0, 1'000'000))
             ->capture_default_str();
         optional_path_argument(app, path_)->description("Parent of the ephemeral nodes, one per session (default: /)");
     }

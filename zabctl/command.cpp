@@ -1,5 +1,7 @@
 #include "zabctl/command.hpp"
 
+#include <fmt/format.h>
+
 #include <map>
 
 namespace zabd::zabctl {
@@ -7,7 +9,7 @@ const std::vector<CommandFamily>& command_families() {
     static const std::vector<CommandFamily> kFamilies{
         read_commands(),  write_commands(),    acl_commands(),    watch_commands(),
         quota_commands(), transfer_commands(), backup_commands(), ensemble_commands(),
-        lock_commands(),  bench_commands(),    shell_commands(),
+        lock_commands(),  client_commands(),   bench_commands(),  shell_commands(),
     };
     return kFamilies;
 }
@@ -33,6 +35,22 @@ CLI::Option* stat_flag(CLI::App& app, bool& with_stat) {
 CLI::Option* watch_flag(CLI::App& app, bool& watch) {
     return app.add_flag("-w,--watch", watch,
                         "Set a watch on the node; outside the shell, wait for its event and print it");
+}
+
+CLI::Validator above_zero() {
+    const auto check = [](std::string& text) {
+        return CLI::PositiveNumber(text).empty() ? "" : fmt::format("{} is not a number above 0", text);
+    };
+    return {check, ""};
+}
+
+CLI::Validator from_to(std::int64_t least, std::int64_t most) {
+    const auto check = [=](std::string& text) {
+        return CLI::Range(least, most)(text).empty()
+                   ? ""
+                   : fmt::format("{} is not a number from {} to {}", text, least, most);
+    };
+    return {check, ""};
 }
 
 CLI::AsNumberWithUnit time_in_ms() {

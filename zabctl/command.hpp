@@ -61,6 +61,13 @@ CommandFamily ensemble_commands();
 CommandFamily lock_commands();
 CommandFamily bench_commands();
 CommandFamily shell_commands();
+CommandFamily client_commands();
+// Belongs to the family of reading.
+CommandEntry find_command();
+// Belong to the family of writing.
+CommandEntry cp_command();
+CommandEntry mv_command();
+CommandEntry edit_command();
 // Belongs to the family of bench.
 CommandEntry top_command();
 // Belongs to the family of quotas.
@@ -87,6 +94,9 @@ CLI::Option* optional_path_argument(CLI::App& app, std::string& path);
 CLI::Option* version_option(CLI::App& app, std::int32_t& version);
 CLI::Option* stat_flag(CLI::App& app, bool& with_stat);
 CLI::Option* watch_flag(CLI::App& app, bool& watch);
+/// Checks of numbers that add nothing to the type in the help.
+CLI::Validator above_zero();
+CLI::Validator from_to(std::int64_t least, std::int64_t most);
 /// Converts "500ms", "10s", "2m", "12h", "7d" or a plain number of milliseconds to milliseconds, for an integer option.
 CLI::AsNumberWithUnit time_in_ms();
 /// Converts the same forms to seconds, for a floating-point option. A plain number means seconds.

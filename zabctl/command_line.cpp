@@ -17,7 +17,7 @@ constexpr const char* kAbout =
 CLI::Option* duration_option(CLI::App& app, const char* name, std::int64_t& ms, const char* about) {
     return app.add_option(name, ms, about)
         ->transform(time_in_ms())
-        ->check(CLI::PositiveNumber)
+        ->check(above_zero())
         ->type_name(kTimeType)
         ->take_last()
         ->capture_default_str();

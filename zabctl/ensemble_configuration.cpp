@@ -35,9 +35,11 @@ client::Host host_of(std::string_view name, std::string_view port) {
 /// `line` is such as "host:2888:3888:participant;10.0.0.1:2181": the quorum address, ';' and the client address.
 EnsembleMember parse_member(std::string_view line) {
     const auto semicolon = line.find(';');
-    auto own = line.substr(0, semicolon);
-    own = own.substr(0, own.starts_with('[') ? own.find(']') + 1 : own.find(':'));
+    const auto peer = line.substr(0, semicolon);
+    const auto own = peer.substr(0, peer.starts_with('[') ? peer.find(']') + 1 : peer.find(':'));
     EnsembleMember member{.host = without_brackets(own), .client = std::nullopt};
+    member.observer = peer.ends_with(":observer");
+    member.addresses = member.observer || peer.ends_with(":participant") ? peer.substr(0, peer.rfind(':')) : peer;
     if (semicolon == std::string_view::npos) return member;
     const auto address = line.substr(semicolon + 1);
     const auto colon = address.rfind(':');
@@ -46,8 +48,6 @@ EnsembleMember parse_member(std::string_view line) {
     member.client = host_of(wildcard ? own : name, address.substr(colon + 1));
     return member;
 }
-
-bool observes(std::string_view line) { return line.substr(0, line.find(';')).ends_with(":observer"); }
 
 struct Votes {
     std::set<ServerId> voters, observers;
@@ -82,8 +82,8 @@ EnsembleConfiguration parse_configuration(std::string_view text) {
     Votes votes;
     for (const auto& [key, value] : client::fields_of(text, "=")) {
         if (const auto server = number_after<std::uint32_t>(key, "server.")) {
-            configuration.members.emplace(ServerId{*server}, parse_member(value));
-            (observes(value) ? votes.observers : votes.voters).insert(ServerId{*server});
+            const auto& member = configuration.members[ServerId{*server}] = parse_member(value);
+            (member.observer ? votes.observers : votes.voters).insert(ServerId{*server});
         } else if (const auto group = number_after<std::int64_t>(key, "group.")) {
             parse_group(value, *group, votes);
         } else if (const auto weighed = number_after<std::uint32_t>(key, "weight.")) {

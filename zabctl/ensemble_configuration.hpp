@@ -18,6 +18,8 @@ struct EnsembleMember {
     std::string host;  // of its quorum address, without brackets
     /// nullopt: its line has no client port. For a wildcard address such as 0.0.0.0, the host of its quorum address.
     std::optional<client::Host> client;
+    std::string addresses{};  // for other members, as in its line: "zk1:2888:3888"
+    bool observer = false;
 };
 
 struct EnsembleConfiguration {

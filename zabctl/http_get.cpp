@@ -1,10 +1,10 @@
 #include "zabctl/http_get.hpp"
 
 #include "base/base64.hpp"
+#include "base/host_port.hpp"
 #include "client/as_value.hpp"
 #include "client/security.hpp"
 #include "zabctl/command_failure.hpp"
-#include "zabctl/context.hpp"
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -19,7 +19,6 @@ namespace {
 namespace asio = boost::asio;
 using client::kAsValue;
 
-constexpr std::uint16_t kHttpPort = 8080;  // the default of admin.serverPort
 constexpr std::size_t kHttpPieceBytes = 256 << 10;
 
 Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_view why) {
@@ -29,9 +28,8 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
 
 /// HTTP/1.0, so that the body comes without chunks, up to the end of the connection.
 std::string request_for(const HttpEndpoint& endpoint, const std::string& target) {
-    auto request =
-        fmt::format("{} {} HTTP/1.0\r\nHost: {}\r\n", endpoint.posts ? "POST" : "GET", target, text_of(endpoint.host));
-    if (endpoint.posts) request += "Content-Length: 0\r\nX-Zabd-Request: 1\r\n";
+    auto request = fmt::format("{} {} HTTP/1.0\r\nHost: {}\r\n", endpoint.method, target, text_of(endpoint.host));
+    if (endpoint.method != "GET") request += "Content-Length: 0\r\nX-Zabd-Request: 1\r\n";
     if (const char* token = std::getenv(kTokenVariable)) {
         request += fmt::format("Authorization: Bearer {}\r\n", std::string_view(token, std::strcspn(token, "\r\n")));
     } else if (const char* user = std::getenv(kUserVariable)) {
@@ -87,7 +85,9 @@ private:
         if (!error) return;
         const bool aborted = error == asio::error::operation_aborted;
         if (aborted && channel_->socket().is_open()) throw boost::system::system_error(error);  // Ctrl-C
-        const auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
+        auto why = aborted ? "no answer within --timeout" : channel_->explain(error);
+        if (endpoint_.loopback_only && !is_loopback(endpoint_.host.name))
+            why += "; it listens only for its own machine (admin.serverAddress)";
         throw http_failure(kCannotConnect, endpoint_, why + ". Set the server's HTTP endpoint with --http");
     }
 
@@ -117,23 +117,6 @@ Failure refusal_of(const HttpEndpoint& endpoint, int status, const std::string& 
 }
 
 }  // namespace
-
-CLI::Option* http_option(CLI::App& app, std::string& given) {
-    return app
-        .add_option("--http", given,
-                    "The server's HTTP endpoint, after https:// for TLS (default: port 8080 of the first server)")
-        ->type_name("HOST:PORT");
-}
-
-HttpEndpoint http_endpoint(const Settings& settings, std::string given) {
-    const bool tls = given.starts_with("https://");
-    if (tls || given.starts_with("http://")) given.erase(0, given.find("//") + 2);
-    HttpEndpoint endpoint{.host = parse_server(given.empty() ? settings.server : given).hosts.front(),
-                          .timeout = settings.timeout};
-    if (!given.contains(':')) endpoint.host.port = kHttpPort;
-    if (tls) endpoint.tls = settings.tls.value_or(client::Tls{});
-    return endpoint;
-}
 
 std::string url_escaped(std::string_view text) {
     std::string url;

@@ -22,13 +22,15 @@ inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
 struct HttpEndpoint {
     client::Host host;
     std::optional<client::Tls> tls{};
-    client::Millis timeout{};  // for each wait
-    bool posts = false;        // without a body, instead of GET
+    client::Millis timeout{};         // for each wait
+    std::string_view method = "GET";  // requests have no body
+    bool loopback_only = false;       // as its server has said
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);
-/// `given`: the value of that option, which may be empty.
-[[nodiscard]] HttpEndpoint http_endpoint(const Settings& settings, std::string given);
+/// `given`: the value of that option. If it is empty, the shell's server, or else the first one that can be reached, is
+/// asked for its port. The host is always one that the user has named, so no answer can lead credentials elsewhere.
+boost::asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given);
 
 /// Text as part of a URL. Slashes stay.
 [[nodiscard]] std::string url_escaped(std::string_view text);

@@ -87,8 +87,8 @@ class LimitsCommand : public Command {
 
     void declare(CLI::App& app) override {
         app.add_option("action", action_, "list (the default), set NAME RULE, or remove NAME; rm means remove")
-            ->type_name("ACTION")
-            ->check(CLI::IsMember({"list", "set", "remove", "rm"}));
+            ->type_name("{list,set,remove,rm}")
+            ->check(CLI::IsMember({"list", "set", "remove", "rm"}).description(""));
         app.add_option("name", name_, "Name of the rule: letters, digits, - and _")->type_name("NAME");
         app.add_option(
                "rule", rule_words_,

@@ -1,6 +1,10 @@
 #include "zabctl/line_editor.hpp"
 
+#include "zabctl/terminal_text.hpp"
+
 #include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +14,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cwchar>
+#include <utility>
 
 namespace zabd::zabctl {
 namespace {
@@ -17,6 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int kHistoryLines = 1000;
+constexpr std::size_t kCandidatesShown = 200;
 constexpr std::string_view kEscapedBlanks = " \t";  // see shell_words.hpp
 
 /// Opens the terminal anew, because Asio makes the file description non-blocking. That must not affect the other
@@ -48,6 +54,15 @@ std::size_t common_size(const std::vector<std::string>& words) {
         size = std::min(size, static_cast<std::size_t>(differs.first - word.begin()));
     }
     return size;
+}
+
+std::string candidates_text(std::vector<std::string> words) {
+    ::winsize size{};
+    const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col != 0;
+    const auto total = words.size();
+    words.resize(std::min(total, kCandidatesShown));
+    const auto rest = total > kCandidatesShown ? fmt::format("\nthe first {} of {}", kCandidatesShown, total) : "";
+    return in_columns(std::move(words), known ? size.ws_col : 80) + rest;
 }
 
 }  // namespace
@@ -96,6 +111,7 @@ void LineEditor::load_history() {
 std::optional<std::string> LineEditor::read(const std::string& prompt) {
     prompt_ = prompt;
     editing_ = true;
+    slash_added_ = false;
     ::el_set(editor_.get(), EL_PREP_TERM, 1);  // before the prompt, so that early keys are not echoed twice
     int size = 0;
     const char* line = ::el_gets(editor_.get(), &size);
@@ -132,11 +148,22 @@ char* LineEditor::prompt(EditLine* editor) { return self(editor).prompt_.data();
 
 int LineEditor::read_character(EditLine* editor, wchar_t* character) {
     auto& own = self(editor);
+    if (own.delayed_ != 0) {
+        *character = std::exchange(own.delayed_, 0);
+        return 1;
+    }
     if (!own.wait_for_input()) {
         errno = EINTR;
         return -1;
     }
-    return own.decode_character(*character);
+    const int decoded = own.decode_character(*character);
+    if (std::exchange(own.slash_added_, false) && decoded == 1) own.take_back_slash(*character);
+    return decoded;
+}
+
+/// Puts a backspace before the key, so that libedit also redraws the line.
+void LineEditor::take_back_slash(wchar_t& character) {
+    if (std::wstring_view(L" /\r\n").contains(character)) delayed_ = std::exchange(character, L'\b');
 }
 
 /// False if a signal arrived first.
@@ -179,18 +206,18 @@ unsigned char LineEditor::complete(EditLine* editor, int) {
 
 unsigned char LineEditor::offer(const Candidates& candidates) {
     if (candidates.words.empty()) return CC_REFRESH_BEEP;
-    const auto common = common_size(candidates.words);
-    const bool only = candidates.words.size() == 1;
-    if (common > candidates.typed || only) {
-        const auto rest = candidates.words.front().substr(candidates.typed, common - candidates.typed);
-        auto text = candidates.quoted ? rest : with_backslashes(rest);
-        if (only) text += candidates.suffix;
-        ::el_insertstr(editor_.get(), text.c_str());
-        return CC_REFRESH;
+    const std::string_view first = candidates.words.front();
+    // libedit would print a direction mark as it is, so a name with one is only listed.
+    const auto common = harmless_start(first.substr(0, common_size(candidates.words)));
+    const bool whole = candidates.words.size() == 1 && common == first;
+    if (common.size() > candidates.typed || whole) {
+        const auto rest = common.substr(candidates.typed);
+        auto text = candidates.quoted ? std::string(rest) : with_backslashes(rest);
+        if (whole) text += candidates.suffix;
+        slash_added_ = ::el_insertstr(editor_.get(), text.c_str()) == 0 && whole && candidates.suffix == "/";
+    } else {
+        print(candidates_text(candidates.words));
     }
-    std::string list;
-    for (const auto& word : candidates.words) list += (list.empty() ? "" : "  ") + word;
-    print(list);
     return CC_REFRESH;
 }
 

@@ -1,5 +1,6 @@
 // Line editing, history and tab completion on the terminal, with libedit, which reads the user's ~/.editrc.
 //
+// Slash     a slash that the tab key has added goes again if the word ends there, because no path ends with one.
 // History   stored in $XDG_STATE_HOME/zabctl/history (default: ~/.local/state/zabctl/history), readable only by the
 //           user.
 #pragma once
@@ -42,6 +43,7 @@ private:
 
     bool wait_for_input();
     int decode_character(wchar_t& character);
+    void take_back_slash(wchar_t& character);
     unsigned char offer(const Candidates& candidates);
     void follow_resizes();
     void load_history();
@@ -54,7 +56,9 @@ private:
     std::unique_ptr<History, EndHistory> history_;
     std::filesystem::path history_file_;
     std::string prompt_;
-    bool waiting_ = false;  // an async_wait for the terminal is pending
+    bool slash_added_ = false;  // by the last key, which was the tab key
+    wchar_t delayed_ = 0;       // the next key; 0: none
+    bool waiting_ = false;      // an async_wait for the terminal is pending
     bool readable_ = false;
     bool editing_ = false;  // a prompt with an unfinished line is on the screen
 };

@@ -16,7 +16,7 @@ namespace zabd::zabctl {
 struct Candidates {
     std::size_t typed = 0;  // number of characters of the word that are already typed
     std::vector<std::string> words;
-    std::string_view suffix;  // to insert after the word if there is only one candidate
+    std::string_view suffix;  // to insert after the word if there is only one candidate; "/": the node has children
     bool quoted = false;      // inside quotes, so blanks need no backslash
 };
 using Complete = std::function<Candidates(std::string_view line)>;

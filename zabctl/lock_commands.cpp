@@ -1,18 +1,22 @@
 // `lock` and `elect`: run a user's program while a lock or the leadership is held.
+#include "base/text.hpp"
 #include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
 #include "zabctl/child_process.hpp"
 #include "zabctl/command.hpp"
+#include "zabctl/subtree.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
 #include <csignal>
 #include <cstdlib>
+#include <exception>
 #include <optional>
 
 namespace zabd::zabctl {
@@ -73,6 +77,8 @@ class UnderGrant : public Command {
     std::vector<std::string> arguments_;  // the first one is "--" if it was given
     std::string identifier_;
     std::optional<double> wait_seconds_;
+    std::optional<Grant> grant_;
+    std::exception_ptr failure_;  // of the attempt to get grant_
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
@@ -96,7 +102,10 @@ class UnderGrant : public Command {
             co_await list(contest, context.output);
             co_return;
         }
-        auto grant = co_await at(path_, acquire(contest));
+        using namespace asio::experimental::awaitable_operators;
+        co_await (contend(contest) || name_holder(contest, *client, context.output));
+        if (failure_) std::rethrow_exception(failure_);
+        auto grant = *std::move(grant_);
         context.exit_code = co_await run_under(grant, words, context.output);
         co_await grant.release();
     }
@@ -107,6 +116,36 @@ class UnderGrant : public Command {
         const bool marked = !arguments_.empty() && arguments_.front() == "--";
         words.insert(words.end(), arguments_.begin() + (marked ? 1 : 0), arguments_.end());
         return words;
+    }
+
+    /// Does not throw, because || would then wait for the other operation.
+    asio::awaitable<void> contend(Contest& contest) {
+        try {
+            grant_.emplace(co_await at(path_, acquire(contest)));
+        } catch (...) {
+            failure_ = std::current_exception();
+        }
+    }
+
+    /// Says once who holds the lock, and then waits to be cancelled. Following the holders would make every waiting
+    /// client read the whole queue at every release.
+    asio::awaitable<void> name_holder(Contest& contest, client::Client& client, const Output& output) {
+        asio::steady_timer pause(client.get_executor());
+        for (client::Millis time(50);; time *= 2) {
+            pause.expires_after(time);
+            co_await pause.async_wait(asio::use_awaitable);
+            const auto queue = co_await contenders(contest);
+            if (queue.empty()) continue;
+            const auto node = child_path(path_, queue.front().name);
+            const auto stat = co_await client.exists(node);
+            if (!stat || SessionId{stat->ephemeral_owner} == client.session_id()) continue;
+            output.message(fmt::format("zabctl: waiting for {}, held by '{}' (session {}) since {}", path_,
+                                       printable(queue.front().identifier), hex(SessionId{stat->ephemeral_owner}),
+                                       clock_text(stat->ctime)));
+            break;
+        }
+        pause.expires_at(asio::steady_timer::time_point::max());
+        co_await pause.async_wait(asio::use_awaitable);
     }
 
     asio::awaitable<Grant> acquire(Contest& contest) {

@@ -43,7 +43,7 @@ void CreateOperation::declare(CLI::App& app) {
                    "number of ms")
         ->transform(time_in_ms())
         ->type_name(kTimeType)
-        ->check(CLI::PositiveNumber)
+        ->check(above_zero())
         ->excludes(of_session)
         ->excludes(of_children);
 }

@@ -7,12 +7,30 @@
 #include <cstdio>
 
 namespace zabd::zabctl {
+namespace {
 
-bool Output::to_terminal() const { return ::isatty(STDOUT_FILENO) == 1; }
+bool prints_to_terminal() {
+    static const bool kTerminal = ::isatty(STDOUT_FILENO) == 1;
+    return kTerminal;
+}
+
+/// Names of lock holders, ids of ACLs and messages may have bytes that are not UTF-8.
+std::string dumped(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
+
+}  // namespace
+
+std::string one_line(std::string_view text) {
+    return prints_to_terminal() ? line_for_terminal(text) : std::string(text);
+}
+
+std::string printed_json(const Json& value) {
+    return prints_to_terminal() ? json_for_terminal(dumped(value)) : dumped(value);
+}
+
 bool Output::messages_to_terminal() const { return ::isatty(STDERR_FILENO) == 1; }
 
 void Output::show(const Json& value, std::string_view text) const {
-    raw(json_ ? value.dump() : text);
+    raw(json_ ? printed_json(value) : text);
     raw("\n");
     std::fflush(stdout);
 }
@@ -21,24 +39,30 @@ void Output::show(const Json& value) const {
     if (json_) show(value, {});
 }
 
-void Output::raw(std::string_view bytes) const { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
+void Output::raw(std::string_view bytes) const {
+    const auto text = prints_to_terminal() ? for_terminal(bytes) : std::string(bytes);
+    std::fwrite(text.data(), 1, text.size(), stdout);
+}
 
-void Output::message(std::string_view text) const { fmt::print(stderr, "{}\n", text); }
+void Output::message(std::string_view text) const {
+    fmt::print(stderr, "{}\n", messages_to_terminal() ? line_for_terminal(text) : text);
+}
 
 void Output::failure(const Failure& failure) const {
     if (json_) {
         const Json value{{"error", failure.what()}, {"exit_code", static_cast<int>(failure.code())}};
-        message(value.dump());
+        message(messages_to_terminal() ? json_for_terminal(dumped(value)) : dumped(value));
     } else {
         message(fmt::format("zabctl: {}", failure.what()));
     }
 }
 
-std::string table_text(const std::vector<std::vector<std::string>>& rows) {
+std::string table_text(std::vector<std::vector<std::string>> rows) {
     std::vector<std::size_t> widths;
-    for (const auto& row : rows) {
+    for (auto& row : rows) {
         widths.resize(std::max(widths.size(), row.size()));
         for (std::size_t column = 0; column < row.size(); ++column) {
+            row[column] = one_line(row[column]);
             widths[column] = std::max(widths[column], row[column].size());
         }
     }
@@ -58,7 +82,7 @@ std::string table_text(const std::vector<std::vector<std::string>>& rows) {
 void ListOutput::add(const Json& value, std::string_view text) {
     if (output_.json()) {
         output_.raw(empty_ ? "[" : ",");
-        output_.raw(value.dump());
+        output_.raw(printed_json(value));
     } else {
         output_.raw(text);
         output_.raw("\n");

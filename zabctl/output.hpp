@@ -1,10 +1,12 @@
 // Prints results to standard output and messages to standard error.
 //
 // JSON      each call of show() prints one value on one line. A command calls it once, except for streams.
+// Terminal  whatever goes to a terminal is escaped here (terminal_text.hpp). A file or a pipe gets the bytes as they are.
 #pragma once
 
 #include "zabctl/answer_text.hpp"
 #include "zabctl/command_failure.hpp"
+#include "zabctl/terminal_text.hpp"
 
 #include <string>
 #include <string_view>
@@ -17,8 +19,6 @@ public:
     explicit Output(bool json) : json_(json) {}
 
     [[nodiscard]] bool json() const { return json_; }
-    /// Whether standard output is a terminal, on which control characters must be escaped.
-    [[nodiscard]] bool to_terminal() const;
     /// Whether standard error is a terminal, on which progress may be shown.
     [[nodiscard]] bool messages_to_terminal() const;
 
@@ -26,9 +26,9 @@ public:
     void show(const Json& value, std::string_view text) const;
     /// Prints the value with --json, otherwise nothing.
     void show(const Json& value) const;
-    /// Prints the bytes unchanged, without a newline.
+    /// Prints the bytes without a newline.
     void raw(std::string_view bytes) const;
-    /// Prints a hint or a warning to standard error.
+    /// Prints a hint or a warning of one line to standard error.
     void message(std::string_view text) const;
     /// Prints the error; with --json as {"error": text, "exit_code": n}.
     void failure(const Failure& failure) const;
@@ -37,8 +37,12 @@ private:
     bool json_;
 };
 
-/// Aligns the columns. The first row is the heading.
-[[nodiscard]] std::string table_text(const std::vector<std::vector<std::string>>& rows);
+/// What standard output gets of a text that must stay within its line, and of a JSON value.
+[[nodiscard]] std::string one_line(std::string_view text);
+[[nodiscard]] std::string printed_json(const Json& value);
+
+/// Aligns the columns. The first row is the heading. Applies one_line() to each cell.
+[[nodiscard]] std::string table_text(std::vector<std::vector<std::string>> rows);
 
 /// Prints a long list element by element: as a JSON array, or as lines.
 class ListOutput {

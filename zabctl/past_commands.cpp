@@ -51,7 +51,7 @@ struct PastArguments {
         return {.path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target};
     }
 
-    asio::awaitable<backup::Past> read(const Context& context, const backup::PastQuery& query) const {
+    asio::awaitable<backup::Past> read(Context& context, const backup::PastQuery& query) const {
         if (query.target.time_ms) context.output.message("zabctl: the moment is " + query.target.text_with_zone());
         backup::Past past;
         if (archive.empty()) past = co_await ask_server(context, query);
@@ -62,12 +62,13 @@ struct PastArguments {
     }
 
     /// The server that has told the past must know our session. It may lag a little behind the one that opened it.
-    asio::awaitable<void> check_same_ensemble(const Context& context, SessionId session) const {
+    asio::awaitable<void> check_same_ensemble(Context& context, SessionId session) const {
+        const auto endpoint = co_await http_endpoint(context, http);
         constexpr int kTries = 20;
         asio::steady_timer pause(context.executor());
         for (int tries = 0; tries < kTries; ++tries) {
             try {
-                auto asking = http_get(http_endpoint(context.settings, http), "/api/v1/sessions/" + hex(session));
+                auto asking = http_get(endpoint, "/api/v1/sessions/" + hex(session));
                 co_await std::move(asking);
                 co_return;
             } catch (const Failure& failure) {
@@ -90,8 +91,8 @@ private:
         return or_throw(backup::look_back(query, &line, nullptr));
     }
 
-    asio::awaitable<backup::Past> ask_server(const Context& context, const backup::PastQuery& query) const {
-        auto endpoint = http_endpoint(context.settings, http);
+    asio::awaitable<backup::Past> ask_server(Context& context, const backup::PastQuery& query) const {
+        auto endpoint = co_await http_endpoint(context, http);
         endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
         const auto target =
             fmt::format("/api/v1/past{}?binary=true&at={}&shallow={}&no_changes={}", url_escaped(query.path),
@@ -142,14 +143,13 @@ class At : public Command {
         for (const auto& node : std::span(past.nodes).subspan(query.shallow ? 1 : 0))
             paths.push_back(node.path.substr(query.shallow ? node.path.rfind('/') + 1 : 0));
         std::ranges::sort(paths);
-        context.output.show(paths,
-                            for_terminal(query.shallow ? text_of(paths) : fmt::format("{}", fmt::join(paths, "\n"))));
+        context.output.show(paths, query.shallow ? text_of(paths) : fmt::format("{}", fmt::join(paths, "\n")));
     }
 
     static void show_node(const backup::PastNode& node, const Output& output) {
         Json value{{"path", node.path}, {"stat", json_of(node.stat)}, {"acl", json_of(node.acl)}};
         put_data(value, node.data);
-        output.show(value, output.to_terminal() ? for_terminal(node.data) : node.data);
+        output.show(value, node.data);
     }
 
     static void show_differences(const backup::Past& past, const Output& output) {
@@ -176,7 +176,7 @@ class At : public Command {
                             operation, path});
         }
         if (std::ssize(past.changes) < past.changes_total) text += fmt::format("\n\nthe last {}:", past.changes.size());
-        output.show(value, for_terminal(past.changes.empty() ? text : text + "\n\n" + table_text(rows)));
+        output.show(value, past.changes.empty() ? text : text + "\n\n" + table_text(rows));
     }
 };
 
@@ -243,9 +243,9 @@ class Undo : public Command {
                 step.action == backup::UndoStep::Action::kSetData ? "  " + data_change(step.now, step.then) : "";
             if (step.padding != 0)
                 data = fmt::format("  its counter by {}, with a child that is deleted at once", step.padding);
-            output.message(for_terminal(fmt::format("{:9}{}{}", step.operation(), step.then.path, data)));
+            output.message(fmt::format("{:9}{}{}", step.operation(), step.then.path, data));
         }
-        for (const auto& note : plan.notes) output.message("note: " + for_terminal(note));
+        for (const auto& note : plan.notes) output.message("note: " + note);
         return steps;
     }
 

@@ -108,7 +108,7 @@ class Get : public Command {
         } else {
             put_data(value, node.data);
         }
-        std::string text = base64_ ? base64_of(node.data) : output.to_terminal() ? for_terminal(node.data) : node.data;
+        std::string text = base64_ ? base64_of(node.data) : node.data;
         if (with_stat_) {
             value["stat"] = json_of(node.stat);
             text += "\n" + text_of(node.stat);
@@ -209,6 +209,7 @@ CommandFamily read_commands() {
                     "stat",
                     "Prints a node's stat: zxids, times, versions, ephemeral owner, data length, number of children"),
                 entry<Tree>("tree", "Prints a subtree as a diagram"),
+                find_command(),
                 entry<GetAllChildrenNumber>("getAllChildrenNumber", "Counts all descendants of a node"),
                 entry<GetEphemerals>("getEphemerals", "Lists the ephemeral nodes of this session"),
             }};

@@ -72,15 +72,16 @@ void Shell::print_event(const client::Event& event) {
     if (event.type == client::EventType::kState) connection_lost_ = event.state != client::State::kConnected;
     if (first_connection || !prints_events_) return;
     if (context_.settings.json) {
-        source_->print(json_of(event).dump());
+        source_->print(printed_json(json_of(event)));
     } else {
-        source_->print("WATCHER: " + text_of(event));
+        source_->print("WATCHER: " + one_line(text_of(event)));
     }
 }
 
 std::string Shell::prompt() const {
-    return fmt::format("[zabd: {}({}) {}] ", context_.settings.server, client::name_of(context_.state()),
-                       history_.size());
+    const auto* connected = context_.connected_client();
+    const auto server = connected ? connected->server() + context_.chroot() : context_.settings.server;
+    return fmt::format("[zabd: {}({}) {}] ", one_line(server), client::name_of(context_.state()), history_.size());
 }
 
 }  // namespace zabd::zabctl

@@ -43,7 +43,7 @@ bool takes(const CLI::App& parser, std::string_view type) {
     });
 }
 
-/// The words that the first argument may be, which its type lists: "TEXT:{on,off}". Empty if it may be any word.
+/// The words that the first argument may be, which its type lists: "{on,off}". Empty if it may be any word.
 std::vector<std::string> first_choices_of(const CLI::App& parser) {
     const auto arguments = parser.get_options([](const CLI::Option* option) { return option->get_positional(); });
     const auto type = arguments.empty() ? std::string() : arguments.front()->get_type_name();
@@ -75,6 +75,22 @@ std::vector<std::string> siblings_of(EventLoop& loop, Context& context, std::str
         return {};
     }
     return paths;
+}
+
+asio::awaitable<void> count_children(client::Client& client, std::string path, std::int32_t& count) {
+    const auto stat = co_await client.exists(path);
+    if (stat) count = stat->num_children;
+}
+
+bool has_children(EventLoop& loop, Context& context, const std::string& path) {
+    auto* client = context.connected_client();
+    std::int32_t count = 0;
+    try {
+        if (client) loop.complete_within(kCompletionTimeout, count_children(*client, path, count));
+    } catch (const boost::system::system_error&) {  // timeout, or an ACL
+        return false;
+    }
+    return count > 0;
 }
 
 asio::awaitable<void> connect_and_list(Context& context, std::string parent, std::vector<std::string>& paths) {
@@ -154,6 +170,8 @@ Candidates complete(EventLoop& loop, Context& context, std::string_view line) {
         }
     }
     keep_matching(candidates.words, typed);
+    if (typed.starts_with('/') && candidates.words.size() == 1 && has_children(loop, context, candidates.words.front()))
+        candidates.suffix = "/";
     return candidates;
 }
 
@@ -162,7 +180,10 @@ std::optional<std::vector<std::string>> complete(EventLoop& loop, std::vector<st
     const auto typed = std::move(words.back());
     words.pop_back();
     auto candidates = candidates_after(loop, words, typed);
-    if (candidates) keep_matching(*candidates, typed);
+    if (!candidates) return std::nullopt;
+    keep_matching(*candidates, typed);
+    // bash would print a direction mark as it is.
+    std::erase_if(*candidates, [](const std::string& word) { return harmless_start(word) != word; });
     return candidates;
 }
 

@@ -1,8 +1,8 @@
 #include "zabctl/answer_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/http_get.hpp"
+#include "zabctl/http_lists.hpp"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <utility>
@@ -13,15 +13,6 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr int kRows = 10;
-
-std::string clock_text(const Json& ms) {
-    return fmt::format("{:%Y-%m-%d %H:%M:%S}", local_time(ms.get<std::int64_t>()));
-}
-
-std::string cell(const Json& value) {
-    if (value.is_null()) return "-";
-    return value.is_string() ? value.get<std::string>() : value.dump();
-}
 
 class Top : public Command {
     std::string at_;
@@ -34,7 +25,7 @@ class Top : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
-        const auto endpoint = http_endpoint(context.settings, http_);
+        const auto endpoint = co_await http_endpoint(context, http_);
         const auto moment = at_.empty() ? std::string() : "&at=" + url_escaped(at_);
         const auto read = [&](std::string target) { return http_get(endpoint, std::move(target)); };
         // The seconds of the last hour, or else the minutes of the last month.
@@ -48,12 +39,22 @@ class Top : public Command {
         if (!at_.empty()) {
             const auto until_ms = history["from_ms"].get<std::int64_t>() +
                                   history["interval_ms"].get<std::int64_t>() * std::ssize(history["rows"]);
-            context.output.message(
-                fmt::format("zabctl: the figures end at {:%Y-%m-%d %H:%M:%S %Z}", local_time(until_ms)));
+            context.output.message("zabctl: the figures end at " + clock_text(until_ms));
         }
         // The busiest paths are known of the present only.
-        if (at_.empty()) value["paths"] = (co_await read(fmt::format("/api/v1/top?by=bytes&limit={}", kRows)))["paths"];
+        auto busiest = Json::object();
+        if (at_.empty()) {
+            auto asking = get_of_all_members(endpoint, fmt::format("/api/v1/top?by=bytes&limit={}", kRows));
+            busiest = co_await std::move(asking);
+            value["paths"] = busiest["paths"];
+        }
+        if (busiest.contains("total")) value["paths_total"] = busiest["total"];
+        if (busiest.contains("missing")) value["missing"] = busiest["missing"];
         context.output.show(value, text_of(value));
+        if (value["slow_requests"].size() == kRows)
+            context.output.message(fmt::format("zabctl: only the last {} slow requests are shown", kRows));
+        report_cut(context.output, busiest, "paths", "the busiest come first");
+        report_missing(context.output, busiest);
     }
 
     /// An object for each row that has figures.
@@ -72,44 +73,28 @@ class Top : public Command {
 
     static std::string text_of(const Json& value) {
         if (value["figures"].empty()) return "no figures of this time";
-        auto text = table(value["figures"], {{"at_ms", "TIME"},
-                                             {"ops", "OPS/S"},
-                                             {"zxid_rate", "WRITES/S"},
-                                             {"latency_avg_ms", "LATENCY ms"},
-                                             {"latency_max_ms", "MAX ms"},
-                                             {"sync_avg_us", "FSYNC us"},
-                                             {"sync_max_us", "MAX us"},
-                                             {"outstanding", "QUEUED"},
-                                             {"connections", "CONNECTIONS"},
-                                             {"sessions", "SESSIONS"},
-                                             {"nodes", "NODES"},
-                                             {"watches", "WATCHES"}});
+        auto text = json_table(value["figures"], {{"at_ms", "TIME", Cell::kTimeWithoutZone},
+                                                  {"ops", "OPS/S"},
+                                                  {"zxid_rate", "WRITES/S"},
+                                                  {"latency_avg_ms", "LATENCY ms"},
+                                                  {"latency_max_ms", "MAX ms"},
+                                                  {"sync_avg_us", "FSYNC us"},
+                                                  {"sync_max_us", "MAX us"},
+                                                  {"outstanding", "QUEUED"},
+                                                  {"connections", "CONNECTIONS"},
+                                                  {"sessions", "SESSIONS"},
+                                                  {"nodes", "NODES"},
+                                                  {"watches", "WATCHES"}});
         if (!value["slow_requests"].empty())
-            text += "\n\n" + table(value["slow_requests"],
-                                   {{"at_ms", "SLOW REQUEST"}, {"session", "SESSION"}, {"detail", "DETAIL"}});
+            text += "\n\n" + json_table(value["slow_requests"], {{"at_ms", "SLOW REQUEST", Cell::kTimeWithoutZone},
+                                                                 {"session", "SESSION"},
+                                                                 {"detail", "DETAIL"}});
         if (value.contains("paths") && !value["paths"].empty())
-            text += "\n\n" +
-                    table(value["paths"],
-                          {{"path", "BUSIEST NODE"}, {"reads", "READS"}, {"writes", "WRITES"}, {"bytes", "BYTES"}});
+            text +=
+                "\n\n" +
+                json_table(value["paths"],
+                           {{"path", "BUSIEST NODE"}, {"reads", "READS"}, {"writes", "WRITES"}, {"bytes", "BYTES"}});
         return text;
-    }
-
-    struct Column {
-        const char* name;
-        const char* title;
-    };
-    static std::string table(const Json& objects, const std::vector<Column>& columns) {
-        std::vector<std::vector<std::string>> rows(1);
-        for (const auto& column : columns) rows.front().emplace_back(column.title);
-        for (const auto& object : objects) {
-            auto& row = rows.emplace_back();
-            for (const auto& [name, title] : columns) {
-                const auto& value = object.at(name);
-                row.push_back(
-                    for_terminal(name == columns.front().name && value.is_number() ? clock_text(value) : cell(value)));
-            }
-        }
-        return table_text(rows);
     }
 };
 

@@ -4,8 +4,9 @@
 //
 // Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
 // empty, with "null": true. Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
+// `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
+#include "backup/past/export_reader.hpp"
 #include "client/as_value.hpp"
-#include "zabctl/acl_text.hpp"
 #include "zabctl/atomic_file.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/concurrently.hpp"
@@ -13,14 +14,15 @@
 #include "zabctl/subtree.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iostream>
 #include <map>
 #include <optional>
+#include <sstream>
 
 namespace zabd::zabctl {
 namespace {
@@ -30,42 +32,19 @@ using client::kAsValue;
 
 // --- export ---
 
-struct ExportedNode {
-    std::string path;
-    std::optional<Json> line;  // nullopt: ephemeral, unreadable or deleted meanwhile
-    bool readable = true;
-    bool acl_hidden = false;
-};
-
-/// Servers show the password digests in an ACL only to clients that may change it; others see "x" instead.
-bool hides_digests(const client::AclList& acl) {
-    return std::ranges::any_of(
-        acl, [](const client::Acl& entry) { return entry.id.scheme == "digest" && entry.id.id.ends_with(":x"); });
-}
-
-asio::awaitable<ExportedNode> exported(client::Client& client, std::string path, std::string relative) {
-    const client::ReadOptions read;
-    const client::CallOptions call;
-    const auto [data_error, node] = co_await client.get_nullable(path, read, kAsValue);
-    const auto [acl_error, node_acl] = co_await client.get_acl(path, call, kAsValue);
-    const auto error = data_error ? data_error : acl_error;
-    ExportedNode result{.path = path, .line = {}};
-    result.readable = error != client::Errc::kNoAuth;
-    if (error == client::Errc::kNoNode || !result.readable) co_return result;
-    if (error) throw failure_of(error, path);
-    if (node.stat.ephemeral_owner != 0) co_return result;
-    auto& line = result.line.emplace(Json{{"path", relative}});
+Json exported_line(const WholeNode& node, const std::string& relative) {
+    Json line{{"path", relative}};
     put_data(line, node.data.value_or(""));
     if (!node.data) line["null"] = true;
-    if (node_acl.acl != client::open_acl()) line["acl"] = json_of(node_acl.acl);
-    result.acl_hidden = hides_digests(node_acl.acl);
-    co_return result;
+    if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
+    return line;
 }
 
 class Export : public Command {
     std::string path_;
     std::string file_;
     bool strict_ = false;
+    bool to_terminal_ = false;
     std::size_t nodes_ = 0;
     std::size_t acls_hidden_ = 0;
     SkippedNodes skipped_;
@@ -87,6 +66,7 @@ class Export : public Command {
         } else if (strict_) {
             file.emplace();
         }
+        to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
         co_await write(*client, file ? file->stream() : std::cout, context.output);
         if (file) file->commit();
         if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
@@ -112,20 +92,21 @@ class Export : public Command {
 
     /// Returns the number of lines written; nullopt at the end of the walk.
     asio::awaitable<std::optional<std::size_t>> write_batch(client::Client& client, Walk& walk, std::ostream& out) {
-        std::vector<asio::awaitable<ExportedNode>> batch;
+        std::vector<asio::awaitable<WholeNode>> batch;
         while (batch.size() < kConcurrent) {
             const auto visit = co_await walk.next();
             if (!visit) break;
             if (of_the_server(visit->path)) continue;
-            batch.push_back(exported(client, visit->path, relative(visit->path)));
+            batch.push_back(read_whole_node(client, visit->path));
         }
         if (batch.empty()) co_return std::nullopt;
         std::size_t written = 0;
         for (const auto& node : co_await all(std::move(batch))) {
-            if (!node.readable) skip(node.path);
-            if (!node.line) continue;
-            out << node.line->dump() << '\n';
-            acls_hidden_ += node.acl_hidden ? 1 : 0;
+            if (node.error == client::Errc::kNoAuth) skip(node.path);
+            if (node.error || node.stat.ephemeral_owner != 0) continue;
+            const auto line = exported_line(node, relative(node.path)).dump();
+            out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
+            acls_hidden_ += backup::hides_digests(node.acl) ? 1 : 0;
             ++written;
         }
         co_return written;
@@ -150,59 +131,82 @@ class Export : public Command {
 
 enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
 
-struct ImportedNode {
-    std::string path;
-    std::string data;
-    bool null_data = false;
-    client::AclList acl;
-};
-
-ImportedNode parse_line(const std::string& text, const std::string& root, std::size_t number) {
-    try {
-        const auto line = Json::parse(text);
-        ImportedNode node;
-        const auto relative = line.at("path").get<std::string>();
-        node.path = root == "/" ? (relative.empty() ? "/" : relative) : root + relative;
-        node.data = parse_data(line);
-        node.null_data = line.value("null", false);
-        node.acl = client::open_acl();
-        if (line.contains("acl")) {
-            node.acl.clear();
-            for (const auto& word : line.at("acl")) node.acl.push_back(parse_acl(word.get<std::string>()).at(0));
-        }
-        return node;
-    } catch (const Json::exception& error) {
-        throw Failure(kFailed, fmt::format("line {} is not an exported node: {}", number, error.what()));
-    }
-}
-
 /// Returns whether the node was written; false if it was skipped.
-asio::awaitable<bool> import_node(client::Client& client, ImportedNode node, Existing existing) {
-    client::CreateOptions options;
-    options.acl = &node.acl;
-    options.null_data = node.null_data;
-    const auto [error, created] = co_await client.create(node.path, node.data, options, kAsValue);
+asio::awaitable<bool> import_node(client::Client& client, std::string path, backup::ExportedNode node,
+                                  Existing existing) {
+    client::CreateOptions options{.ttl = client::Millis(node.ttl_ms), .acl = &node.acl, .null_data = !node.data};
+    if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
+    if (node.kind == znode::Kind::kTtl) options.mode = client::CreateMode::kPersistentTtl;
+    const auto data = node.data.value_or("");
+    const auto [error, created] = co_await client.create(path, data, options, kAsValue);
     if (!error) co_return true;
-    const bool may_exist = existing != Existing::kFail || node.path == "/";
-    if (error != client::Errc::kNodeExists || !may_exist) throw failure_of(error, node.path);
+    const bool may_exist = existing != Existing::kFail || path == "/";
+    if (error != client::Errc::kNodeExists || !may_exist) throw failure_of(error, path);
     if (existing != Existing::kOverwrite) co_return false;
-    const client::VersionOptions any_version{.null_data = node.null_data};
-    co_await at(node.path, client.set(node.path, node.data, any_version));
-    co_await at(node.path, client.set_acl(node.path, node.acl));
+    const client::VersionOptions any_version{.null_data = !node.data};
+    co_await at(path, client.set(path, data, any_version));
+    co_await at(path, client.set_acl(path, node.acl));
     co_return true;
 }
+
+/// The nodes of an export that has been checked to its end.
+class CheckedExport {
+public:
+    /// "-": standard input. What cannot be read twice, such as a pipe, is kept in memory.
+    explicit CheckedExport(const std::string& name) {
+        if (name != "-") file_.open(name, std::ios::binary);
+        if (!file_) throw Failure(kFailed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
+        in_ = name == "-" ? &std::cin : &file_;
+        if (in_->tellg() < 0) {
+            copy_ << in_->rdbuf();
+            copy_.clear();
+            in_ = &copy_;
+        }
+        const auto start = in_->tellg();
+        while (next()) continue;
+        in_->clear();
+        in_->seekg(start);
+        reader_ = {};
+        checked_ = true;
+    }
+
+    /// nullopt: the end.
+    std::optional<backup::ExportedNode> next() {
+        for (std::string line; std::getline(*in_, line);) {
+            auto node = reader_.read_line(line);
+            if (!node) refuse(node.error().where);
+            if (*node) return std::move(*node);
+        }
+        if (in_->bad()) refuse(fmt::format("cannot read the export: {}", std::strerror(errno)));
+        if (const auto whole = reader_.finish(); !whole) refuse(whole.error().where);
+        return std::nullopt;
+    }
+
+private:
+    [[noreturn]] void refuse(const std::string& why) const {
+        throw Failure(kFailed,
+                      why + (checked_ ? "; the file has changed during the import" : "; nothing was imported"));
+    }
+
+    std::ifstream file_;
+    std::stringstream copy_;
+    std::istream* in_ = nullptr;
+    backup::ExportReader reader_;
+    bool checked_ = false;
+};
 
 class Import : public Command {
     std::string path_;
     std::string file_ = "-";
     Existing existing_ = Existing::kFail;
-    std::size_t line_number_ = 0;
+    std::size_t ephemerals_ = 0;
+    std::size_t acls_hidden_ = 0;
 
     void declare(CLI::App& app) override {
         static const std::map<std::string, Existing> kExisting{
             {"fail", Existing::kFail}, {"skip", Existing::kSkip}, {"overwrite", Existing::kOverwrite}};
         path_argument(app, path_);
-        app.add_option("-f,--file", file_, "File written by `export`; - means standard input")
+        app.add_option("-f,--file", file_, "File written by `export`, the page or the HTTP API; - means standard input")
             ->type_name("FILE")
             ->capture_default_str();
         app.add_option("--existing", existing_,
@@ -212,12 +216,8 @@ class Import : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        CheckedExport in(file_);
         auto* client = co_await context.client();
-        std::ifstream file;
-        if (file_ != "-") file.open(file_, std::ios::binary);
-        if (!file) throw Failure(kFailed, fmt::format("cannot read {}: {}", file_, std::strerror(errno)));
-        auto& in = file_ == "-" ? std::cin : file;
-
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
         std::size_t read = 0;
@@ -232,15 +232,29 @@ class Import : public Command {
         }
         context.output.show({{"path", path_}, {"imported", written}, {"skipped", read - written}},
                             fmt::format("{} nodes imported, {} skipped", written, read - written));
+        if (ephemerals_ != 0)
+            context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", ephemerals_));
+        if (acls_hidden_ != 0) {
+            context.output.message(
+                fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
+                            "matches such an entry",
+                            acls_hidden_));
+        }
     }
 
     /// The operations start in the order of the file, so parents are created before their children.
-    std::vector<asio::awaitable<bool>> next_batch(client::Client& client, std::istream& in) {
+    std::vector<asio::awaitable<bool>> next_batch(client::Client& client, CheckedExport& in) {
         std::vector<asio::awaitable<bool>> batch;
-        for (std::string text; batch.size() < kConcurrent && std::getline(in, text);) {
-            ++line_number_;
-            if (text.empty()) continue;
-            batch.push_back(import_node(client, parse_line(text, path_, line_number_), existing_));
+        while (batch.size() < kConcurrent) {
+            auto node = in.next();
+            if (!node) break;
+            if (node->kind == znode::Kind::kEphemeral) {
+                ++ephemerals_;
+                continue;
+            }
+            acls_hidden_ += backup::hides_digests(node->acl) ? 1 : 0;
+            const auto path = node->path_below(path_);
+            batch.push_back(import_node(client, path, std::move(*node), existing_));
         }
         return batch;
     }
@@ -252,7 +266,7 @@ CommandFamily transfer_commands() {
     return {"Export and import",
             {
                 entry<Export>("export", "Exports a subtree as JSON lines"),
-                entry<Import>("import", "Creates a subtree from the output of `export`"),
+                entry<Import>("import", "Creates a subtree from an export"),
             }};
 }
 

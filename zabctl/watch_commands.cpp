@@ -57,7 +57,7 @@ class AddWatch : public Command {
         app.add_option("-m,--mode", mode_,
                        "PERSISTENT: the node and its list of children; PERSISTENT_RECURSIVE: the whole subtree")
             ->type_name("MODE")
-            ->check(CLI::IsMember({"PERSISTENT", "PERSISTENT_RECURSIVE"}, CLI::ignore_case))
+            ->check(CLI::IsMember({"PERSISTENT", "PERSISTENT_RECURSIVE"}, CLI::ignore_case).description(""))
             ->capture_default_str();
     }
 
@@ -126,7 +126,8 @@ class PrintWatches : public Command {
 
     void declare(CLI::App& app) override {
         app.add_option("state", wanted_, "on or off; without it, print the current setting")
-            ->check(CLI::IsMember({"on", "off"}));
+            ->type_name("{on,off}")
+            ->check(CLI::IsMember({"on", "off"}).description(""));
     }
 
     asio::awaitable<void> run(Context& context) override {

@@ -88,7 +88,7 @@ class DeleteAll : public Command {
         path_argument(app, path_);
         app.add_option("-b,--batch", batch_, "Number of delete requests in flight at once")
             ->type_name("N")
-            ->check(CLI::PositiveNumber)
+            ->check(above_zero())
             ->capture_default_str();
     }
 
@@ -128,6 +128,9 @@ CommandFamily write_commands() {
             {
                 entry<Create>("create", "Creates a node"),
                 entry<Set>("set", "Sets a node's data"),
+                edit_command(),
+                cp_command(),
+                mv_command(),
                 entry<Delete>("delete", "Deletes a node without children"),
                 entry<DeleteAll>("deleteall", "Deletes a node and all its descendants"),
                 entry<MultiCommand>("multi", "Applies several operations atomically: all or none"),

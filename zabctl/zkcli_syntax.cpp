@@ -31,10 +31,11 @@ const std::map<std::string_view, std::string_view> kZkCliSettings{{"-server", "-
 const std::map<std::string_view, WordList> kZkCliCommands{{"rmr", {"deleteall"}}, {"ls2", {"ls", "-s"}}};
 
 const std::map<std::string_view, std::string_view> kOtherShellsCommands{
-    {"rm", "delete"}, {"del", "delete"},   {"remove", "delete"}, {"unlink", "delete"}, {"rmdir", "delete"},
-    {"cat", "get"},   {"read", "get"},     {"dir", "ls"},        {"list", "ls"},       {"exists", "stat"},
-    {"put", "set"},   {"write", "set"},    {"mkdir", "create"},  {"touch", "create"},  {"add", "create"},
-    {"find", "ls"},   {"auth", "addauth"}, {"dump", "export"},   {"load", "import"},   {"bye", "quit"}};
+    {"rm", "delete"},   {"del", "delete"}, {"remove", "delete"}, {"unlink", "delete"}, {"rmdir", "delete"},
+    {"cat", "get"},     {"read", "get"},   {"dir", "ls"},        {"list", "ls"},       {"exists", "stat"},
+    {"put", "set"},     {"write", "set"},  {"mkdir", "create"},  {"touch", "create"},  {"add", "create"},
+    {"copy", "cp"},     {"move", "mv"},    {"rename", "mv"},     {"auth", "addauth"},  {"dump", "export"},
+    {"load", "import"}, {"bye", "quit"}};
 
 bool is_number(std::string_view text) {
     int number = 0;
@@ -67,6 +68,7 @@ WordList translate_command(WordList words) {
     }
     translate_last_argument(words);
     if (words.front() == "reconfig") translate_long_flags(words);
+    if (words.front() == "find") std::ranges::replace(words, std::string("-name"), std::string("--name"));
     return words;
 }
 

@@ -37,7 +37,8 @@ NODE_NAMES = (f"n{number}" for number in itertools.count(1))
 COMMANDS = {"ls", "get", "stat", "tree", "getAllChildrenNumber", "getEphemerals", "create", "set", "delete",
             "deleteall", "multi", "sync", "getAcl", "setAcl", "addauth", "whoami", "watch", "setquota", "listquota",
             "delquota", "export", "import", "status", "config", "members", "reconfig", "lock", "elect", "top", "bench",
-            "help", "version", "backup", "archive", "at", "undo", "limits"}
+            "help", "version", "backup", "archive", "at", "undo", "limits", "find", "cp", "mv", "edit", "sessions",
+            "session", "locks"}
 SHELL_COMMANDS = {"addWatch", "watches", "removewatches", "printwatches", "connect", "close", "history", "redo", "quit",
                   "exit"}
 

@@ -1,0 +1,27 @@
+// Makes text that others have stored harmless for a terminal. Output applies this to all that it prints there.
+//
+// Escaped   control characters (C0, DEL) as \xNN; those of C1, direction marks and Unicode's line separators as \uNNNN.
+//           If the text is not UTF-8, every byte above 0x7f as \xNN. Escaping twice changes nothing more.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::zabctl {
+
+/// Keeps newlines and tabs.
+[[nodiscard]] std::string for_terminal(std::string_view text);
+/// Escapes newlines and tabs too, so that the text cannot pass for another row or column.
+[[nodiscard]] std::string line_for_terminal(std::string_view text);
+/// Escapes with \uNNNN only, so that the JSON means the same.
+[[nodiscard]] std::string json_for_terminal(std::string_view json);
+
+/// The whole characters up to the first that line_for_terminal() escapes.
+[[nodiscard]] std::string_view harmless_start(std::string_view text);
+
+/// The words, escaped, down the columns of as few lines as fit into `width`. No newline at the end.
+[[nodiscard]] std::string in_columns(std::vector<std::string> words, std::size_t width);
+
+}  // namespace zabd::zabctl
