@@ -126,7 +126,9 @@ void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
 
 void Core::Impl::reap(Outputs& out) {
     while (may_reap() && work_.left()) {
-        const auto path = reaper_.next(pipeline_.state().tree, now_);
+        const auto path =
+            reaper_.next(pipeline_.state().tree, now_,
+                         {.proposed = pipeline_.zab().zxid_proposed(), .applied = pipeline_.zxid_applied()});
         if (!path) return;
         const auto zxid = pipeline_.zab().next_zxid();
         submit_reaping(*path, out);
@@ -181,6 +183,7 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     if (member_.serving()) {
         member_.stop_serving();
         clients_.leader_lost();
+        reaper_.leader_lost();
         expired_here_.clear();
     }
     member_.change_role(changed, out);

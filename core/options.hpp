@@ -43,9 +43,11 @@ struct Options {
     std::size_t failed_logins_max = 20;  // see LoginLimit
     /// A client without an identity of one of these schemes may only authenticate. Empty: no such restriction.
     std::vector<std::string> enforced_schemes;
-    Millis reap_interval{60'000};  // how often to look for containers and TTL nodes to delete
+    Millis reap_interval{60'000};  // how often to look for containers to delete
     std::uint32_t reaps_per_minute_max = 10'000;
-    Millis never_used_container_max{0};  // delete containers that never had a child after this time; 0: never
+    bool ttl_nodes_wait_for_interval = false;  // they go with the containers, at their rate, and not at their deadlines
+    bool ttl_nodes_are_paced = false;          // they count for reaps_per_minute_max
+    Millis never_used_container_max{0};        // delete containers that never had a child after this time; 0: never
     std::uint64_t log_overhead_bytes_max = 4096 + 80;  // what a record takes in the log beyond its transaction, at most
     /// Bytes of LogRoom that writes leave free, so that sessions can still be opened and closed (log_space.hpp).
     std::uint64_t log_reserve_bytes = 4 << 20;

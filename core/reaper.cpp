@@ -1,42 +1,73 @@
 #include "core/reaper.hpp"
 
-#include "znode/owner.hpp"
-
 #include <utility>
 
 namespace zabd::core {
 
-std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now) {
+std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now, Progress progress) {
+    if (const auto* expired = ttl_paced_ ? nullptr : due_ttl_node(tree, now.wall, progress))
+        return add_to_round(tree, *expired);
+    look_for_containers(tree, now);
+    if (scan_from_ || now.monotonic < next_at_) return std::nullopt;
+    if (!found_.empty()) {
+        next_at_ += pause_;
+        auto path = std::move(found_.front());
+        found_.pop_front();
+        return path;
+    }
+    if (const auto* expired = ttl_paced_ ? due_ttl_node(tree, now.wall, progress) : nullptr) {
+        next_at_ += pause_;
+        return add_to_round(tree, *expired);
+    }
+    next_at_ = now.monotonic;  // idle time is not saved up for a burst
+    return std::nullopt;
+}
+
+// --- containers ------------------------------------------------------------------------------------------------------
+
+void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
+    constexpr int kNodesAtOnce = 4096;
     if (!scan_at_) scan_at_ = now.monotonic + interval_;
     if (now.monotonic >= *scan_at_ && !scan_from_) {
         scan_at_ = now.monotonic + interval_;
         scan_from_ = NodeId::kNone;
+        scanned_ = now.wall;
         found_.clear();
     }
-    if (scan_from_) {
-        scan(tree, now.wall);
-        next_at_ = now.monotonic;
+    if (!scan_from_) return;
+    auto entry = tree.containers().lower_bound(*scan_from_);
+    for (int count = 0; count < kNodesAtOnce && entry != tree.containers().end(); ++count, ++entry)
+        if (const auto& node = tree.at(entry->second); due(node, now.wall)) found_.push_back(tree.path_of(node));
+    scan_from_ = entry == tree.containers().end() ? std::nullopt : std::optional(entry->first);
+    next_at_ = now.monotonic;
+}
+
+bool Reaper::due(const znode::Node& container, WallTime wall) const {
+    if (container.child_count() > 0) return false;
+    const Millis age{static_cast<std::int64_t>(wall) - container.mtime_ms()};
+    return container.creations() != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
+}
+
+// --- TTL nodes -------------------------------------------------------------------------------------------------------
+
+const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime wall, Progress progress) {
+    if (round_.end && progress.applied < *round_.end) return nullptr;
+    if (round_.end) round_ = {};
+    if (ttl_by_interval_) {
+        if (!scanned_) return nullptr;
+        wall = std::min(wall, *scanned_);
     }
-    if (scan_from_ || found_.empty() || now.monotonic < next_at_) return std::nullopt;
-    next_at_ += pause_;
-    auto path = std::move(found_.front());
-    found_.pop_front();
-    return path;
+    const auto& deadlines = tree.ttl_deadlines();
+    const auto entry = round_.last ? deadlines.upper_bound(*round_.last) : deadlines.begin();
+    if (entry != deadlines.end() && entry->first.first < wall && round_.size < kRoundNodesMax) return &*entry;
+    if (round_.size != 0) round_.end = progress.proposed;
+    return nullptr;
 }
 
-void Reaper::scan(const znode::Tree& tree, WallTime wall) {
-    constexpr int kNodesAtOnce = 4096;
-    auto entry = tree.reapables().lower_bound(*scan_from_);
-    for (int count = 0; count < kNodesAtOnce && entry != tree.reapables().end(); ++count, ++entry)
-        if (const auto& node = tree.at(entry->second); due(node, wall)) found_.push_back(tree.path_of(node));
-    scan_from_ = entry == tree.reapables().end() ? std::nullopt : std::optional(entry->first);
-}
-
-bool Reaper::due(const znode::Node& node, WallTime wall) const {
-    if (node.child_count() > 0) return false;
-    const Millis age{static_cast<std::int64_t>(wall) - node.mtime_ms()};
-    if (znode::kind_of(node.owner()) == znode::Kind::kTtl) return age > Millis(znode::ttl_of(node.owner()));
-    return node.creations() != 0 || (never_used_max_ > Millis(0) && age > never_used_max_);
+std::string Reaper::add_to_round(const znode::Tree& tree, const TtlEntry& entry) {
+    ++round_.size;
+    round_.last = entry.first;
+    return tree.path_of(tree.at(entry.second));
 }
 
 }  // namespace zabd::core

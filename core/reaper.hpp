@@ -1,9 +1,11 @@
-// Finds the containers and TTL nodes that are to be deleted.
+// Finds the containers and TTL nodes that are to be deleted. Each is checked again when its deletion is prepared.
 //
-// Rule      once per interval it looks for containers without children that once had a child (or that are older than
-//           the limit for never-used containers), and for TTL nodes without children whose last change is longer ago
-//           than their TTL. It returns them at a limited rate. Each is checked again when its deletion is prepared.
-// Cost      one call looks at a few thousand nodes at most. The next one goes on from there.
+// Containers once per interval it looks for those without children that once had a child, or that are older than the
+//           limit for never-used containers. It returns them at a limited rate.
+// TTL nodes come from the tree's index of deadlines, in rounds. A round begins when the deletions of the one before are
+//           applied, so no node is proposed twice, and one that was saved by a write in flight is looked at again.
+//           Options can subject them to the containers' interval and rate, as in ZooKeeper.
+// Cost      one call looks at a few thousand containers at most. The next one goes on from there.
 // Time      ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
 #pragma once
 
@@ -12,6 +14,7 @@
 #include "znode/tree.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -21,25 +24,48 @@ namespace zabd::core {
 
 class Reaper {
 public:
+    static constexpr std::size_t kRoundNodesMax = 2048;
+
     explicit Reaper(const Options& options)
         : interval_(options.reap_interval),
           pause_(Millis(60'000 / std::max<std::uint32_t>(options.reaps_per_minute_max, 1))),
-          never_used_max_(options.never_used_container_max) {}
+          never_used_max_(options.never_used_container_max),
+          ttl_by_interval_(options.ttl_nodes_wait_for_interval),
+          ttl_paced_(options.ttl_nodes_wait_for_interval || options.ttl_nodes_are_paced) {}
 
-    /// Path of a node to delete now; nullopt: none at the moment. Call it again until it returns nullopt.
-    std::optional<std::string> next(const znode::Tree& tree, const Now& now);
+    struct Progress {
+        Zxid proposed, applied;
+    };
+    /// Path of a node whose deletion the caller proposes now; nullopt: none at the moment. Call it again until it
+    /// returns nullopt.
+    std::optional<std::string> next(const znode::Tree& tree, const Now& now, Progress progress);
+    /// The deletions that were proposed may never be applied.
+    void leader_lost() { round_ = {}; }
 
 private:
-    void scan(const znode::Tree& tree, WallTime wall);
-    [[nodiscard]] bool due(const znode::Node& node, WallTime wall) const;
+    using TtlEntry = znode::Tree::TtlDeadlines::value_type;
+    struct Round {
+        std::size_t size = 0;
+        std::optional<znode::Tree::TtlDeadlines::key_type> last{};  // of the nodes that were returned
+        std::optional<Zxid> end{};                                  // it is over when this is applied
+    };
+
+    void look_for_containers(const znode::Tree& tree, const Now& now);
+    [[nodiscard]] bool due(const znode::Node& container, WallTime wall) const;
+    [[nodiscard]] const TtlEntry* due_ttl_node(const znode::Tree& tree, WallTime wall, Progress progress);
+    [[nodiscard]] std::string add_to_round(const znode::Tree& tree, const TtlEntry& entry);
 
     Millis interval_;
     Millis pause_;  // between two deletions
     Millis never_used_max_;
+    bool ttl_by_interval_;
+    bool ttl_paced_;
     std::optional<Instant> scan_at_;
     std::optional<NodeId> scan_from_;  // a scan is under way
+    std::optional<WallTime> scanned_;  // when the last scan began
     Instant next_at_{};
     std::deque<std::string> found_;
+    Round round_;
 };
 
 }  // namespace zabd::core

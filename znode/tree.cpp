@@ -17,9 +17,13 @@ std::uint32_t digest_of(const Node& node, std::string_view path) {
     return node.plain() ? compute_digest(node, path) : node.details().digest;
 }
 
-bool reapable(const Node& node) {
-    const auto kind = kind_of(node.owner());
-    return kind == Kind::kContainer || kind == Kind::kTtl;
+bool is_container(const Node& node) { return kind_of(node.owner()) == Kind::kContainer; }
+
+/// Key in Tree::ttl_deadlines_; nullopt for other kinds of nodes, and for those with children.
+std::optional<std::pair<WallTime, NodeId>> deadline_key(const Node& node) {
+    if (kind_of(node.owner()) != Kind::kTtl || node.child_count() > 0) return std::nullopt;
+    const auto mtime_ms = std::min(node.mtime_ms(), INT64_MAX - kTtlMsMax);  // an imported one may be anything
+    return std::pair(WallTime{mtime_ms + ttl_of(node.owner())}, node.id);
 }
 
 /// Key in Tree::ephemerals_; nullopt for other kinds of nodes.
@@ -221,6 +225,7 @@ void Tree::remove(std::string_view path, Zxid zxid) {
     digest_ -= digest_of(node, path);
     uncount(node, path);
     unlink(slot, details_of(parent, above));
+    add_deadline(node.parent);
     store_.remove(hashed, slot);
 }
 
@@ -231,11 +236,15 @@ const Node& Tree::raise_pzxid(std::string_view path, Zxid zxid) {
 }
 
 const Node& Tree::set_data(const DataChange& change) {
-    Node& node = existing(change.path);
+    const Slot slot = slot_of(change.path);
+    ZABD_ASSERT(slot != kNoSlot);
+    Node& node = store_.at(slot);
     auto& details = details_of(node, change.path);
+    remove_deadline(node);
     details.version = change.version;
     details.mzxid = change.zxid;
     details.mtime_ms = change.time_ms;
+    add_deadline(slot);
     bytes_ -= node.data.size();
     memory_bytes_ -= heap_bytes(node.data.size());
     node.data.assign(change.data);
@@ -295,7 +304,10 @@ Slot Tree::add(const HashedPath& path, Slot parent, NewNode&& values) {
     if_plain.digest = values.details.digest;
     if (values.details != if_plain) node.add_details(values.details);
     node.previous_sibling = slot;
-    if (parent != kNoSlot) link(slot, details_of(store_.at(parent), parent_path(path.path)));
+    if (parent != kNoSlot) {
+        remove_deadline(at(parent));
+        link(slot, details_of(store_.at(parent), parent_path(path.path)));
+    }
 
     digest_ += values.details.digest;
     count(slot, path.path);
@@ -327,7 +339,8 @@ void Tree::count(Slot slot, std::string_view path) {
     const Node& node = at(slot);
     bytes_ += path.size() + node.data.size();
     memory_bytes_ += memory_bytes_of(node);
-    if (reapable(node)) reapables_.emplace(node.id, slot);
+    if (is_container(node)) containers_.emplace(node.id, slot);
+    add_deadline(slot);
     if (const auto key = ephemeral_key(node)) ephemerals_.add(*key, slot, path);
 }
 
@@ -335,8 +348,17 @@ void Tree::uncount(const Node& node, std::string_view path) {
     ZABD_ASSERT(bytes_ >= path.size() + node.data.size());
     bytes_ -= path.size() + node.data.size();
     memory_bytes_ -= memory_bytes_of(node);
-    if (reapable(node)) reapables_.erase(node.id);
+    if (is_container(node)) containers_.erase(node.id);
+    remove_deadline(node);
     if (const auto key = ephemeral_key(node)) ephemerals_.remove(*key, path);
+}
+
+void Tree::add_deadline(Slot slot) {
+    if (const auto key = deadline_key(at(slot))) ttl_deadlines_.emplace(*key, slot);
+}
+
+void Tree::remove_deadline(const Node& node) {
+    if (const auto key = deadline_key(node)) ttl_deadlines_.erase(*key);
 }
 
 template <class Change>
@@ -418,7 +440,8 @@ void Tree::check_invariants() const {
     std::size_t nodes = 0;
     std::size_t ephemerals = 0;
     EphemeralUsages usages;
-    std::size_t reapables = 0;
+    std::size_t containers = 0;
+    std::size_t deadlines = 0;
     const Node* root = find(kRootPath);
     ZABD_ASSERT(root);
     for_each_in_subtree(*root, [&](const Node& node) {
@@ -433,9 +456,13 @@ void Tree::check_invariants() const {
             ZABD_ASSERT(&at(ephemerals_.slots().at(*key)) == &node);
             usages.add(key->first, {1, std::ssize(path)});
         }
-        if (reapable(node)) {
-            ++reapables;
-            ZABD_ASSERT(&at(reapables_.at(node.id)) == &node);
+        if (is_container(node)) {
+            ++containers;
+            ZABD_ASSERT(&at(containers_.at(node.id)) == &node);
+        }
+        if (const auto key = deadline_key(node)) {
+            ++deadlines;
+            ZABD_ASSERT(&at(ttl_deadlines_.at(*key)) == &node);
         }
         ++nodes;
         digest += digest_of(node, path);
@@ -447,7 +474,8 @@ void Tree::check_invariants() const {
     ZABD_ASSERT(usages.sessions() == ephemerals_.usages().sessions());
     for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(usages.of(owner) == ephemerals_.usages().of(owner)); });
     ZABD_ASSERT(memory_bytes == memory_bytes_);
-    ZABD_ASSERT(reapables == reapables_.size());
+    ZABD_ASSERT(containers == containers_.size());
+    ZABD_ASSERT(deadlines == ttl_deadlines_.size());
     ZABD_ASSERT(digest == digest_);
     ZABD_ASSERT(bytes == bytes_);
 }

@@ -10,6 +10,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
+#include "base/time.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/node.hpp"
 #include "znode/node_store.hpp"
@@ -65,8 +66,11 @@ public:
     /// Paths of the session's ephemerals, in order of creation: at most the first `max`.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX) const;
     void for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const;
-    /// Containers and TTL nodes, in order of creation. For the reaper.
-    [[nodiscard]] const std::map<NodeId, Slot>& reapables() const { return reapables_; }
+    /// In order of creation. For the reaper.
+    [[nodiscard]] const std::map<NodeId, Slot>& containers() const { return containers_; }
+    /// The TTL nodes without children, by mtime + TTL. For the reaper.
+    using TtlDeadlines = std::map<std::pair<WallTime, NodeId>, Slot>;
+    [[nodiscard]] const TtlDeadlines& ttl_deadlines() const { return ttl_deadlines_; }
 
     [[nodiscard]] std::size_t node_count() const { return store_.size(); }
     [[nodiscard]] std::size_t ephemeral_count() const { return ephemerals_.slots().size(); }
@@ -140,12 +144,15 @@ private:
         NodeDetails details;
         Bytes data;
     };
-    /// Adds a node as its parent's last child, and to the totals: digest, bytes, ephemerals, reapables. kNoSlot if the
+    /// Adds a node as its parent's last child, and to the totals: digest, bytes and the indexes. kNoSlot if the
     /// node exists.
     Slot add(const HashedPath& path, Slot parent, NewNode&& values);
-    /// In and out of ephemerals_, reapables_, and the counts of bytes.
+    /// In and out of ephemerals_, containers_, ttl_deadlines_, and the counts of bytes.
     void count(Slot slot, std::string_view path);
     void uncount(const Node& node, std::string_view path);
+    /// In and out of ttl_deadlines_, if the node belongs there. Called around each change of its mtime or children.
+    void add_deadline(Slot slot);
+    void remove_deadline(const Node& node);
     void link(Slot slot, NodeDetails& of_parent);
     void unlink(Slot slot, NodeDetails& of_parent);
     /// Changes a node's stat, and updates the digest.
@@ -156,7 +163,8 @@ private:
 
     NodeStore store_;
     Ephemerals ephemerals_;
-    std::map<NodeId, Slot> reapables_;  // containers and TTL nodes
+    std::map<NodeId, Slot> containers_;
+    TtlDeadlines ttl_deadlines_;
     std::uint64_t digest_ = 0;
     std::uint64_t bytes_ = 0;
     std::uint64_t memory_bytes_ = 0;

@@ -167,6 +167,8 @@ struct Config {
     std::vector<std::string> enforced_schemes;  // clients must authenticate with one of these; empty: no need
     milliseconds container_check_interval{60'000};
     std::uint32_t containers_per_minute_max = 10'000;
+    bool container_check_interval_given = false;  // only then does it hold for TTL nodes too; so with the next
+    bool containers_per_minute_given = false;
     milliseconds container_never_used_max{0};  // when to delete containers that never had a child; 0: never
 
     // The ensemble. Without one this server is standalone.

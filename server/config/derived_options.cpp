@@ -51,6 +51,8 @@ core::Options core_options(const Config& config, WallTime start) {
     options.enforced_schemes = config.enforced_schemes;
     options.reap_interval = config.container_check_interval;
     options.reaps_per_minute_max = config.containers_per_minute_max;
+    options.ttl_nodes_wait_for_interval = config.container_check_interval_given;
+    options.ttl_nodes_are_paced = config.containers_per_minute_given;
     options.never_used_container_max = config.container_never_used_max;
     options.prepare.extended_types = config.ttl_nodes;
     options.prepare.enforce_quota = config.enforce_quota;

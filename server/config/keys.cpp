@@ -140,7 +140,7 @@ constexpr ConfigKey kKeys[] = {
     {"extendedTypesEnabled", set_flag<&Config::ttl_nodes>},
     {"reconfigEnabled", set_reconfig},
     {"enforceQuota", set_flag<&Config::enforce_quota>},
-    {"znode.container.checkIntervalMs", set_milliseconds<&Config::container_check_interval, 1>},
+    {"znode.container.checkIntervalMs", set_container_interval},
     {"znode.container.maxPerMinute", set_containers_per_minute},
     {"znode.container.maxNeverUsedIntervalMs", set_milliseconds<&Config::container_never_used_max>},
     {"skipACL", set_skip_acl},

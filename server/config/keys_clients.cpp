@@ -169,9 +169,18 @@ KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value) {
     return with_bool(value, [&](bool yes) { return draft.config.reconfig_enabled = yes, accepted(); });
 }
 
+KeyOutcome set_container_interval(ConfigDraft& draft, std::string_view value) {
+    return with_number(value, {.min = 1, .unit = " of ms", .property = true}, [&](std::int64_t ms) {
+        draft.config.container_check_interval = milliseconds{ms};
+        draft.config.container_check_interval_given = true;
+    });
+}
+
 KeyOutcome set_containers_per_minute(ConfigDraft& draft, std::string_view value) {
-    return with_number(value, {.min = 1, .unit = " of nodes", .property = true},
-                       [&](std::int64_t n) { draft.config.containers_per_minute_max = static_cast<std::uint32_t>(n); });
+    return with_number(value, {.min = 1, .unit = " of nodes", .property = true}, [&](std::int64_t n) {
+        draft.config.containers_per_minute_max = static_cast<std::uint32_t>(n);
+        draft.config.containers_per_minute_given = true;
+    });
 }
 
 // --- access control --------------------------------------------------------------------------------------------------

@@ -31,6 +31,7 @@ KeyOutcome set_event_history(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_memory_max(ConfigDraft& draft, std::string_view value);
 KeyOutcome add_limit_rule(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_reconfig(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_container_interval(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_containers_per_minute(ConfigDraft& draft, std::string_view value);
 
 KeyOutcome set_skip_acl(ConfigDraft& draft, std::string_view value);

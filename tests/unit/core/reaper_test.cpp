@@ -1,8 +1,11 @@
+#include "core/reaper.hpp"
+
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 
 using namespace std::chrono_literals;
 using namespace zabd;
+using zabd::core::Reaper;
 using namespace zabd::core::test;
 using wire::CreateMode;
 using wire::ErrorCode;
@@ -26,6 +29,12 @@ void create_container(Server& server, const Server::Session& session, std::strin
     REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
 }
 
+void create_ttl(Server& server, const Server::Session& session, std::string_view path, Millis ttl) {
+    server.ask(session, 1, OpCode::kCreateTtl,
+               wire::CreateTtlRequest{path, "", kOpen, CreateMode::kPersistentTtl, ttl.count()});
+    REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
+}
+
 }  // namespace
 
 TEST_CASE("a container goes some time after its last child", "[core][reaper]") {
@@ -43,14 +52,65 @@ TEST_CASE("a container goes some time after its last child", "[core][reaper]") {
     CHECK(server.data_of(session, "/fresh").has_value());
 }
 
-TEST_CASE("a TTL node goes when it was not changed for its time, but not with children", "[core][reaper]") {
+TEST_CASE("a TTL node goes at its deadline, or with its last child after that", "[core][reaper]") {
     Server server;
     const auto session = server.connect(40'000);
-    for (const auto path : {"/ttl", "/parent"}) {
-        server.ask(session, 1, OpCode::kCreateTtl,
-                   wire::CreateTtlRequest{path, "", kOpen, CreateMode::kPersistentTtl, 30'000});
-        REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
+    for (const auto path : {"/ttl", "/written", "/parent"}) create_ttl(server, session, path, 2000ms);
+    REQUIRE(server.create(session, "/parent/child") == ErrorCode::kOk);
+    server.advance(2000ms);
+    CHECK(server.data_of(session, "/ttl").has_value());
+    server.ask(session, 2, OpCode::kSetData, wire::SetDataRequest{"/written", "again", -1});
+    REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
+    server.advance(1ms);
+    CHECK_FALSE(server.data_of(session, "/ttl").has_value());
+    CHECK(server.data_of(session, "/written").has_value());
+    server.advance(2000ms);
+    CHECK_FALSE(server.data_of(session, "/written").has_value());
+    CHECK(server.data_of(session, "/parent").has_value());
+    server.ask(session, 3, OpCode::kDelete, wire::VersionedRequest{"/parent/child", -1});
+    REQUIRE(server.next_reply(session).header.error == ErrorCode::kOk);
+    server.advance(1ms);
+    CHECK_FALSE(server.data_of(session, "/parent").has_value());
+}
+
+TEST_CASE("TTL nodes are paced only if that is asked for", "[core][reaper]") {
+    auto options = default_options();
+    options.reaps_per_minute_max = 60;
+    options.ttl_nodes_are_paced = GENERATE(false, true);
+    Server server(options);
+    const auto session = server.connect(40'000);
+    const auto nodes = server.core().status().nodes;
+    for (const auto path : {"/a", "/b", "/c"}) create_ttl(server, session, path, 5000ms);
+    server.advance(5000ms);
+    server.advance(1ms);
+    CHECK(server.core().status().nodes == nodes + (options.ttl_nodes_are_paced ? 2 : 0));
+}
+
+TEST_CASE("a TTL node is proposed once until that is applied or the leader is lost", "[core][reaper]") {
+    znode::Tree tree(AclId{1});
+    tree.create({.path = "/ttl",
+                 .data = {},
+                 .owner = znode::ttl_owner(10),
+                 .zxid = Zxid{1},
+                 .parent_creations = tree.find("/")->creations() + 1});
+    Reaper reaper(default_options());
+    const Now now{{}, WallTime{11}};
+    CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == "/ttl");
+    CHECK(reaper.next(tree, now, {Zxid{2}, Zxid{1}}) == std::nullopt);
+    CHECK(reaper.next(tree, now, {Zxid{9}, Zxid{1}}) == std::nullopt);
+    SECTION("the deletion has failed") { CHECK(reaper.next(tree, now, {Zxid{9}, Zxid{2}}) == "/ttl"); }
+    SECTION("it was never committed") {
+        reaper.leader_lost();
+        CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == "/ttl");
     }
+}
+
+TEST_CASE("with an interval, a TTL node goes at the first search after its time", "[core][reaper]") {
+    auto options = default_options();
+    options.ttl_nodes_wait_for_interval = true;
+    Server server(options);
+    const auto session = server.connect(40'000);
+    for (const auto path : {"/ttl", "/parent"}) create_ttl(server, session, path, 30'000ms);
     REQUIRE(server.create(session, "/parent/child") == ErrorCode::kOk);
     pass(server, session, 40'000ms);
     server.ask(session, 2, OpCode::kSetData, wire::SetDataRequest{"/ttl", "again", -1});

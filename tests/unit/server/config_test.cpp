@@ -111,6 +111,8 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
         {"reconfigEnabled=true", [](auto& got) { return got.reconfig_enabled; }},
         {"enforceQuota=true", [](auto& got) { return got.enforce_quota; }},
         {"znode.container.checkIntervalMs=50", [](auto& got) { return got.container_check_interval == 50ms; }},
+        {"znode.container.checkIntervalMs=60000", [](auto& got) { return got.container_check_interval_given; }},
+        {"znode.container.maxPerMinute=10000", [](auto& got) { return got.containers_per_minute_given; }},
         {"znode.container.maxPerMinute=60", [](auto& got) { return got.containers_per_minute_max == 60; }},
         {"znode.container.maxNeverUsedIntervalMs=9", [](auto& got) { return got.container_never_used_max == 9ms; }},
         {"DigestAuthenticationProvider.enabled=false", [](auto& got) { return !got.digest_enabled; }},

@@ -387,18 +387,44 @@ TEST_CASE("a session's ephemerals are known in order of creation", "[znode][tree
     CHECK(owners == std::vector{SessionId{INT64_MIN + 8}, SessionId{7}});
 }
 
-TEST_CASE("containers and TTL nodes are known to the reaper in order of creation", "[znode][tree]") {
+TEST_CASE("containers are known to the reaper in order of creation", "[znode][tree]") {
     Grove grove;
     grove.create("/ttl", ttl_owner(1000));
+    grove.create("/tin", kContainerOwner);
     grove.create("/plain");
     grove.create("/gone", kContainerOwner);
     grove.create("/box", kContainerOwner);
     grove.create("/mine", 7);
     grove.remove("/gone");
     Names paths;
-    for (const auto& [id, slot] : grove.tree.reapables()) paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
-    CHECK(paths == Names{"/ttl", "/box"});
+    for (const auto& [id, slot] : grove.tree.containers()) paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
+    CHECK(paths == Names{"/tin", "/box"});
     grove.tree.check_invariants();
+}
+
+TEST_CASE("TTL nodes without children are known to the reaper in order of their deadlines", "[znode][tree]") {
+    Grove grove;
+    const auto in_order = [&] {
+        grove.tree.check_invariants();
+        Names paths;
+        for (const auto& [key, slot] : grove.tree.ttl_deadlines())
+            paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
+        return paths;
+    };
+    grove.create("/late", ttl_owner(9000));
+    grove.create("/soon", ttl_owner(100));
+    grove.create("/box", kContainerOwner);
+    CHECK(in_order() == Names{"/soon", "/late"});
+    grove.create("/soon/a");
+    grove.create("/soon/b");
+    grove.remove("/soon/a");
+    CHECK(in_order() == Names{"/late"});
+    grove.remove("/soon/b");
+    CHECK(in_order() == Names{"/soon", "/late"});
+    grove.tree.set_data({.path = "/soon", .data = "x", .version = 1, .zxid = Zxid{++grove.zxid}, .time_ms = INT64_MAX});
+    CHECK(in_order() == Names{"/late", "/soon"});
+    grove.remove("/late");
+    CHECK(in_order() == Names{"/soon"});
 }
 
 // --- Recovery --------------------------------------------------------------------------------------------------------
