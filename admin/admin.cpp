@@ -8,10 +8,12 @@
 #include "admin/http/http.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/metrics.hpp"
+#include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/slow_requests.hpp"
 #include "admin/stages.hpp"
+#include "admin/waiting_room.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "server/config/budgets.hpp"
@@ -86,7 +88,8 @@ struct Admin::Impl final : public RuntimeObserver {
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
           history(io, queries, figures_file, stages, self_of(config)),
           member_queries(io, queries, config),
-          services{io, config, queries, data, clients, history, slow_requests, stages, *audit, member_queries},
+          services{io,      config,        queries, data,   clients,       owned_sessions, waiting_locks, waiting_reads,
+                   history, slow_requests, stages,  *audit, member_queries},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -97,6 +100,10 @@ struct Admin::Impl final : public RuntimeObserver {
         add_past_routes(router, services);
         add_metric_routes(router, services);
         add_tree_routes(router, services);
+        add_raw_routes(router, services);
+        add_multi_routes(router, services);
+        add_owner_routes(router, services);
+        add_grant_routes(router, services);
         add_event_routes(router, services);
         add_session_routes(router, services);
         add_lock_routes(router, services);
@@ -242,6 +249,9 @@ struct Admin::Impl final : public RuntimeObserver {
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
     Clients clients;
+    OwnedSessions owned_sessions{services};
+    WaitingRoom waiting_locks{admin_options(config).connections_max / 2};
+    WaitingRoom waiting_reads{admin_options(config).connections_max / 4};
     FiguresFile figures_file;
     SlowRequests slow_requests;
     DiskJobs disk_jobs;

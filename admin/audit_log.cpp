@@ -374,8 +374,8 @@ void AuditLog::reopen() {
 void AuditLog::name_session(SessionId session, std::string_view user) {
     const std::lock_guard lock(named_mutex_);
     const auto known = std::ranges::find(named_, session, &std::pair<SessionId, wire::Id>::first);
-    if (known != named_.end()) return;
-    named_.emplace_back(session, identity_of(user));
+    if (known != named_.end()) named_.erase(known);
+    if (!user.empty()) named_.emplace_back(session, identity_of(user));
     if (named_.size() > kSessionsNamedMax) named_.pop_front();
 }
 

@@ -83,7 +83,7 @@ class AuditLog {
 public:
     static constexpr std::size_t kWaitingMax = 65'536;
     static constexpr std::size_t kWaitingBytesMax = 32 << 20;
-    static constexpr std::size_t kSessionsNamedMax = 32;
+    static constexpr std::size_t kSessionsNamedMax = 256;
 
     /// Opens the file if auditing is enabled; otherwise write() does nothing. ErrorKind::kIo: the file cannot be
     /// opened.
@@ -97,8 +97,8 @@ public:
     void write(core::Audited audited);
     /// Opens the file anew after the queued records, because another program has renamed it. Does not wait.
     void reopen();
-    /// Adds `user` to the identities in this session's records. Only the newest kSessionsNamedMax sessions are
-    /// remembered.
+    /// Adds `user` to the identities in this session's records. It replaces the one before; empty: nobody. Only the
+    /// kSessionsNamedMax sessions that were named last are remembered.
     void name_session(SessionId session, std::string_view user);
 
     /// Since the server started.

@@ -74,6 +74,18 @@ std::optional<std::int64_t> Parameters::number(const std::string& name, std::int
     return number;
 }
 
+std::optional<Zxid> Parameters::zxid(const std::string& name) {
+    const auto value = text(name);
+    if (!value) return std::nullopt;
+    const auto digits = std::string_view(*value).substr(value->starts_with("0x") ? 2 : value->size());
+    Zxid zxid;
+    const auto* end = digits.data() + digits.size();
+    const auto [stopped, error] = std::from_chars(digits.data(), end, zxid.value, 16);
+    if (error != std::errc() || stopped != end)
+        throw BadRequest{"the parameter " + name + " must be a zxid such as 0x100000002"};
+    return zxid;
+}
+
 bool Parameters::flag(const std::string& name) {
     const auto value = text(name);
     if (!value || *value == "false") return false;
@@ -127,10 +139,14 @@ std::optional<std::string> Body::text(const std::string& name) {
 std::optional<std::string> Body::data(const std::string& name) {
     const auto* value = find(name);
     if (!value) return std::nullopt;
-    if (!value->is_object()) throw BadRequest{where(name) + " must be an object"};
+    if (!value->is_object())
+        throw BadRequest{where(name) + R"( must be an object such as {"format": "text", "value": "hello"})"};
     Body data(*value, where(name));
     const auto format_name = data.text("format");
     const auto content = data.text("value");
+    static_cast<void>(data.number("size", 0, INT64_MAX));
+    if (data.flag("truncated").value_or(false))
+        throw BadRequest{where(name) + " is truncated: read the node again with a larger data_max"};
     data.finish();
     const auto format = format_name ? format_of(*format_name) : std::nullopt;
     if (!format || format == Format::kAuto) throw BadRequest{where(name) + ".format must be text, json, hex or base64"};
@@ -159,6 +175,13 @@ std::optional<wire::AclList> Body::acl(const std::string& name) {
         list.push_back({.permissions = *permissions, .id = {.scheme = std::move(*scheme), .id = std::move(*id)}});
     }
     return list;
+}
+
+std::optional<Body> Body::object(const std::string& name) {
+    const auto* value = find(name);
+    if (!value) return std::nullopt;
+    if (!value->is_object()) throw BadRequest{where(name) + " must be an object"};
+    return Body(*value, where(name));
 }
 
 void Body::finish() const {

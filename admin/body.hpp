@@ -6,6 +6,7 @@
 
 #include "admin/http/http.hpp"
 #include "admin/node_values.hpp"
+#include "base/ids.hpp"
 #include "wire/acl.hpp"
 
 #include <nlohmann/json.hpp>
@@ -43,6 +44,8 @@ public:
     /// nullopt: the parameter is missing. Throws BadRequest if the type is wrong or the value out of range.
     [[nodiscard]] std::optional<std::string> text(const std::string& name);
     [[nodiscard]] std::optional<std::int64_t> number(const std::string& name, std::int64_t min, std::int64_t max);
+    /// "0x100000002".
+    [[nodiscard]] std::optional<Zxid> zxid(const std::string& name);
     /// False if missing; "true" and an empty value are true.
     [[nodiscard]] bool flag(const std::string& name);
 
@@ -59,6 +62,10 @@ class Body {
 public:
     /// Throws BadRequest if the text is not a JSON object, repeats a member, or is nested deeper than kDepthMax.
     explicit Body(std::string_view text);
+    /// An object within a body. Messages put `name` before those of its members.
+    explicit Body(nlohmann::json object, std::string name);
+    /// For a request that may do without a body.
+    [[nodiscard]] static Body or_empty(std::string_view text) { return Body(text.empty() ? "{}" : text); }
 
     static constexpr int kDepthMax = 8;
 
@@ -67,17 +74,18 @@ public:
     [[nodiscard]] std::optional<std::int64_t> number(const std::string& name, std::int64_t min, std::int64_t max);
     [[nodiscard]] std::optional<std::string> text(const std::string& name);
     /// {"format": "text" | "json" | "hex" | "base64", "value": "..."}. With json the value is text that must be valid
-    /// JSON.
+    /// JSON. The members size and truncated of an answer may stay, unless the value is truncated.
     [[nodiscard]] std::optional<std::string> data(const std::string& name);
     /// [{"scheme": "digest", "id": "ben:...", "perms": "cdrwa"}, ...]
     [[nodiscard]] std::optional<wire::AclList> acl(const std::string& name);
+    [[nodiscard]] std::optional<Body> object(const std::string& name);
+    /// A member of any type, which counts as read from now on. Null: it is missing.
+    const nlohmann::json* find(const std::string& name);
 
     /// Call this last: throws BadRequest if there is a member that was not read.
     void finish() const;
 
 private:
-    explicit Body(nlohmann::json object, std::string name);
-    [[nodiscard]] const nlohmann::json* find(const std::string& name);
     [[nodiscard]] std::string where(const std::string& name) const;
 
     nlohmann::json object_;

@@ -49,6 +49,14 @@ struct Clients::Impl : std::enable_shared_from_this<Impl> {
         return fmt::format("{}:{}", address, port);
     }
 
+    [[nodiscard]] std::shared_ptr<client::Client> client_for(const Caller& caller,
+                                                             const client::Options& options) const {
+        auto client = std::make_shared<client::Client>(io.get_executor(), connection_string(), options);
+        // Requests are sent in the order of the calls, so no operation is sent before the authentication.
+        if (!caller.digest.empty()) client->add_auth("digest", caller.digest, {}, [](boost::system::error_code) {});
+        return client;
+    }
+
     static bool in_use(const Entry& entry) { return entry.client.use_count() > 1; }
 
     /// Closes a session; `closing` keeps its client until that is done. If this object is destroyed before, the session
@@ -134,12 +142,21 @@ std::shared_ptr<client::Client> Clients::of(const Caller& caller) {
         return found->second.client;
     }
     if (!impl_->make_room()) return nullptr;
-    const auto client =
-        std::make_shared<client::Client>(impl_->io.get_executor(), impl_->connection_string(), session_options());
-    // Requests are sent in the order of the calls, so no operation is sent before the authentication.
-    if (!caller.digest.empty()) client->add_auth("digest", caller.digest, {}, [](boost::system::error_code) {});
+    const auto client = impl_->client_for(caller, session_options());
     impl_->entries.emplace(caller.digest, Impl::Entry{.client = client, .used = Clock::now()});
     if (!impl_->sweeping) sweep_later(impl_);
+    return client;
+}
+
+std::shared_ptr<client::Client> Clients::apart(const Caller& caller, const client::Session& session,
+                                               client::Millis timeout) const {
+    if (impl_->stopped || impl_->port == 0) return nullptr;
+    auto options = session_options();
+    if (session.id != SessionId::kNone) options.session = session;
+    options.renew_session = false;
+    options.session_timeout = timeout;
+    auto client = impl_->client_for(caller, options);
+    static_cast<void>(client->session());  // from now on its destructor leaves a given session open
     return client;
 }
 

@@ -9,6 +9,7 @@
 
 #include "admin/router.hpp"
 #include "base/ids.hpp"
+#include "client/types.hpp"
 #include "wire/connect.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -50,6 +51,11 @@ public:
     /// The caller's session; it is opened if necessary. It may still be connecting: operations wait for that. Keep the
     /// pointer while an operation runs. Null: all kSessionsMax sessions are in use, or the port is not known.
     [[nodiscard]] std::shared_ptr<client::Client> of(const Caller& caller);
+
+    /// A client of its own for the caller, of this session or, with SessionId::kNone, of a new one. It never begins
+    /// another. A given session outlives the client. Null: as for of().
+    [[nodiscard]] std::shared_ptr<client::Client> apart(const Caller& caller, const client::Session& session,
+                                                        client::Millis timeout) const;
 
     /// Closes a client's session by reconnecting to it with its password, as its own client could. Its ephemeral nodes
     /// are deleted and its client is disconnected. False: the session had ended, the password is wrong, or the server

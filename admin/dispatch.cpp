@@ -56,6 +56,8 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
     const bool probe = found.route != nullptr && found.route->is_probe;
     if (auto refused = access.check_site(request); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
+    // Clients call raw bytes anything. It is X-Zabd-Request that keeps other sites out, and it is still required.
+    if (found.route->takes_any_type) request.headers["content-type"] = "application/json";
     auto decision = access.caller_of(request, found.route->needs, instant_of(std::chrono::steady_clock::now()),
                                      found.route->file_bytes_max != 0);
     if (auto* refused = std::get_if<Refused>(&decision)) {

@@ -27,6 +27,8 @@ Refusal refusal_of(wire::ErrorCode error) {
         case kNotEmpty: return {409, "NotEmpty", "the node has children"};
         case kNoChildrenForEphemerals:
             return {409, "NoChildrenForEphemerals", "an ephemeral node cannot have children"};
+        case kEphemeralOnLocalSession:
+            return {409, "EphemeralOnLocalSession", "ephemeral nodes need localSessionsUpgradingEnabled=true here"};
         case kQuotaExceeded: return {409, "QuotaExceeded", "this would exceed a quota"};
         case kBadArguments: return {400, "BadArguments", "invalid path or argument"};
         case kInvalidAcl: return {400, "InvalidACL", "the ACL is invalid"};

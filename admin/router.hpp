@@ -42,6 +42,7 @@ struct Route {
     Handler handler;
     std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
     bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
+    bool takes_any_type = false;     // the body is a value, whatever its Content-Type says
 };
 
 class Router {

@@ -20,8 +20,10 @@ class AuditLog;         // audit_log.hpp
 class Clients;          // clients.hpp: client sessions with this server, used for writes
 class History;          // history.hpp: role changes, and figures of the last hour and month
 class MemberQueries;    // member_queries.hpp
+class OwnedSessions;    // owned_sessions.hpp: the sessions of POST /api/v1/sessions
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
+class WaitingRoom;      // waiting_room.hpp
 
 struct Services {
     boost::asio::io_context& io;
@@ -29,6 +31,9 @@ struct Services {
     Queries& queries;
     DataAccess& data;
     Clients& clients;
+    OwnedSessions& owned_sessions;
+    WaitingRoom& waiting_locks;
+    WaitingRoom& waiting_reads;
     History& history;
     SlowRequests& slow_requests;
     StageHistograms& stages;
@@ -45,6 +50,10 @@ void add_backup_routes(Router& router, Services& services);        // api/backup
 void add_past_routes(Router& router, Services& services);          // api/past.cpp
 void add_metric_routes(Router& router, Services& services);        // metrics.cpp: /metrics
 void add_tree_routes(Router& router, Services& services);          // api/tree_reads.cpp, api/tree_writes.cpp
+void add_raw_routes(Router& router, Services& services);           // api/raw_values.cpp
+void add_multi_routes(Router& router, Services& services);         // api/multi.cpp
+void add_owner_routes(Router& router, Services& services);         // api/session_owners.cpp
+void add_grant_routes(Router& router, Services& services);         // api/lock_grants.cpp
 void add_event_routes(Router& router, Services& services);         // api/events.cpp
 void add_session_routes(Router& router, Services& services);       // api/sessions.cpp, api/watch_lists.cpp
 void add_lock_routes(Router& router, Services& services);          // api/locks.cpp

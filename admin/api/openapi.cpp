@@ -1,6 +1,7 @@
 // GET /api/v1/openapi.json: the description of the API. openapi.json is written by hand; a test compares it with the
 // server.
 #include "admin/api/openapi_json.hpp"
+#include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "server/version.hpp"
 
@@ -31,6 +32,11 @@ ordered_json document(const Router& router, const Config& config) {
     return described;
 }
 
+boost::asio::awaitable<net::HttpResponse> point_to_description(Call) {
+    const nlohmann::json answer{{"description", "/api/v1/openapi.json"}};
+    co_return json_reply(answer);
+}
+
 }  // namespace
 
 void add_openapi_routes(Router& router, Services& services) {
@@ -42,6 +48,8 @@ void add_openapi_routes(Router& router, Services& services) {
                     response.body = document(router, config).dump(2) + "\n";
                     co_return response;
                 }});
+    for (const auto* path : {"/api", "/api/", "/api/v1", "/api/v1/"})
+        router.add({"GET", path, Role::kReader, point_to_description});
 }
 
 }  // namespace zabd::server::admin

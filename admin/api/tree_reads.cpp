@@ -1,5 +1,6 @@
 #include "admin/api/tree_reads.hpp"
 
+#include "admin/api/blocking_reads.hpp"
 #include "admin/api/tree_children.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
@@ -180,9 +181,8 @@ json item_of(const core::NodeView& node) {
 }
 
 void add_tree_routes(Router& router, Services& services) {
-    router.add({.method = "GET", .pattern = "/api/v1/tree*", .needs = Role::kReader, .handler = [&services](Call call) {
-                    return get_tree(services, std::move(call));
-                }});
+    const auto read = [&services](Call call) { return get_tree(services, std::move(call)); };
+    router.add({"GET", "/api/v1/tree*", Role::kReader, blocking_read(services, Watched::kDataAndChildren, read)});
     add_tree_write_routes(router, services);
     add_transfer_routes(router, services);
 }

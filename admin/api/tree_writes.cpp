@@ -1,10 +1,12 @@
 // POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
 // port (clients.hpp), so they get the same checks, log and audit as those of any client.
+#include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/clients.hpp"
+#include "admin/parents.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -23,7 +25,6 @@ namespace zabd::server::admin {
 namespace {
 
 namespace asio = boost::asio;
-using client::CreateMode;
 using client::kAsValue;
 using net::HttpResponse;
 using nlohmann::json;
@@ -33,70 +34,24 @@ constexpr std::size_t kDeletedMax = 200'000;  // nodes per recursive delete
 constexpr std::size_t kBatchNodes = 100;      // nodes per transaction
 constexpr std::size_t kBatchBytes = 64 << 10;
 
-/// The path from the URL; throws BadRequest if it is invalid. A server does not check the path of a delete, and would
-/// answer NoNode.
-std::string valid_path_of(const Call& call, std::string_view suffix = "") {
-    auto path = znode_path(call);
-    if (!znode::valid_path(path + std::string(suffix))) throw BadRequest{path + ": not a valid path"};
-    return path;
-}
+std::string valid_path_of(const Call& call) { return checked_path(znode_path(call)); }
 
 // --- create, set, setACL ---
 
-struct Creation {
-    std::string path;  // for a sequential node it may end in /: "/queue/"
-    std::string data;
-    std::optional<wire::AclList> acl;
-    CreateMode mode = CreateMode::kPersistent;
-    std::int64_t ttl_ms = 0;
-};
-
-CreateMode mode_of(const std::string& name, bool sequential) {
-    if (name == "persistent") return sequential ? CreateMode::kPersistentSequential : CreateMode::kPersistent;
-    if (name == "ttl") return sequential ? CreateMode::kPersistentSequentialTtl : CreateMode::kPersistentTtl;
-    if (name == "ephemeral")
-        throw BadRequest{
-            "ephemeral nodes cannot be created here: they would belong to a session of the admin endpoint"};
-    if (name != "container") throw BadRequest{"mode must be persistent, container or ttl"};
-    if (sequential) throw BadRequest{"a container node cannot be sequential"};
-    return CreateMode::kContainer;
-}
-
-Creation creation_of(const Call& call) {
-    Parameters(call.request).finish();
-    Body body(call.request.body.empty() ? "{}" : std::string_view(call.request.body));
-    Creation creation;
-    creation.data = body.data("data").value_or("");
-    creation.acl = body.acl("acl");
-    const auto mode = body.text("mode").value_or("persistent");
-    const bool sequential = body.flag("sequential").value_or(false);
-    creation.mode = mode_of(mode, sequential);
-    creation.path = valid_path_of(call, sequential ? "0" : "");
-    const auto ttl_ms = body.number("ttl_ms", 1, znode::kTtlMsMax);
-    body.finish();
-    if (ttl_ms.has_value() != (mode == "ttl"))
-        throw BadRequest{"ttl_ms is required for mode ttl and not allowed for others"};
-    creation.ttl_ms = ttl_ms.value_or(0);
-    return creation;
-}
-
 asio::awaitable<HttpResponse> create(Services& services, Call call) {
-    const auto creation = creation_of(call);
-    const auto& path = creation.path;
-    const auto writer = co_await writer_for(services, call.caller);
-    if (!writer) co_return unable_reply();
-    client::CreateOptions options{.mode = creation.mode, .ttl = client::Millis(creation.ttl_ms)};
-    if (creation.acl) options.acl = &*creation.acl;
-    const auto [error, created] = co_await writer->create(path, creation.data, options, kAsValue);
-    if (error) co_return failure_reply(error, path);
+    Parameters parameters(call.request);
+    const auto parents = parents_asked_for(parameters);
+    parameters.finish();
+    auto body = Body::or_empty(call.request.body);
+    const auto node = NewNode::read(body, znode_path(call), call.request);
+    body.finish();
+    const auto writer = co_await writer_in_session(services, call);
+    if (!writer) co_return writer.error();
+    const auto options = node.options();
+    const auto [error, created] = co_await create_with_parents(**writer, node.path, node.data, options, parents);
+    if (error) co_return creation_failure_reply(error, node.path);
     const json answer{{"path", created.path}, {"stat", json_of(created.stat)}};
     co_return json_reply(answer, 201);
-}
-
-std::int32_t version_of(Body& body) {
-    const auto version = body.number("version", client::kAnyVersion, kVersionMax);
-    if (!version) throw BadRequest{"version is missing; use -1 for any version"};
-    return static_cast<std::int32_t>(*version);
 }
 
 HttpResponse stat_reply(const std::error_code& error, const std::string& path, const wire::Stat& stat) {
@@ -107,14 +62,17 @@ HttpResponse stat_reply(const std::error_code& error, const std::string& path, c
 asio::awaitable<HttpResponse> set(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
-    const auto data = body.data("data");
-    const client::VersionOptions options{.version = version_of(body)};
-    body.finish();
-    if (!data) throw BadRequest{"data is missing"};
+    const auto value = NewValue::read(body);
     const auto path = valid_path_of(call);
-    const auto writer = co_await writer_for(services, call.caller);
-    if (!writer) co_return unable_reply();
-    const auto [error, stat] = co_await writer->set(path, *data, options, kAsValue);
+    if (value.acl) {  // an edit of it must not be lost silently
+        const TreeReader reader(services.queries, call.caller);
+        const auto now = co_await reader.node(path);
+        if (now.node.readable && json_of(now.node.acl) != *value.acl)
+            throw BadRequest{"acl differs from the node's: leave it out, and set it with PUT /api/v1/acl"};
+    }
+    const auto writer = co_await writer_in_session(services, call);
+    if (!writer) co_return writer.error();
+    const auto [error, stat] = co_await (*writer)->set(path, value.data, value.options, kAsValue);
     co_return stat_reply(error, path, stat);
 }
 
@@ -122,13 +80,13 @@ asio::awaitable<HttpResponse> set_acl(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
-    const client::VersionOptions options{.version = version_of(body)};
+    const client::VersionOptions options{.version = expected_version(body)};
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
     const auto path = valid_path_of(call);
-    const auto writer = co_await writer_for(services, call.caller);
-    if (!writer) co_return unable_reply();
-    const auto [error, stat] = co_await writer->set_acl(path, *acl, options, kAsValue);
+    const auto writer = co_await writer_in_session(services, call);
+    if (!writer) co_return writer.error();
+    const auto [error, stat] = co_await (*writer)->set_acl(path, *acl, options, kAsValue);
     co_return stat_reply(error, path, stat);
 }
 
@@ -235,10 +193,10 @@ asio::awaitable<HttpResponse> remove(Services& services, Call call) {
     if (!version && !recursive) throw BadRequest{"the parameter version is missing; use -1 for any version"};
     if (recursive && znode::special_path(path)) throw BadRequest{path + " cannot be deleted"};
     const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion))};
-    auto writer = co_await writer_for(services, call.caller);
-    if (!writer) co_return unable_reply();
-    if (recursive) co_return co_await delete_below(services, std::move(call), std::move(writer), options);
-    const auto [error] = co_await writer->remove(path, options, kAsValue);
+    const auto writer = co_await writer_in_session(services, call);
+    if (!writer) co_return writer.error();
+    if (recursive) co_return co_await delete_below(services, std::move(call), *writer, options);
+    const auto [error] = co_await (*writer)->remove(path, options, kAsValue);
     if (error) co_return failure_reply(error, path);
     const json answer{{"path", path}};
     co_return json_reply(answer);

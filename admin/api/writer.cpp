@@ -21,6 +21,11 @@ net::HttpResponse failure_reply(const std::error_code& error, std::string_view p
     return error_reply(static_cast<wire::ErrorCode>(error.value()), path);
 }
 
+net::HttpResponse creation_failure_reply(const std::error_code& error, const std::string& path) {
+    if (error != client::Errc::kNoNode) return failure_reply(error, path);
+    return error_reply(404, "NoNode", path + ": the parent does not exist; the parameter parents=true creates it");
+}
+
 net::HttpResponse unable_reply() {
     return error_reply(503, "NotServing", "the server accepts no writes at the moment");
 }
@@ -35,6 +40,13 @@ boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& ser
     const auto [error] = co_await writer->connected(Clients::kOperationMax, client::kAsValue);
     if (error) co_return nullptr;
     services.audit.name_session(writer->session().id, caller.user);
+    co_return writer;
+}
+
+boost::asio::awaitable<ClientOrRefusal> writer_in_session(Services& services, const Call& call) {
+    if (names_session(call.request)) co_return co_await services.owned_sessions.visit(call);
+    auto writer = co_await writer_for(services, call.caller);
+    if (!writer) co_return std::unexpected(unable_reply());
     co_return writer;
 }
 

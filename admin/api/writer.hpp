@@ -2,9 +2,11 @@
 #pragma once
 
 #include "admin/clients.hpp"
+#include "admin/owned_sessions.hpp"
 #include "admin/services.hpp"
 
 #include <memory>
+#include <string>
 #include <string_view>
 #include <system_error>
 
@@ -13,8 +15,12 @@ namespace zabd::server::admin {
 /// Null: the server does not serve clients, or all sessions are in use. This is checked first, because a client would
 /// only notice after its timeout.
 boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller);
+/// A visit of the session that the request names; without one, as writer_for(). `call` must outlive the coroutine.
+boost::asio::awaitable<ClientOrRefusal> writer_in_session(Services& services, const Call& call);
 /// If there is no such session.
 [[nodiscard]] net::HttpResponse unable_reply();
 [[nodiscard]] net::HttpResponse failure_reply(const std::error_code& error, std::string_view path);
+/// For a create that takes the parameter parents.
+[[nodiscard]] net::HttpResponse creation_failure_reply(const std::error_code& error, const std::string& path);
 
 }  // namespace zabd::server::admin

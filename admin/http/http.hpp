@@ -45,6 +45,8 @@ struct HttpRequest {
     std::string remote_address;  // IP address of the socket without the port; X-Forwarded-For is ignored
     bool tls = false;
     std::vector<std::string> certificate{};  // spellings of the subject of the client's, which is trusted; or none
+    /// Whether the client has closed its side of the connection by now. Does not wait.
+    std::function<bool()> hung_up = [] { return false; };
 
     /// The first parameter of that name; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;

@@ -88,6 +88,10 @@ asio::awaitable<void> HttpSession::answer() {
     expire_after(kNoTimeout);
     auto request = parser_.take_request();
     add_client(request);
+    request.hung_up = [weak = weak_from_this()] {
+        const auto self = weak.lock();
+        return self && self->transport_.peer_has_closed();
+    };
     HttpResponse response;
     try {
         response = co_await shared_->handler(std::move(request));

@@ -37,6 +37,15 @@ asio::awaitable<bool> HttpTransport::write(std::string_view bytes) {
     co_return true;
 }
 
+bool HttpTransport::peer_has_closed() {
+    if (peer_closed_ || !socket_.tcp().is_open()) return peer_closed_;
+    std::array<char, 1024> discarded{};
+    boost::system::error_code error;
+    socket_.read_some(discarded.data(), discarded.size(), error);
+    peer_closed_ = error && error != asio::error::would_block;
+    return peer_closed_;
+}
+
 asio::awaitable<void> HttpTransport::finish() {
     if (!socket_.tcp().is_open()) co_return;
     boost::system::error_code ignored;

@@ -121,7 +121,7 @@ def test_other_methods_are_refused_with_those_that_are_allowed(server, document)
             assert set(re.split(r",\s*", answer.headers["allow"])) == allowed, path
 
 
-@pytest.mark.parametrize("path", ["/api", "/api/v1", "/api/v1/", "/api/v2/tree", "/api/v1/trees", "/api/v1/treehouse",
+@pytest.mark.parametrize("path", ["/apis", "/api/v2", "/api/v2/tree", "/api/v1/trees", "/api/v1/treehouse",
                                   "/api/v1/nothing", "/api/v1/sessions/x/y", "/nothing", "/metrics/x", "/livez/x"])
 def test_what_is_not_described_is_not_found(server, path):
     answer = server.http("GET", path)
@@ -142,6 +142,21 @@ CASES = {
                ("/api/v1/acl/n", {"acl": [], "version": -1}, 400)],
     "deleteNode": [("/api/v1/tree/n?version=0", 409), ("/api/v1/tree/n?version=1", 200),
                    ("/api/v1/tree/none?recursive=true", 404), ("/api/v1/tree/a/b?recursive=true", 200)],
+    "writeRaw": [("/api/v1/raw/r", 201), ("/api/v1/raw/r", 200), ("/api/v1/raw/r?version=0", 409)],
+    "readRaw": [("/api/v1/raw/r", 200), ("/api/v1/raw/none", 404), ("/api/v1/raw/r?after=x", 400)],
+    "multi": [("/api/v1/multi", {"operations": [{"op": "set", "path": "/r", "data": TEXT, "version": -1}]}, 200),
+              ("/api/v1/multi", {"operations": [{"op": "check", "path": "/r", "version": 0}]}, 409)],
+    "openSession": [("/api/v1/sessions", {"timeout_ms": 40000}, 201), ("/api/v1/sessions", {"timeout_ms": 0}, 400)],
+    "renewOwnSession": [("/api/v1/sessions/renew", 200)],
+    "requestLock": [("/api/v1/locks/l", {"wait_ms": 0, "identifier": "me"}, 200), ("/api/v1/locks/locks", 409)],
+    "releaseLock": [("/api/v1/locks/l", 200), ("/api/v1/locks/l?token=1", 400)],
+    "requestLeadership": [("/api/v1/elections/l", 200)],
+    "releaseLeadership": [("/api/v1/elections/l", 200)],
+    "closeOwnSession": [("/api/v1/sessions/close", 200), ("/api/v1/sessions/close", 410)],
+    "findApi": [("/api", 200)],
+    "findApiBelow": [("/api/", 200)],
+    "findVersion": [("/api/v1", 200)],
+    "findVersionBelow": [("/api/v1/", 200)],
     "readPast": [("/api/v1/past/a", 200), ("/api/v1/past/a?at=noon", 400)],
     "undo": [("/api/v1/undo/n", {"to": "0x1"}, 200), ("/api/v1/undo/n", {}, 400)],
     "copyTree": [("/api/v1/copy/locks", {"to": "/c"}, 200), ("/api/v1/copy/locks", {"to": "/c"}, 409)],
@@ -219,13 +234,18 @@ def check_body(document, path, answer, content):
 def test_answers_are_as_described(server, document, client):
     """One after the other as in CASES, with all that does not fit at the end."""
     unfit = []
+    secret = None
     session = hex(client.client_id[0])
     described = {operation["operationId"]: (method, operation) for _, method, operation in operations(document)}
     for name, cases in CASES.items():
         method, operation = described[name]
         for asked, *body, status in cases:
             asked = asked.replace("SESSION", session)
-            answer = server.http(method.upper(), asked, body=body[0] if body else None)
+            owned = {"$ref": "#/components/parameters/secret"} in operation.get("parameters", [])
+            answer = server.http(method.upper(), asked, {"X-Zabd-Session": secret if owned else None},
+                                 body[0] if body else None)
+            if (name, answer.status) == ("openSession", 201):
+                secret = answer.json()["secret"]
             try:
                 assert answer.status == status, answer
                 assert str(status) in operation["responses"], f"{status} is not described"

@@ -1,0 +1,107 @@
+// GET and PUT /api/v1/raw/PATH: a node's data as the body, without JSON around them.
+#include "admin/api/blocking_reads.hpp"
+#include "admin/api/node_bodies.hpp"
+#include "admin/api/tree_reads.hpp"
+#include "admin/api/writer.hpp"
+#include "admin/parents.hpp"
+#include "admin/reply.hpp"
+#include "client/as_value.hpp"
+#include "client/client.hpp"
+
+#include <nlohmann/json.hpp>
+
+#include <functional>
+#include <optional>
+#include <utility>
+
+namespace zabd::server::admin {
+namespace {
+
+namespace asio = boost::asio;
+using client::kAsValue;
+
+asio::awaitable<net::HttpResponse> get_raw(Services& services, Call call) {
+    Parameters(call.request).finish();
+    const auto path = znode_path(call);
+    const TreeReader reader(services.queries, call.caller);
+    const auto [error, node] = co_await reader.node(path);
+    if (error != wire::ErrorCode::kOk) co_return error_reply(error, path);
+    net::HttpResponse response;
+    response.content_type = "application/octet-stream";  // so no browser shows it as a page
+    if (!node.data.null()) response.body = node.data.view();
+    response.headers.emplace_back("X-Zabd-Version", std::to_string(node.stat.version));
+    co_return response;
+}
+
+struct RawWrite {
+    std::string path;
+    std::string_view data;
+    std::optional<std::int32_t> version{};  // if it is given, the node must exist
+    std::optional<client::CreateMode> parents{};
+    bool ephemeral = false;
+};
+
+RawWrite raw_write_of(const Call& call) {
+    Parameters parameters(call.request);
+    RawWrite write{.path = checked_path(znode_path(call)), .data = call.request.body};
+    if (const auto version = parameters.number("version", client::kAnyVersion, INT32_MAX))
+        write.version = static_cast<std::int32_t>(*version);
+    write.parents = parents_asked_for(parameters);
+    write.ephemeral = parameters.flag("ephemeral");
+    parameters.finish();
+    if (write.version && (write.parents || write.ephemeral))
+        throw BadRequest{"with version the node must exist, so parents and ephemeral cannot be used"};
+    if (write.ephemeral) require_session(call.request);
+    return write;
+}
+
+net::HttpResponse raw_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
+    return json_reply({{"path", path}, {"stat", json_of(stat)}}, status);
+}
+
+/// nullopt: it has to be created. A request for an ephemeral node overwrites only a node of its own session.
+asio::awaitable<std::optional<net::HttpResponse>> overwrite_raw(client::Handle writer, RawWrite write) {
+    if (write.ephemeral) {
+        const auto [error, stat] = co_await writer.exists(write.path, kAsValue);
+        if (error) co_return failure_reply(error, write.path);
+        if (!stat) co_return std::nullopt;
+        if (static_cast<SessionId>(stat->ephemeral_owner) != writer.session_id())
+            co_return error_reply(wire::ErrorCode::kNodeExists, write.path);
+    }
+    const client::VersionOptions options{.version = write.version.value_or(client::kAnyVersion)};
+    const auto [error, stat] = co_await writer.set(write.path, write.data, options, kAsValue);
+    if (error == client::Errc::kNoNode && !write.version) co_return std::nullopt;
+    co_return error ? failure_reply(error, write.path) : raw_written_reply(write.path, stat, 200);
+}
+
+asio::awaitable<net::HttpResponse> put_raw(Services& services, Call call) {
+    constexpr int kAttemptsMax = 4;  // others may create and delete the node meanwhile
+    const auto write = raw_write_of(call);
+    const auto writer = co_await writer_in_session(services, call);
+    if (!writer) co_return writer.error();
+    const client::CreateOptions options{.mode = write.ephemeral ? client::CreateMode::kEphemeral
+                                                                : client::CreateMode::kPersistent};
+    for (int attempt = 1;; ++attempt) {
+        auto overwritten = co_await overwrite_raw(**writer, write);
+        if (overwritten) co_return std::move(*overwritten);
+        const auto [error, created] =
+            co_await create_with_parents(**writer, write.path, write.data, options, write.parents);
+        if (!error) co_return raw_written_reply(write.path, created.stat, 201);
+        if (error != client::Errc::kNodeExists || attempt == kAttemptsMax)
+            co_return creation_failure_reply(error, write.path);
+    }
+}
+
+}  // namespace
+
+void add_raw_routes(Router& router, Services& services) {
+    router.add({"GET", "/api/v1/raw*", Role::kReader,
+                blocking_read(services, Watched::kData, std::bind_front(get_raw, std::ref(services)))});
+    router.add({.method = "PUT",
+                .pattern = "/api/v1/raw*",
+                .needs = Role::kOperator,
+                .handler = std::bind_front(put_raw, std::ref(services)),
+                .takes_any_type = true});
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,76 @@
+"""Sessions and locks over HTTP, as their owner uses them."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import socket
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, TypeVar
+
+import harness
+from admin import OPERATOR, Answer, WithAdmin
+
+T = TypeVar("T")
+SECONDS = 60
+LONG_MS = 600_000       # a session that no test outlives
+LONG_SESSIONS = {"maxSessionTimeout": LONG_MS}
+
+
+def eventually(condition: Callable[[], T]) -> T:
+    """Its first true value."""
+    deadline = time.monotonic() + SECONDS
+    while not (value := condition()):
+        assert time.monotonic() < deadline, f"not within {SECONDS} s"
+        time.sleep(0.05)
+    return value
+
+
+def children(member: WithAdmin, path: str) -> list[str]:
+    """Their paths in order of creation; none if there is no such node."""
+    status, node = member.get(f"/api/v1/tree{path}")
+    return [item["path"] for item in node["children"]["items"]] if status == 200 else []
+
+
+def is_open(member: WithAdmin, session: str) -> bool:
+    return bool(member.get(f"/api/v1/sessions/{session}")[0] == 200)
+
+
+def refusal(answer: Answer) -> tuple[int, str | None]:
+    return answer.status, answer.error if answer.status >= 400 else None
+
+
+class Owner:
+    """Opens a session. `headers` go with each request."""
+
+    def __init__(self, member: WithAdmin, timeout_ms: int = LONG_MS, headers: dict[str, str] | None = None) -> None:
+        opened = member.http("POST", "/api/v1/sessions", headers, {"timeout_ms": timeout_ms})
+        assert opened.status == 201, opened
+        self.id, self.secret, self.timeout_ms = (opened.json()[name] for name in ("id", "secret", "timeout_ms"))
+        self.headers = {**(headers or {}), "X-Zabd-Session": self.secret}
+
+    def ask(self, member: WithAdmin, method: str, path: str, body: Any = None) -> Answer:
+        return member.http(method, f"/api/v1/{path}", self.headers, body)
+
+    def done(self, member: WithAdmin, method: str, path: str, body: Any = None) -> Any:
+        """The JSON of a request that must succeed."""
+        answer = self.ask(member, method, path, body)
+        assert answer.status in (200, 201), answer
+        return answer.json()
+
+    @contextlib.contextmanager
+    def waiting(self, member: WithAdmin, path: str) -> Iterator[socket.socket]:
+        """A POST whose caller hangs up at the end of the block."""
+        body = json.dumps({"wait_ms": LONG_MS})
+        with socket.create_connection((harness.HOST, member.admin_port), SECONDS) as connection:
+            connection.sendall(f"POST /api/v1/{path} HTTP/1.1\r\nHost: {harness.HOST}\r\nX-Zabd-Request: 1\r\n"
+                               f"Authorization: Bearer {OPERATOR}\r\nX-Zabd-Session: {self.secret}\r\n"
+                               f"Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+            yield connection
+
+
+def answer_on(connection: socket.socket) -> Answer:
+    """Of Owner.waiting()."""
+    head, _, body = connection.makefile("rb").read().partition(b"\r\n\r\n")
+    return Answer(int(head.split()[1]), {}, body)
