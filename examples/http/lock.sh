@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# Runs a command under a lock, with its fencing token in ZABD_FENCING_TOKEN. Ends with the command's exit code, or stops
+# the command and ends with 75 if the lock may be lost.
+#
+#     examples/http/lock.sh /locks/report ./nightly.sh
+set -euo pipefail
+# shellcheck source=examples/http/session.sh
+source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
+
+locked() {
+    acquire "locks$1"
+    exec "${@:2}"
+}
+
+open_session
+while_session_lives locked "$@"

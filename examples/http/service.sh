@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Registers an address as an ephemeral child of a node, for as long as a command runs. If the registration may be lost,
+# stops the command and ends with 75.
+#
+#     examples/http/service.sh /services/thumbnails 10.0.0.7:8080 ./serve.sh
+set -euo pipefail
+# shellcheck source=examples/http/session.sh
+source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
+
+open_session
+request 10 PUT "raw$1/$(field id)?ephemeral=true&parents=true" "$2" || fail "not registered"
+while_session_lives "${@:3}"
