@@ -59,8 +59,9 @@ def test_every_member_shows_all_members(tmp_path):
         ensemble.await_converged()
         expected = {n: "leader" if n == leader else "follower" for n in (1, 2, 3)} | {4: "observer"}
         for number in (1, 2, 3, 4):
-            shown = ensemble.await_overview(
-                number, lambda o: roles(o) == expected and all(r["lag_txns"] == 0 for r in o["servers"]))
+            # The others' zxids are those of the last probe, which may be older than the last transaction.
+            shown = ensemble.await_overview(number, lambda o: roles(o) == expected and all(
+                (r["lag_txns"], r["zxid"]) == (0, o["zxid"]) for r in o["servers"]))
             assert shown["self"] == number and shown["role"] == expected[number]
             assert shown["leader"] == leader and shown["serving"] is True
             assert shown["quorum"]["voters"] == 3 and shown["quorum"]["needed"] == 2 and shown["quorum"]["has"]
@@ -68,7 +69,7 @@ def test_every_member_shows_all_members(tmp_path):
             for row in shown["servers"]:
                 assert row["reachable"] is True and row["self"] is (row["id"] == number)
                 assert row["client_port"] == ensemble[row["id"]].port and row["observer"] is (row["id"] == 4)
-                assert row["zxid"] == shown["zxid"] and row["epoch"] == shown["epoch"]
+                assert row["epoch"] == shown["epoch"]
                 assert row["version"].startswith("3.") and row["checked_ms_ago"] < 10_000
             assert shown["elections"][0]["role"] == expected[number]
             assert shown["elections"][0]["leader"] == leader and shown["elections"][0]["epoch"] == shown["epoch"]
