@@ -30,8 +30,11 @@ std::string sessions_table(const Json& sessions) {
 /// Explains empty cells.
 void report_unknown_clients(const Output& output, const Json& answer, const Json& sessions) {
     report_missing(output, answer);
-    const auto connected = [](const Json& session) { return session.value("connected", true); };
-    if (!answer.contains("missing") && !std::all_of(sessions.begin(), sessions.end(), connected))
+    // Up to 0.2.0 a server cannot ask the others, and its answer names no servers.
+    const auto explained = [](const Json& session) {
+        return session.contains("server") || session.value("connected", true);
+    };
+    if (!std::all_of(sessions.begin(), sessions.end(), explained))
         output.message("zabctl: this server knows address, identities and watches of its own clients only");
 }
 

@@ -24,9 +24,9 @@ std::string cell_text(const Json& value, Cell cell) {
 
 }  // namespace
 
-boost::asio::awaitable<Json> get_of_all_members(HttpEndpoint endpoint, std::string target) {
+boost::asio::awaitable<Json> get_of_all_members(HttpEndpoint endpoint, std::string target, std::string more) {
     try {
-        auto asking = http_get(endpoint, target + (target.contains('?') ? "&" : "?") + "servers=all");
+        auto asking = http_get(endpoint, target + (target.contains('?') ? "&" : "?") + "servers=all" + more);
         co_return co_await std::move(asking);
     } catch (const Failure& failure) {
         if (failure.code() != kUsage) throw;

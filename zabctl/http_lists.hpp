@@ -11,8 +11,9 @@
 
 namespace zabd::zabctl {
 
-/// http_get() with servers=all, or without it if the server refuses that. Only an answer for all has "missing".
-boost::asio::awaitable<Json> get_of_all_members(HttpEndpoint endpoint, std::string target);
+/// http_get() with servers=all, or without it if the server refuses that.
+/// `more`: further parameters, each after &, which such an older server does not get either.
+boost::asio::awaitable<Json> get_of_all_members(HttpEndpoint endpoint, std::string target, std::string more = {});
 
 /// Names the members that have not contributed to the answer.
 void report_missing(const Output& output, const Json& answer);

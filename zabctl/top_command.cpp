@@ -32,7 +32,9 @@ class Top : public Command {
         auto history = co_await read(fmt::format("/api/v1/history?seconds={}{}", kRows, moment));
         if (history["rows"].empty())
             history = co_await read(fmt::format("/api/v1/history?minutes={}{}", kRows, moment));
-        const auto slow = co_await read(fmt::format("/api/v1/slow-requests?limit={}{}", kRows, moment));
+        auto asking_slow = get_of_all_members(endpoint, fmt::format("/api/v1/slow-requests?limit={}{}", kRows, moment),
+                                              "&since_ms=" + history["from_ms"].dump());
+        const auto slow = co_await std::move(asking_slow);
         auto value = Json{{"figures", figures(history)}, {"slow_requests", Json::array()}};
         for (const auto& request : slow["requests"])
             if (request["at_ms"] >= history["from_ms"]) value["slow_requests"].push_back(request);
@@ -49,12 +51,13 @@ class Top : public Command {
             value["paths"] = busiest["paths"];
         }
         if (busiest.contains("total")) value["paths_total"] = busiest["total"];
+        if (slow.contains("total")) value["slow_requests_total"] = slow["total"];
+        if (slow.contains("missing")) value["missing"] = slow["missing"];
         if (busiest.contains("missing")) value["missing"] = busiest["missing"];
         context.output.show(value, text_of(value));
-        if (value["slow_requests"].size() == kRows)
-            context.output.message(fmt::format("zabctl: only the last {} slow requests are shown", kRows));
+        report_cut(context.output, slow, "requests", "these are the latest slow ones");
         report_cut(context.output, busiest, "paths", "the busiest come first");
-        report_missing(context.output, busiest);
+        report_missing(context.output, value);
     }
 
     /// An object for each row that has figures.
@@ -87,6 +90,7 @@ class Top : public Command {
                                                   {"watches", "WATCHES"}});
         if (!value["slow_requests"].empty())
             text += "\n\n" + json_table(value["slow_requests"], {{"at_ms", "SLOW REQUEST", Cell::kTimeWithoutZone},
+                                                                 {"server", "SERVER"},
                                                                  {"session", "SESSION"},
                                                                  {"detail", "DETAIL"}});
         if (value.contains("paths") && !value["paths"].empty())

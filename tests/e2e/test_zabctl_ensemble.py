@@ -167,6 +167,16 @@ def test_sessions_are_listed_shown_and_closed_at_each_member(three: AdminEnsembl
     ask("session", "close", "../tree/a", code=USAGE)
 
 
+def test_one_member_shows_the_clients_of_another(three: AdminEnsemble, ask: Ask, base: str) -> None:
+    with client_of(three[3].address) as client, client.Lock(base + "/lock", "far"):
+        session = hex(client.client_id[0])
+        ask("sync", "/")
+        for words in (("sessions",), ("session", "show", session), ("locks", base)):
+            told = ask(*words)
+            assert re.search(rf"{session} +3 +{harness.HOST}:\d+ ", told.out), told.out
+            assert told.err == ""
+
+
 def test_lock_says_for_whom_it_waits_and_locks_lists_both(three: AdminEnsemble, zk: KazooClient, ask: Ask,
                                                           base: str) -> None:
     with started(three[2], "lock", base + "/a", "--id", "first", "--", "sh", "-c", "echo held; read line") as holder:
