@@ -1,7 +1,5 @@
 #include "admin/body.hpp"
 
-#include "admin/reply.hpp"
-
 #include <algorithm>
 #include <charconv>
 #include <functional>
@@ -54,8 +52,6 @@ std::optional<std::size_t> count_in(const net::HttpRequest& request, std::string
     if (parsed.ec != std::errc{} || parsed.ptr != end || number == 0) return std::nullopt;
     return std::min(number, max);
 }
-
-net::HttpResponse bad_request_reply(const BadRequest& wrong) { return error_reply(400, "BadArguments", wrong.message); }
 
 std::optional<std::string> Parameters::text(const std::string& name) {
     read_.insert(name);

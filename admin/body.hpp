@@ -1,7 +1,7 @@
 // Strict parsing of query parameters and JSON bodies: unknown or repeated members are errors.
 //
 // Effects   none. Threads: any.
-// Errors    are thrown as BadRequest; bad_request_reply() turns it into a response.
+// Errors    are thrown as BadRequest, which dispatch() turns into a response.
 #pragma once
 
 #include "admin/http/http.hpp"
@@ -28,9 +28,6 @@ struct BadRequest {
 inline constexpr std::int64_t kPageDefault = 100;
 inline constexpr std::int64_t kPageMax = 1000;
 inline constexpr const char* kBadCursor = "invalid cursor: use the value of next from the previous page";
-
-/// 400 BadArguments.
-[[nodiscard]] net::HttpResponse bad_request_reply(const BadRequest& wrong);
 
 /// A parameter from 1 to `max`; larger numbers give `max`, and without the parameter it is `missing`. nullopt: invalid.
 [[nodiscard]] std::optional<std::size_t> count_in(const net::HttpRequest& request, std::string_view name,

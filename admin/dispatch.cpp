@@ -70,7 +70,7 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
         auto task = found.route->handler(std::move(call));
         co_return co_await std::move(task);
     } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
+        co_return error_reply(400, "BadArguments", wrong.message);
     }
 }
 

@@ -36,11 +36,7 @@ boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<Runnin
 }
 
 boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups& backups, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
     if (auto refusal = refusal_of_data(services, call, "takes a backup")) co_return std::move(*refusal);
     const auto running = std::make_shared<RunningBackup>(
@@ -59,11 +55,7 @@ boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups
 }
 
 boost::asio::awaitable<net::HttpResponse> post_archive(Services& services, DataJobs& jobs, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     const auto archive = [&services] { return services.data.archive_now(); };
     const auto zxid = co_await jobs.run(archive);
     if (!zxid) co_return error_reply(zxid.error());

@@ -365,22 +365,14 @@ asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
 }
 
 asio::awaitable<net::HttpResponse> show_ensemble(std::shared_ptr<Overview> overview, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     co_return co_await show(std::move(overview));
 }
 
 // --- stepping down ---------------------------------------------------------------------------------------------------
 
 asio::awaitable<net::HttpResponse> step_down(Services& services, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     enum class Answer : std::uint8_t { kDone, kNotLeader, kNoFollower };
     auto query = [](QueryContext& context) {
         if (!leads(context.core().status())) return Answer::kNotLeader;

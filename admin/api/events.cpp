@@ -244,23 +244,19 @@ private:
 };
 
 asio::awaitable<net::HttpResponse> get_events(Services& services, Places places, Call call) {
-    try {
-        const auto paths = paths_of(call.request);
-        auto place = places.place();
-        if (!place) co_return error_reply(503, "NotServing", "too many event streams are open");
-        // A client reads the nodes when the response begins, and gets what changes from then on. So they are read here
-        // before.
-        auto follower = std::make_shared<Follower>(services, call.caller, paths);
-        auto first = co_await follower->next_events();
-        net::HttpResponse response;
-        response.content_type = "text/event-stream";
-        response.stream = [place, follower, first = std::move(first)](net::HttpStream& out) {
-            return follow(follower, first, out);
-        };
-        co_return response;
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    const auto paths = paths_of(call.request);
+    auto place = places.place();
+    if (!place) co_return error_reply(503, "NotServing", "too many event streams are open");
+    // A client reads the nodes when the response begins, and gets what changes from then on. So they are read here
+    // before.
+    auto follower = std::make_shared<Follower>(services, call.caller, paths);
+    auto first = co_await follower->next_events();
+    net::HttpResponse response;
+    response.content_type = "text/event-stream";
+    response.stream = [place, follower, first = std::move(first)](net::HttpStream& out) {
+        return follow(follower, first, out);
+    };
+    co_return response;
 }
 
 }  // namespace

@@ -49,11 +49,7 @@ json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configu
 }
 
 asio::awaitable<HttpResponse> read_limits(Services& services, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     auto query = [who = call.caller.identities](QueryContext& context) {
         const auto inspector = context.core().inspect();
         const auto stored = inspector.node(znode::kLimitsPath, who);
@@ -120,19 +116,15 @@ asio::awaitable<std::optional<HttpResponse>> try_limit_change(client::Client& wr
 }
 
 asio::awaitable<HttpResponse> change_limit(Services& services, Call call) {
-    try {
-        const auto change = limit_change_of(call);
-        if (!change) throw BadRequest{change.error().where};
-        const auto writer = co_await writer_for(services, call.caller);
-        if (!writer) co_return unable_reply();
-        for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {
-            auto response = co_await try_limit_change(*writer, *change);
-            if (response) co_return std::move(*response);
-        }
-        co_return error_reply(wire::ErrorCode::kBadVersion, znode::kLimitsPath);
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
+    const auto change = limit_change_of(call);
+    if (!change) throw BadRequest{change.error().where};
+    const auto writer = co_await writer_outside_session(services, call);
+    if (!writer) co_return unable_reply();
+    for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {
+        auto response = co_await try_limit_change(*writer, *change);
+        if (response) co_return std::move(*response);
     }
+    co_return error_reply(wire::ErrorCode::kBadVersion, znode::kLimitsPath);
 }
 
 }  // namespace

@@ -26,14 +26,12 @@ boost::asio::awaitable<net::HttpResponse> change_members(Services& services, Cal
                                        .report = [&](const std::string& line) { steps.push_back(line); }};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
-        const auto writer = co_await writer_for(services, call.caller);
+        const auto writer = co_await writer_outside_session(services, call);
         if (!writer) co_return unable_reply();
         auto work = carry_out(*writer, *change, options);
         const auto members = co_await std::move(work);
         const nlohmann::json answer{{"steps", steps}, {"members", members}};
         co_return json_reply(answer);
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
     } catch (const scaling::Obstacle& obstacle) {
         co_return error_reply(409, "NotNow", obstacle.what());
     } catch (const boost::system::system_error& failed) {

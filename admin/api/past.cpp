@@ -146,7 +146,7 @@ boost::asio::awaitable<net::HttpResponse> post_undo(Services& services, DataJobs
         shown = backup::plan_undo(std::move(then), was->nodes, {});
     }
 
-    const auto writer = co_await writer_for(services, call.caller);
+    const auto writer = co_await writer_outside_session(services, call);
     if (!writer) co_return unable_reply();
     const auto plan = co_await backup::prepare_undo(*writer, query.path, *past);
     if (!plan) co_return undo_failure_reply(plan.error());
@@ -163,12 +163,8 @@ boost::asio::awaitable<net::HttpResponse> answer_past(Services& services, DataJo
     if (auto refusal =
             refusal_of_data(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
         co_return std::move(*refusal);
-    try {
-        auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
-        co_return co_await std::move(task);
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
+    co_return co_await std::move(task);
 }
 
 }  // namespace

@@ -12,11 +12,7 @@ namespace zabd::server::admin {
 namespace {
 
 boost::asio::awaitable<net::HttpResponse> renew_key(Services& services, Call call) {
-    try {
-        Parameters(call.request).finish();
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    Parameters(call.request).finish();
     core::RenewKey renew;
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
         co_return error_reply(500, "Failed", "the system has no random numbers");

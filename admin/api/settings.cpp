@@ -43,22 +43,18 @@ json level_json() {
 }
 
 HttpResponse set_level(const Call& call) {
-    try {
-        Body body{call.request.body};
-        const auto name = body.text("level");
-        body.finish();
-        const auto level = std::ranges::find(kLevels, name.value_or(""), &Level::name);
-        if (level == kLevels.end() || level->name == kNotSettable) {
-            throw BadRequest{"level must be trace, debug, info, warn or error"};
-        }
-        spdlog::set_level(level->level);
-        // Log the change even if the new level is higher than info.
-        spdlog::log(std::max(level->level, spdlog::level::info), "log level={} set by user={}", level->name,
-                    printable(call.caller.user));
-        return json_reply(level_json());
-    } catch (const BadRequest& wrong) {
-        return bad_request_reply(wrong);
+    Body body{call.request.body};
+    const auto name = body.text("level");
+    body.finish();
+    const auto level = std::ranges::find(kLevels, name.value_or(""), &Level::name);
+    if (level == kLevels.end() || level->name == kNotSettable) {
+        throw BadRequest{"level must be trace, debug, info, warn or error"};
     }
+    spdlog::set_level(level->level);
+    // Log the change even if the new level is higher than info.
+    spdlog::log(std::max(level->level, spdlog::level::info), "log level={} set by user={}", level->name,
+                printable(call.caller.user));
+    return json_reply(level_json());
 }
 
 json caller_json(const Caller& caller, const AdminConfig& admin) {

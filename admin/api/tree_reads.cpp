@@ -86,21 +86,17 @@ asio::awaitable<net::HttpResponse> show(TreeReader reader, WantedChildren wanted
 }
 
 asio::awaitable<net::HttpResponse> get_tree(Services& services, Call call) {
-    try {
-        TreeReader reader(services.queries, call.caller);
-        Parameters parameters(call.request);
-        const bool recursive = parameters.flag("recursive");
-        const bool size = parameters.flag("size");
-        const bool search = parameters.text("search").has_value();
-        if (recursive + size + search > 1)
-            throw BadRequest{"only one of the parameters recursive, search and size can be used"};
-        if (recursive) co_return co_await stream_tree(std::move(reader), std::move(call));
-        if (search) co_return co_await search_tree(std::move(reader), std::move(call));
-        if (size) co_return co_await size_of_tree(std::move(reader), std::move(call));
-        co_return co_await show(std::move(reader), wanted_children(call));
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
+    TreeReader reader(services.queries, call.caller);
+    Parameters parameters(call.request);
+    const bool recursive = parameters.flag("recursive");
+    const bool size = parameters.flag("size");
+    const bool search = parameters.text("search").has_value();
+    if (recursive + size + search > 1)
+        throw BadRequest{"only one of the parameters recursive, search and size can be used"};
+    if (recursive) co_return co_await stream_tree(std::move(reader), std::move(call));
+    if (search) co_return co_await search_tree(std::move(reader), std::move(call));
+    if (size) co_return co_await size_of_tree(std::move(reader), std::move(call));
+    co_return co_await show(std::move(reader), wanted_children(call));
 }
 
 }  // namespace

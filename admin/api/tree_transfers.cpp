@@ -65,8 +65,8 @@ std::string transferable(std::string path) {
 }
 
 /// Afterwards this server's tree has all writes that were acknowledged before.
-asio::awaitable<std::shared_ptr<client::Client>> synced_writer(Services& services, const Caller& caller) {
-    auto writer = co_await writer_for(services, caller);
+asio::awaitable<std::shared_ptr<client::Client>> synced_writer(Services& services, const Call& call) {
+    auto writer = co_await writer_outside_session(services, call);
     if (!writer) throw TransferRefused{unable_reply()};
     const auto [error] = co_await writer->sync("/", kAsValue);
     if (error) throw TransferRefused{unable_reply()};
@@ -187,7 +187,7 @@ asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocati
 
 asio::awaitable<HttpResponse> relocate(Services& services, const Call& call, bool moves) {
     const auto wanted = relocation_of(call, moves);
-    const auto writer = co_await synced_writer(services, call.caller);
+    const auto writer = co_await synced_writer(services, call);
     const TreeReader reader(services.queries, call.caller);
     auto source = co_await read_source(reader, wanted);
     const auto nodes = source.creations.size();
@@ -267,7 +267,7 @@ asio::awaitable<HttpResponse> import_subtree(Services& services, const Call& cal
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};
     const auto root = transferable(znode_path(call));
     auto nodes = co_await parse_import(call.request.body, root);
-    const auto writer = co_await synced_writer(services, call.caller);
+    const auto writer = co_await synced_writer(services, call);
     ImportPlan plan;
     for (std::span rest(nodes); !rest.empty();) {
         const auto slice = rest.first(std::min(rest.size(), kSliceNodes));
@@ -300,8 +300,6 @@ asio::awaitable<HttpResponse> transfer(Services& services, Call call, Transfer w
         auto task = what == Transfer::kImport ? import_subtree(services, call)
                                               : relocate(services, call, what == Transfer::kMove);
         co_return co_await std::move(task);
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
     } catch (const TransferRefused& refused) {
         co_return refused.response;
     }

@@ -204,18 +204,10 @@ asio::awaitable<HttpResponse> remove(Services& services, Call call) {
 
 using Operation = asio::awaitable<HttpResponse> (*)(Services&, Call);
 
-asio::awaitable<HttpResponse> guarded(Operation operation, Services& services, Call call) {
-    try {
-        co_return co_await operation(services, std::move(call));
-    } catch (const BadRequest& wrong) {
-        co_return bad_request_reply(wrong);
-    }
-}
-
 void add(Router& router, Services& services, const char* method, const char* pattern, Operation operation) {
     router.add(
         {.method = method, .pattern = pattern, .needs = Role::kOperator, .handler = [&services, operation](Call call) {
-             return guarded(operation, services, std::move(call));
+             return operation(services, std::move(call));
          }});
 }
 

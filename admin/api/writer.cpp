@@ -2,6 +2,7 @@
 
 #include "admin/ask.hpp"
 #include "admin/audit_log.hpp"
+#include "admin/body.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -48,6 +49,12 @@ boost::asio::awaitable<ClientOrRefusal> writer_in_session(Services& services, co
     auto writer = co_await writer_for(services, call.caller);
     if (!writer) co_return std::unexpected(unable_reply());
     co_return writer;
+}
+
+boost::asio::awaitable<std::shared_ptr<client::Client>> writer_outside_session(Services& services, const Call& call) {
+    if (names_session(call.request))
+        throw BadRequest{"this write cannot be made in a session: leave out the header X-Zabd-Session"};
+    return writer_for(services, call.caller);
 }
 
 }  // namespace zabd::server::admin

@@ -17,6 +17,9 @@ namespace zabd::server::admin {
 boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller);
 /// A visit of the session that the request names; without one, as writer_for(). `call` must outlive the coroutine.
 boost::asio::awaitable<ClientOrRefusal> writer_in_session(Services& services, const Call& call);
+/// As writer_for(), for work that is too long for a visit. Throws BadRequest if the request names a session, because its
+/// caller expects the write to fail once that session has ended.
+boost::asio::awaitable<std::shared_ptr<client::Client>> writer_outside_session(Services& services, const Call& call);
 /// If there is no such session.
 [[nodiscard]] net::HttpResponse unable_reply();
 [[nodiscard]] net::HttpResponse failure_reply(const std::error_code& error, std::string_view path);

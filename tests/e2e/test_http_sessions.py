@@ -96,6 +96,16 @@ def test_a_session_is_used_at_any_member_and_takes_its_nodes_along(members, zk, 
         assert refusal(owner.ask(three, method, asked)) == ENDED
 
 
+def test_a_write_that_cannot_be_made_in_the_session_is_refused(members, path):
+    one = members[0]
+    owner = Owner(one)
+    owner.done(one, "PUT", f"raw{path}/a?parents=true", b"x")
+    for asked in ("copy", "move"):
+        refused = owner.ask(one, "POST", f"{asked}{path}/a", {"to": f"{path}/b"})
+        assert refusal(refused) == (400, "BadArguments") and b"X-Zabd-Session" in refused.body
+    assert children(one, path) == [f"{path}/a"]
+
+
 def test_only_its_owners_renewals_keep_a_session_alive(members, path):
     one, two, _ = members
     Owner(one).done(one, "POST", f"locks{path}")
