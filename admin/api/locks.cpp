@@ -1,10 +1,10 @@
 // GET /api/v1/locks: holders and waiters of all locks below a path, with their clients.
 //
 // Cost      The answer is cached for kAgeMax for the same caller and question.
+#include "admin/api/lock_search.hpp"
 #include "admin/api/sessions.hpp"
 #include "admin/body.hpp"
 #include "admin/client_facts.hpp"
-#include "admin/lock_search.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/wait_rings.hpp"

@@ -4,12 +4,12 @@
 // Whole     What fits into one request is one transaction. More is written in parts; a move only if the caller says so.
 //           A move creates every copy before it deletes anything (subtree_writes.hpp).
 // Bounds    The subtree is held in memory, so its size and the number of transfers at a time are limited.
+#include "admin/api/subtree_writes.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
-#include "admin/subtree_writes.hpp"
 #include "backup/past/past.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"

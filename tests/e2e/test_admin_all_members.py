@@ -70,12 +70,14 @@ def test_watches_of_all_members_are_listed_once_over_all_pages(ensemble, clients
         for path in ("/watched/shared", *(f"/watched/{n}-{number}" for n in range(3))):
             client.exists(path, watch=lambda _: None)
     by_path = ensemble.pages(2, "watches", "paths", below="/watched", limit=4)
-    assert [row["path"] for row in by_path] == [f"/watched/{n}-{m}" for n in range(3) for m in clients] + ["/watched/shared"]
+    assert [row["path"] for row in by_path] == [
+        *(f"/watched/{n}-{m}" for n in range(3) for m in clients), "/watched/shared"]
     assert [one["server"] for one in by_path[-1]["watchers"]] == list(clients) and by_path[-1]["watchers_total"] == 5
     for limit in (3, 4, 9):
         by_session = ensemble.pages(2, "watches", "sessions", by="session", limit=limit)
         seen = sorted((row["server"], row["session"], watch["path"]) for row in by_session for watch in row["watches"])
-        assert seen == sorted((one["server"], one["session"], row["path"]) for row in by_path for one in row["watchers"])
+        assert seen == sorted((one["server"], one["session"], row["path"])
+                              for row in by_path for one in row["watchers"])
     details = ensemble.ask(1, f"sessions/{session_of(clients[3])}")
     assert (details["watches"], len(details["watches_list"])) == (4, 4)
 
@@ -129,7 +131,8 @@ def test_audit_and_history_name_the_authors_of_all_members(ensemble, clients):
     records = ensemble.pages(2, "audit", "records", limit=5, **query)
     assert records == sorted(records, key=lambda record: record["time"], reverse=True)
     records.sort(key=lambda record: int(record["zxid"], 16))
-    assert [(record["server"], record["user"].split(",")[0]) for record in records] == [(n, f"digest:user{n}") for n in authors]
+    assert [(record["server"], record["user"].split(",")[0]) for record in records] == [
+        (n, f"digest:user{n}") for n in authors]
     past = ensemble.admin(2).await_answer(f"/api/v1/past/audited?at={records[0]['zxid']}",
                                           lambda body: body["changes_total"] == len(authors) - 1)
     assert {change["zxid"]: (change["server"], change["user"]) for change in past["changes"]} == {
@@ -217,5 +220,6 @@ def test_zookeeper_and_an_earlier_release_are_named_and_sent_nothing(tmp_path):
     with ensemble, ensemble.client_at(2) as client:
         for route in ROUTES:
             ensemble.await_missing(1, route, dict.fromkeys((3, 4), "it is ZooKeeper, or zabd before 0.3.0"))
-        ensemble.admin(1).await_answer(f"/api/v1/sessions/{session_of(client)}?servers=all", lambda body: body["server"] == 2)
+        ensemble.admin(1).await_answer(f"/api/v1/sessions/{session_of(client)}?servers=all",
+                                       lambda body: body["server"] == 2)
         ensemble.await_all_in()

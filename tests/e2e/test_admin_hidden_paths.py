@@ -55,7 +55,8 @@ def all_pages(member, route, token):
 def test_a_list_shows_a_reader_where_the_hidden_part_begins(scene, asked, route):
     ensemble, session = scene
     route = route.replace("SESSION", session)
-    ensemble.eventually(lambda: f"/vault/{SECRET}" in all_pages(ensemble.admin(asked), route, OPERATOR), "not even there")
+    ensemble.eventually(lambda: f"/vault/{SECRET}" in all_pages(ensemble.admin(asked), route, OPERATOR),
+                        "not even there")
     shown = all_pages(ensemble.admin(asked), route, READER)
     assert SECRET not in shown and "/vault/…" in shown
 
@@ -72,7 +73,8 @@ def test_a_command_does_not_give_a_reader_what_it_has_just_given_an_operator(sce
                                    "audit?limit=1&path=/vault/{}", "audit?limit=1&path=/razed/{}"))
 def test_a_filter_does_not_tell_whether_a_hidden_path_exists(scene, query):
     member = scene[0].admin(2)
-    assert member.get("/api/v1/" + query.format(SECRET), READER) == member.get("/api/v1/" + query.format("other"), READER)
+    hidden, absent = (member.get("/api/v1/" + query.format(name), READER) for name in (SECRET, "other"))
+    assert hidden == absent
 
 
 def test_every_other_route_for_readers_is_silent_too(scene):

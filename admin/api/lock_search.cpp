@@ -1,4 +1,4 @@
-#include "admin/lock_search.hpp"
+#include "admin/api/lock_search.hpp"
 
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"

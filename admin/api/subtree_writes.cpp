@@ -1,4 +1,4 @@
-#include "admin/subtree_writes.hpp"
+#include "admin/api/subtree_writes.hpp"
 
 #include "base/assert.hpp"
 #include "znode/path.hpp"
