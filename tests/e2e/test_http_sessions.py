@@ -205,7 +205,8 @@ def test_a_wait_that_is_given_up_removes_its_node(members, path):
         await_queue(two, path, 2)
     assert await_queue(two, path, 1) == held
     with waiter.waiting(two, f"locks{path}") as wait:
-        await_queue(two, path, 2)
+        node = await_queue(two, path, 2)[1]
+        eventually(lambda: two.get(f"/api/v1/watches?by=path&below={node}")[1]["paths"])
         assert waiter.done(three, "DELETE", f"locks{path}")["released"]
         assert refusal(answer_on(wait)) == (409, "ContenderGone")
 
