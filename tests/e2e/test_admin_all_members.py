@@ -52,6 +52,8 @@ def clients(ensemble):
 
 
 def test_every_member_knows_where_each_session_is(ensemble, clients):
+    for client in clients.values():
+        client.exists("/")      # kazoo logs in after start() has returned, and before its first request
     for asked in ensemble.members:
         body = ensemble.await_all(asked, "sessions", lambda body: body["total"] >= len(clients))
         rows = {row["id"]: row for row in body["sessions"]}
