@@ -156,10 +156,14 @@ def test_a_client_that_lists_a_wide_node_stands_at_the_top_also_after_it_has_lef
     for waiting in [clients[2].exists_async("/") for _ in range(1500)]:
         waiting.get(timeout=30)
 
+    def lister_is_counted(body):
+        top = body["clients"][0]
+        return top["session"] == session and top["requests"] > 30 and top["bytes"] >= 30 * 2000 * (4 + 202)
+
     busy = ensemble.await_all(1, "load", lambda body: body["clients"][0]["requests"] >= 1500, by="requests", limit=1)
     assert busy["clients"][0]["session"] == session_of(clients[2]) and busy["clients_total"] > 2
     for by in ("cost", "bytes"):
-        top = ensemble.await_all(1, "load", lambda body: body["clients"][0]["requests"] > 30, by=by)["clients"][0]
+        top = ensemble.await_all(1, "load", lister_is_counted, by=by)["clients"][0]
         assert (top["session"], top["server"], top["address"]) == (session, 3, "127.0.0.1")
         assert "digest:lister" in top["identities"] and top["bytes"] // 30 // 2000 == 4 + 202
     assert [row["session"] for row in ensemble.ask(1, "load", group="address")["clients"]] == [None]
