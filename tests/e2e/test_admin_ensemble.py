@@ -216,10 +216,12 @@ class WithWrongPort(AdminEnsemble):
 @pytest.mark.parametrize("kind", ("zabd", pytest.param("zookeeper", marks=pytest.mark.full)))
 def test_another_server_at_a_members_client_port_is_recognised(tmp_path, kind):
     with WithWrongPort(tmp_path / "ensemble", kinds={2: kind}) as ensemble:
-        shown = ensemble.await_overview(1, lambda o: rows(o)[3]["problem"] == "another server answers there")
+        shown = ensemble.await_overview(1, lambda o: rows(o)[3]["problem"] == "another server answers there" and
+                                        rows(o)[2]["reachable"])
         assert rows(shown)[3]["version"] is None and rows(shown)[3]["connections"] is None
         assert rows(shown)[2]["role"] == ensemble.mode(2) and rows(shown)[2]["problem"] is None
-        assert rows(ensemble.overview(3))[2]["problem"] is None
+        shown = ensemble.await_overview(3, lambda o: rows(o)[2]["problem"] != "no answer")
+        assert rows(shown)[2]["problem"] is None
 
 
 class Babbler:
