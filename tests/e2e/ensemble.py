@@ -194,10 +194,10 @@ class Ensemble:
     def await_all_in(self, timeout=SECONDS):
         """Waits until all that are awake serve, one as leader; its number."""
         def all_in():
-            modes = list(self.modes().values())
-            return None not in modes and "read-only" not in modes and modes.count("leader") == 1
-        self.eventually(all_in, "not all serve", timeout)
-        return self.leader()
+            modes = self.modes()
+            leaders = [n for n, mode in modes.items() if mode == "leader"]
+            return not {None, "read-only"} & set(modes.values()) and len(leaders) == 1 and leaders
+        return self.eventually(all_in, "not all serve", timeout)[0]
 
     def await_mode(self, number, mode, timeout=SECONDS):
         self.eventually(lambda: self.mode(number) == mode, f"{number} is not {mode}", timeout)
