@@ -160,7 +160,8 @@ def test_a_client_that_lists_a_wide_node_stands_at_the_top_also_after_it_has_lef
         top = body["clients"][0]
         return top["session"] == session and top["requests"] > 30 and top["bytes"] >= 30 * 2000 * (4 + 202)
 
-    busy = ensemble.await_all(1, "load", lambda body: body["clients"][0]["requests"] >= 1500, by="requests", limit=1)
+    busy = ensemble.await_all(1, "load", lambda body: body["clients"] and body["clients"][0]["requests"] >= 1500,
+                              by="requests", limit=1)
     assert busy["clients"][0]["session"] == session_of(clients[2]) and busy["clients_total"] > 2
     for by in ("cost", "bytes"):
         top = ensemble.await_all(1, "load", lister_is_counted, by=by)["clients"][0]
