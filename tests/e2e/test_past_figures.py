@@ -3,6 +3,7 @@ start."""
 
 import os
 import pathlib
+import struct
 import time
 from typing import Any
 
@@ -10,6 +11,7 @@ import pytest
 
 import admin
 import wire
+from backups import eventually
 from wire import Op
 
 HISTORY = "/api/v1/history"
@@ -40,14 +42,23 @@ def busy(history: dict[str, Any]) -> bool:
     return any(column(history, "ops"))
 
 
+def newest_stored(server: admin.WithAdmin) -> int:
+    """The time of the newest second in the file: see admin/figures_file.hpp."""
+    seconds = (server.data_dir / "zabd" / "figures").read_bytes()[64:64 * 3601]
+    return 1000 * max((begin for begin, in struct.iter_unpack("q56x", seconds)), default=0)
+
+
 def test_figures_survive_a_crash(tmp_path: pathlib.Path) -> None:
     server = admin.admin_server(tmp_path)
     with server:
+        server.await_answer(HISTORY, times)  # requests before the first reading are in no row
         work(server, "/before")
         before = server.await_answer(HISTORY, busy)
+        eventually(lambda: newest_stored(server) > times(before)[-1])  # written in order, each with its minute
         server.kill()
+        stored = newest_stored(server)
         server.start()
-        after = server.await_answer(HISTORY, lambda history: len(times(history)) > len(times(before)))
+        after = server.await_answer(HISTORY, lambda history: max(times(history), default=0) > stored)
         assert times(after)[:len(times(before))] == times(before)
         assert column(after, "ops")[:len(before["rows"])] == column(before, "ops")
         for unit in ("minutes", "hours"):
@@ -59,7 +70,7 @@ def test_figures_survive_a_crash(tmp_path: pathlib.Path) -> None:
 
 def test_rows_end_at_a_past_time(tmp_path: pathlib.Path) -> None:
     with admin.admin_server(tmp_path) as server:
-        history = server.await_answer(HISTORY, lambda history: len(history["rows"]) >= 4)
+        history = server.await_answer(f"{HISTORY}?seconds=4", lambda history: len(times(history)) == 4)
         third = history["from_ms"] + 2000
         utc = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(third / 1000))
         local = time.strftime("%H:%M:%S", time.localtime(third / 1000))
@@ -82,8 +93,8 @@ def test_a_file_that_is_not_ours_never_hinders_the_start(content: bytes | None, 
     with server:
         server.await_answer(HISTORY, lambda history: history["rows"])
         assert server.get("/api/v1/slow-requests")[1] == {"requests": []}
-        assert ("past figures: " in server.log_text()) == (content != b"")
         server.restart()
+        assert ("past figures: " in server.log_text()) == (content != b"")
         assert server.get(HISTORY)[1]["rows"]
 
 
@@ -98,7 +109,8 @@ def test_slow_requests_survive_a_crash(tmp_path: pathlib.Path) -> None:
         found = server.await_answer("/api/v1/slow-requests", lambda answer: len(answer["requests"]) == 2)["requests"]
         slow = next(request for request in found if "path=/slow" in request["detail"])
         assert "op=create" in slow["detail"] and slow["zxid"].startswith("0x")
-        time.sleep(0.1)  # the file is written shortly afterwards
+        file = server.data_dir / "zabd" / "slow-requests"
+        eventually(lambda: file.exists() and file.read_text().count("}\n") == 2)
         server.kill()
         server.start()
         kept = server.await_answer("/api/v1/slow-requests", lambda answer: answer["requests"])["requests"]
