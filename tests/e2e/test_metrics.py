@@ -163,6 +163,7 @@ def test_counters_move_with_the_work(server):
 
 def test_stages_and_metrics_count_the_same(server):
     work(server, 50)
+    metrics(server)     # asks the io thread, which counts the stages of a write after it has sent the reply
     stages = {one["stage"]: one for one in server.get("/api/v1/stages")[1]["stages"]}
     found = metrics(server)
     assert list(stages) == ["queue", "prepare", "fsync", "quorum", "apply", "reply"]
@@ -190,7 +191,8 @@ def test_history_has_a_row_for_each_second(server):
         if row[column["ops"]]:
             assert row[column["latency_avg_ms"]] <= row[column["latency_max_ms"]]
     assert history["rows"][-1][column["nodes"]] == server.get("/commands/monitor")[1]["znode_count"] - 1
-    assert len(server.get("/api/v1/history?seconds=2")[1]["rows"]) == 2
+    last = server.await_answer("/api/v1/history?seconds=2", lambda history: len(history["rows"]) > 1)   # after a gap: 1
+    assert len(last["rows"]) == 2
     for wrong in ("0", "-1", "x", ""):
         assert server.get(f"/api/v1/history?seconds={wrong}")[0] == 400
 
