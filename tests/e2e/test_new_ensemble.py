@@ -51,7 +51,8 @@ def test_two_of_three_are_enough_in_every_order(make_ensemble: Make, first: int,
     time.sleep(0.5)
     ensemble.launch(second)
     ensemble.await_leader(timeout=20)
-    assert any(f"without server={third}" in ensemble[n].log_text() for n in (first, second))
+    ensemble.eventually(lambda: any(f"without server={third}" in ensemble[n].log_text() for n in (first, second)),
+                        "no log names the absent member")
     create(ensemble[first], "/a", b"early")
     ensemble.launch(third)
     ensemble.await_converged()

@@ -115,6 +115,7 @@ def test_a_configuration_without_data_directory_is_an_error(tmp_path):
 def test_keys_without_effect_are_warned_about_by_name(make_server):
     keys = {"noSuchKey": "1", "watchManagerName": "x", "netty.advancedFlowControl.enabled": "true"}
     with make_server(config=keys) as server:
+        assert server.stop() == EXIT_OK     # with which all lines are written
         log = server.log_text()
     warnings = [line for line in log.splitlines() if "warn" in line.lower()]
     for key in keys:

@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import shutil
 from collections.abc import Iterator
 
@@ -47,6 +48,7 @@ def test_a_step_is_taken_once_if_the_connection_is_lost(ensemble: ChangingEnsemb
         ensemble.zabctl("members", "add", line, at=relay.address)
     assert relay.has_struck
     assert ensemble.lines()[4] == line
+    ensemble[1].await_in_log(re.escape(line))       # the last step, and so all lines before it
     assert ensemble[1].log_text().count(as_observer(line)) == 1
 
 
