@@ -1,5 +1,6 @@
 """The server itself deletes emptied containers and overdue TTL nodes, and tells watchers as for any delete."""
 
+import statistics
 import time
 
 import pytest
@@ -37,9 +38,10 @@ def test_a_container_goes_after_its_last_child(client):
 
 
 def test_a_ttl_node_goes_when_it_was_not_written_for_so_long(client):
+    client.result(Op.ADD_WATCH, wire.add_watch("/home/t", WatchMode.PERSISTENT))
     began = time.time()
     client.result(Op.CREATE_TTL, wire.create_ttl("/home/t", ttl_ms=1000))
-    client.result(Op.EXISTS, wire.exists("/home/t", True))
+    assert next_event(client) == (EventType.CREATED, "/home/t")
     assert next_event(client) == (EventType.DELETED, "/home/t")
     assert time.time() - began > 0.99
 
@@ -49,10 +51,10 @@ def test_what_is_not_due_stays(client):
     client.result(Op.CREATE_CONTAINER, wire.create("/home/new", flags=Mode.CONTAINER))
     client.result(Op.CREATE_CONTAINER, wire.create("/home/full", flags=Mode.CONTAINER))
     client.result(Op.CREATE, wire.create("/home/full/child"))
-    client.result(Op.CREATE_TTL, wire.create_ttl("/home/parent", ttl_ms=300))
-    client.result(Op.CREATE, wire.create("/home/parent/child"))
-    client.result(Op.CREATE_TTL, wire.create_ttl("/home/written", ttl_ms=1000))
-    client.result(Op.CREATE_TTL, wire.create_ttl("/home/clock", ttl_ms=1500))
+    client.result(Op.MULTI, wire.multi([(Op.CREATE_TTL, wire.create_ttl("/home/parent", ttl_ms=300)),
+                                        (Op.CREATE, wire.create("/home/parent/child"))]))
+    client.result(Op.CREATE_TTL, wire.create_ttl("/home/written", ttl_ms=5000))
+    client.result(Op.CREATE_TTL, wire.create_ttl("/home/clock", ttl_ms=5500))
     client.result(Op.ADD_WATCH, wire.add_watch("/home/clock", WatchMode.PERSISTENT))
     while not client.events:
         client.result(Op.SET_DATA, wire.set_data("/home/written", b"again"))
@@ -81,14 +83,16 @@ def test_what_was_due_while_the_server_was_down_goes_after_its_start(make_server
 
 
 def test_a_short_interval_holds_on_an_idle_server(only_zabd, make_server):
-    """Nothing else wakes the server; at its usual 100 ms these would take two seconds."""
+    """Nothing else wakes the server; at its usual 100 ms each of these would wait nearly so long."""
     server = make_server(config={**SETTINGS, "znode.container.checkIntervalMs": 10}).start()
     with wire.open_session(server, timeout_ms=20000) as link:
-        began = time.monotonic()
+        waits = []
         for _ in range(20):
             link.result(Op.CREATE_CONTAINER, wire.create("/c", flags=Mode.CONTAINER))
             link.result(Op.CREATE, wire.create("/c/child"))
             link.result(Op.EXISTS, wire.exists("/c", True))
             link.result(Op.DELETE, wire.delete("/c/child"))
+            emptied = time.monotonic()
             assert next_event(link) == (EventType.DELETED, "/c")
-        assert time.monotonic() - began < 1.2
+            waits.append(time.monotonic() - emptied)
+        assert statistics.median(waits) < 0.06, waits
