@@ -65,6 +65,7 @@ def test_the_watchdog_hears_of_a_live_process_alone(manager: Manager, tmp_path: 
             manager._socket.settimeout(1)
             while True:
                 manager.hear("WATCHDOG")
+        manager._socket.settimeout(PATIENCE)
         server.process.send_signal(signal.SIGCONT)
         manager.hear("WATCHDOG")
 
