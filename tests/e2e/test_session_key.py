@@ -32,6 +32,8 @@ def test_sessions_outlive_a_renewal(tmp_path: pathlib.Path) -> None:
             assert ensemble.admin(leader).http("POST", RENEW).status == 202
             assert "just renewed" in ensemble.admin(leader).http("POST", RENEW).text
             ensemble.eventually(lambda: client.client_id not in (None, (session, password)), "the password stays")
+            ensemble.eventually(lambda: former not in {stored_key(ensemble, number) for number in ensemble.members},
+                                "a member has not stored the key")
             [key] = {stored_key(ensemble, number) for number in ensemble.members}
             assert key[:16] != former[:16] and key[16:] == former[16:]
             ensemble.kill_all()     # which forgets the former key
