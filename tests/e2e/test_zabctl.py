@@ -507,6 +507,7 @@ def test_status_and_config_find_all_members(ask, server_kind, only_zabd, tmp_pat
         assert "UNREACHABLE" in told
         assert told.splitlines()[-1] == f"server {one} is unreachable: one more loss stops writes"
         members.kill(other)
+        members.await_mode(leader, None)
         deadline = time.monotonic() + SECONDS
         while "NOT SERVING" not in ask("status", "--named", server=first, code=CANNOT_CONNECT).out:
             assert time.monotonic() < deadline
@@ -620,11 +621,12 @@ def test_a_server_that_is_not_there_is_explained(ask):
 
 def test_a_server_that_does_not_answer_is_a_timeout(server_kind, only_zabd, ask, make_server):
     stopped = make_server().start()
-    with started(stopped, "--timeout", "500ms", "--session-timeout", "20s") as shell:
+    with started(stopped, "--timeout", "4s", "--session-timeout", "20s") as shell:
         shell.stdin.write(b"ls /\n")
         shell.stdin.flush()
         assert shell.stdout.readline() == b"[zookeeper]\n"
         stopped.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, stopped.pid, os.WSTOPPED | os.WNOWAIT)     # the signal reaches some threads late
         shell.stdin.write(b"create /x\n")
         shell.stdin.close()
         assert shell.wait(SECONDS) == TIMEOUT
