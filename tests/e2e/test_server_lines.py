@@ -100,7 +100,7 @@ def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path)
     with server, wire.RawConnection(server.host, server.port) as connection:
         assert ensemble.mode(1) == "standalone"
         session = connection.connect()
-        ensemble.eventually(lambda: archive.exists() and any(archive.rglob("*base*")), "no base")
+        ensemble.eventually(lambda: archive.exists() and any(archive.rglob("*.base")), "no base")
         connection.result(Op.CREATE, wire.create("/own", flags=Mode.EPHEMERAL))
         server.use_program(harness.zabd_binary())
         server.replace()
