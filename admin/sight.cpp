@@ -8,13 +8,13 @@
 
 namespace zabd::server::admin {
 
-boost::asio::awaitable<std::vector<std::string>> shown_of_past(Queries& queries, Sight sight,
-                                                               std::vector<std::string> paths) {
+boost::asio::awaitable<std::vector<std::string>> shown_paths(Queries& queries, Sight sight,
+                                                             std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kShownPerQuery = 250;
     for (auto begin = paths.begin(); !sight.everything && begin != paths.end();) {
         const auto end = begin + std::min(kShownPerQuery, paths.end() - begin);
         auto query = [who = sight.identities, some = std::vector(begin, end)](QueryContext& context) mutable {
-            for (auto& path : some) path = context.core().inspect().shown_path(path, who, core::PathOf::kPast);
+            for (auto& path : some) path = context.core().inspect().shown_path(path, who);
             return std::move(some);
         };
         auto shown = co_await ask(queries, std::move(query));

@@ -26,17 +26,16 @@ struct Sight {
         return {.identities = caller.identities};
     }
     /// Call it in a query.
-    [[nodiscard]] std::string shown(const core::Core& core, std::string path,
-                                    core::PathOf of = core::PathOf::kPresent) const {
-        return everything ? std::move(path) : core.inspect().shown_path(path, identities, of);
+    [[nodiscard]] std::string shown(const core::Core& core, std::string path) const {
+        return everything ? std::move(path) : core.inspect().shown_path(path, identities);
     }
 
     friend bool operator==(const Sight&, const Sight&) = default;
     static void fields(auto& self, auto&& visit) { visit(self.everything, self.identities); }
 };
 
-/// Sight::shown() for paths of past requests, in their order. Asks the core in slices.
-[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> shown_of_past(Queries& queries, Sight sight,
-                                                                             std::vector<std::string> paths);
+/// Sight::shown() for many paths, in their order. Asks the core in slices.
+[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> shown_paths(Queries& queries, Sight sight,
+                                                                           std::vector<std::string> paths);
 
 }  // namespace zabd::server::admin

@@ -55,8 +55,8 @@ WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const 
     return core::walk(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), query);
 }
 
-std::string Inspector::shown_path(std::string_view path, znode::Identities who, PathOf of) const {
-    return core::shown_path(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), path, of);
+std::string Inspector::shown_path(std::string_view path, znode::Identities who) const {
+    return core::shown_path(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), path);
 }
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,

@@ -114,10 +114,6 @@ struct LearnerView {
 
 /// Ends a path of which an ACL hides the rest.
 inline constexpr std::string_view kHiddenRest = "/…";
-enum class PathOf : std::uint8_t {
-    kPresent,  // a watch or an ephemeral
-    kPast,     // a request that was made. The nodes above it may be gone, and their ACLs with them
-};
 
 /// Where a list of all ephemerals begins. Sessions of servers with an id from 128 on have negative ids.
 inline constexpr znode::Ephemerals::Key kFirstEphemeral{SessionId{INT64_MIN}, NodeId{}};
@@ -139,8 +135,9 @@ public:
 
     [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
     [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;
-    /// The path as far as the identities could find it by listing nodes, and then kHiddenRest.
-    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who, PathOf of) const;
+    /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
+    /// what is below a missing node, which may have had an ACL that hid it.
+    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who) const;
     /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
     [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                       std::size_t max, znode::Identities who) const;

@@ -24,7 +24,7 @@ std::string hidden_below(std::string_view path) {
 
 }  // namespace
 
-std::string shown_path(const WalkContext& context, std::string_view path, PathOf of) {
+std::string shown_path(const WalkContext& context, std::string_view path) {
     if (!context.check_acls || !path.starts_with('/') || path == znode::kRootPath) return std::string(path);
     const auto& tree = context.state.tree;
     std::vector<std::size_t> slashes;  // each ends the path of a node above
@@ -33,7 +33,7 @@ std::string shown_path(const WalkContext& context, std::string_view path, PathOf
     const auto gone = std::partition_point(slashes.begin() + 1, slashes.end(), exists);
     const auto& deepest = *tree.find(path.substr(0, *(gone - 1)));
     if (const auto* closed = highest_unreadable(context, deepest)) return hidden_below(tree.path_of(*closed));
-    return of == PathOf::kPast && gone != slashes.end() ? hidden_below(path.substr(0, *gone)) : std::string(path);
+    return gone != slashes.end() ? hidden_below(path.substr(0, *gone)) : std::string(path);
 }
 
 NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,

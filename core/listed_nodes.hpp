@@ -11,7 +11,7 @@
 
 namespace zabd::core {
 
-[[nodiscard]] std::string shown_path(const WalkContext& context, std::string_view path, PathOf of);
+[[nodiscard]] std::string shown_path(const WalkContext& context, std::string_view path);
 [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,
                                                                   znode::Ephemerals::Key from, std::size_t max);
 [[nodiscard]] NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest test, znode::Slot from,

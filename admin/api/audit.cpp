@@ -52,7 +52,7 @@ asio::awaitable<AuditQuestion::Answer> answer_audit(Services& services, DataJobs
     auto& query = question.query;
     // Whether a search for a hidden path finds something would tell that the path exists.
     const std::vector wanted{query.path};
-    const auto visible = co_await shown_of_past(services.queries, question.sight, wanted);
+    const auto visible = co_await shown_paths(services.queries, question.sight, wanted);
     if (!answer.enabled || visible != wanted) co_return answer;
     for (const auto& [server, place] : question.starts)
         if (server == std::to_underlying(services.members.self())) query.cursor = place;
@@ -66,7 +66,7 @@ asio::awaitable<AuditQuestion::Answer> answer_audit(Services& services, DataJobs
     std::vector<std::string> paths;
     for (const auto& record : answer.found.records)
         paths.push_back(audit_field(records.emplace_back(json::parse(record.line)), "path"));
-    const auto shown = co_await shown_of_past(services.queries, question.sight, paths);
+    const auto shown = co_await shown_paths(services.queries, question.sight, paths);
     for (std::size_t i = 0; i < records.size(); ++i) {
         if (shown[i] == paths[i]) continue;
         records[i]["path"] = shown[i];

@@ -51,7 +51,7 @@ asio::awaitable<SlowQuestion::Answer> answer_slow(Services& services, SlowQuesti
         paths.push_back(request.detail.substr(begin));
         request.detail.resize(begin);
     }
-    const auto shown = co_await shown_of_past(services.queries, question.sight, paths);
+    const auto shown = co_await shown_paths(services.queries, question.sight, paths);
     for (std::size_t i = 0; i < requests.size(); ++i) requests[i].detail += shown[i];
     co_return answer;
 }

@@ -52,8 +52,7 @@ asio::awaitable<PathsQuestion::Answer> answer_paths(Queries& queries, PathsQuest
                                      loads.complete};
         const auto number = [](std::uint64_t value) { return static_cast<std::int64_t>(value); };
         for (const auto& [path, reads, writes, bytes] : loads.paths)
-            answer.paths.push_back(
-                {sight.shown(core, path, core::PathOf::kPast), number(reads), number(writes), number(bytes)});
+            answer.paths.push_back({sight.shown(core, path), number(reads), number(writes), number(bytes)});
         return answer;
     };
     co_return co_await ask(queries, std::move(query));

@@ -32,7 +32,7 @@ def scene(tmp_path_factory):
             ben.create(f"{top}/{SECRET}", acl=OPEN_ACL_UNSAFE)
         ben.delete("/razed", recursive=True)
         ben.Lock(f"/vault/{SECRET}/lock").acquire()
-        for path in ("/a", f"/vault/{SECRET}", f"/vault/{SECRET}/missing", "/z"):
+        for path in ("/a", f"/vault/{SECRET}", f"/vault/{SECRET}/missing", f"/razed/{SECRET}", "/z"):
             ben.exists(path, watch=lambda _: None)
         ensemble.spoil_disk(2, "slow")
         ben.set(f"/vault/{SECRET}", b"slowly")

@@ -54,27 +54,25 @@ std::vector<std::string> all_named(Place first, auto slice_from) {
 TEST_CASE("a path is shown as far as listing nodes would find it", "[core][inspect]") {
     struct Case {
         const char* path;
-        const char* present;
-        const char* past;
+        const char* shown;
     };
     const auto c = GENERATE(values<Case>({
-        {"/", "/", "/"},
-        {"/open/closed", "/open/closed", "/open/closed"},
-        {"/open/closed/queue", "/open/closed/…", "/open/closed/…"},
-        {"/open/closed/queue/a", "/open/closed/…", "/open/closed/…"},
-        {"/open/closed/gone/a/b", "/open/closed/…", "/open/closed/…"},
-        {"/open/gone", "/open/gone", "/open/gone"},
-        {"/open/gone/a/b", "/open/gone/a/b", "/open/gone/…"},
-        {"/gone/a", "/gone/a", "/gone/…"},
-        {"no path", "no path", "no path"},
-        {"", "", ""},
+        {"/", "/"},
+        {"/open/closed", "/open/closed"},
+        {"/open/closed/queue", "/open/closed/…"},
+        {"/open/closed/queue/a", "/open/closed/…"},
+        {"/open/closed/gone/a/b", "/open/closed/…"},
+        {"/open/gone", "/open/gone"},
+        {"/open/gone/a/b", "/open/gone/…"},
+        {"/gone/a", "/gone/…"},
+        {"no path", "no path"},
+        {"", ""},
     }));
     CAPTURE(c.path);
     GuardedTree tree;
     const auto inspect = tree.server.core().inspect();
-    CHECK(inspect.shown_path(c.path, kOutsider, PathOf::kPresent) == c.present);
-    CHECK(inspect.shown_path(c.path, kOutsider, PathOf::kPast) == c.past);
-    CHECK(inspect.shown_path(c.path, kInsider, PathOf::kPresent) == c.path);
+    CHECK(inspect.shown_path(c.path, kOutsider) == c.shown);
+    CHECK(inspect.shown_path("/open/closed/queue/a", kInsider) == "/open/closed/queue/a");
 }
 
 TEST_CASE("nodes are found by their names, but not below a node that may not be read", "[core][inspect]") {
