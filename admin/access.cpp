@@ -126,6 +126,10 @@ Access::Access(const Config& config)
     if (!super_digest_.empty() && std::ranges::find(config_.operators, super_digest_) == config_.operators.end()) {
         config_.operators.push_back(super_digest_);
     }
+    if (!config.ensemble) return;
+    const auto& own = config.ensemble->own();
+    for (const auto& address : own.addresses()) config_.hosts.push_back(address.host);
+    if (const auto client = own.for_clients()) config_.hosts.push_back(client->host);
 }
 
 bool Access::is_own_host(std::string_view text) const {

@@ -95,6 +95,20 @@ TEST_CASE("a request has to be for this server", "[admin][access]") {
     if (answer) CHECK(answer->response.status == 421);
 }
 
+TEST_CASE("a member answers to the names in its own server line", "[admin][access]") {
+    Config config;
+    config.admin.address = "0.0.0.0";
+    config.ensemble = Ensemble{.self = ServerId{1},
+                               .servers = {{ServerId{1}, *wire::parse_server("zk1.inside:2888:3888;zk1.example:2181")},
+                                           {ServerId{2}, *wire::parse_server("zk2.inside:2888:3888")}},
+                               .membership = zab::Membership({ServerId{1}, ServerId{2}}),
+                               .config_text = {}};
+    const Access access{config};
+    CHECK_FALSE(access.check_site(request("GET", {{"host", "zk1.inside:8080"}})));
+    CHECK_FALSE(access.check_site(request("GET", {{"host", "zk1.example:8080"}})));
+    CHECK(access.check_site(request("GET", {{"host", "zk2.inside:8080"}})));
+}
+
 TEST_CASE("pages of other sites cannot call", "[admin][access]") {
     struct Case {
         std::string method, header, value;
