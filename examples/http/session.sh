@@ -67,7 +67,7 @@ while_session_lives() {
 # acquire locks/PATH or elections/PATH: waits for the grant, and exports its token.
 acquire() {
     until request 65 POST "$1" "{\"wait_ms\": 60000, \"identifier\": \"$HOSTNAME:$$\"}"; do
-        [[ $(field code) == NotGranted ]] || fail "no grant"
+        [[ $(field code) == NotGranted || $(field code) == ContenderGone ]] || fail "no grant"
     done
     ZABD_FENCING_TOKEN=$(field token)
     export ZABD_FENCING_TOKEN

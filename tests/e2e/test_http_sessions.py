@@ -351,6 +351,17 @@ def test_the_examples_go_on_when_their_member_is_killed(ensemble, path, tmp_path
         eventually(lambda: children(last, f"{path}/leader") not in ([], queues["leader"][1:]))     # it stands again
 
 
+def test_an_example_whose_node_is_deleted_while_it_waits_queues_again(ensemble, path):
+    member = ensemble.admin(1)
+    holder = Owner(member)
+    holder.done(member, "POST", f"locks{path}")
+    with example([member], "lock.sh", path, "true") as script:
+        waiting = await_queue(member, path, 2)[1]
+        assert member.http("DELETE", f"/api/v1/tree{waiting}?version=0").status == 200
+        holder.done(member, "POST", "sessions/close")
+        assert script.wait(SECONDS) == 0
+
+
 def test_a_renewal_brings_the_secret_of_a_new_key(ensemble):
     """The last test on this ensemble, whose clients are disconnected in the seconds that follow."""
     leader = ensemble.admin(ensemble.leader())
