@@ -235,7 +235,8 @@ def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(orig
         for member in ensemble.members.values():
             shutil.copytree(RECORDED, member.data_dir, dirs_exist_ok=True)
     with ensemble:
-        ensemble[1].await_in_log("now have an id")
+        # Only the first quorum says so. A member that joins later gets the id from its leader.
+        ensemble.eventually(lambda: "now have an id" in ensemble.logs(), "the history has no id")
         create(ensemble[1], "/precious")
         ensemble.await_converged(node_by_node=False)
         assert len(set(re.findall(r"have an id: history=(\w+)", "".join(
