@@ -136,7 +136,7 @@ class Ensemble:
     def mode(self, number):
         """leader, follower, observer, read-only; None: not serving, or no answer."""
         try:
-            found = re.search(r"^Mode: (\S+)$", self[number].word("srvr", timeout=1), re.MULTILINE)
+            found = re.search(r"^Mode: (\S+)$", self[number].word("srvr"), re.MULTILINE)
         except OSError:
             return None
         return found and found[1]
