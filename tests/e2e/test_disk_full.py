@@ -120,7 +120,7 @@ def test_a_clean_stop_on_a_full_disk_loses_nothing(disk, server):
 
 def test_memory_is_no_disk(server):
     """S-30"""
-    assert "too fast for a disk" in server.log_text()
+    server.await_in_log("too fast for a disk")
 
 
 def test_a_disk_full_from_the_start_is_told(disk, tmp_path):

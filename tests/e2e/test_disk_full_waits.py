@@ -75,7 +75,7 @@ def test_the_first_start_of_a_member_waits(disk: SmallDisk, ensemble: Ensemble, 
     assert member.log_text() == said
     disk.empty()
     ensemble.await_all_in()
-    assert "disk has space again" in member.log_text()
+    member.await_in_log("disk has space again")
 
 
 def test_a_start_waits_however_few_blocks_are_missing(disk: SmallDisk, ensemble: Ensemble) -> None:
@@ -171,6 +171,7 @@ def test_damaged_data_wait_for_their_quarantine(disk: SmallDisk, ensemble: Ensem
     await_waiting(member, "open its data")
     disk.empty()
     ensemble.await_converged()
+    member.await_in_log("Moved log and checkpoint to")
     assert member.log_text().count("Moved log and checkpoint to") == 1
     assert [one.name for one in member.data_dir.glob("zabd/quarantine-*")] == ["quarantine-1"]
 

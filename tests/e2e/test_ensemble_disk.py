@@ -70,7 +70,7 @@ def test_damage_is_put_aside_and_healed(make_ensemble, part, damage):
     ensemble.await_leader()
     ensemble.launch(number)
     ensemble.await_mode(number, "follower")
-    assert "Moved log and checkpoint to" in member.log_text()
+    member.await_in_log("Moved log and checkpoint to")
     assert list((member.data_dir / "zabd").glob("quarantine-*"))
     ensemble.await_converged()
     assert lost([writer], member) == []

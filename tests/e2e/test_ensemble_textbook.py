@@ -172,7 +172,7 @@ def test_a_healed_minority_drops_what_was_never_committed(play):
     await_without_leader(ensemble, leader)
     ensemble.heal()
     ensemble.await_mode(leader, "follower")
-    assert any("TRUNC" in ensemble[n].log_text() for n in others)
+    ensemble.eventually(lambda: any("TRUNC" in ensemble[n].log_text() for n in others), "no TRUNC")
     assert_nobody_has(ensemble, "lost-")
     finish(ensemble, load)
     assert_nobody_has(ensemble, "lost-")

@@ -52,4 +52,5 @@ def test_it_is_not_sent_again_without_end(only_zabd: None, tmp_path: pathlib.Pat
             assert link.closed_by_server(), "answered, although the member cannot know the outcome"
         ensemble.eventually(bystander_writes, "another client of the member cannot write")
         assert len(bystander.confirmed) == 1, "it lost its session"
-        assert 1 <= departures() - before <= DEPARTURES_MAX
+        ensemble.eventually(lambda: departures() > before, "the member has not left its leader")
+        assert departures() - before <= DEPARTURES_MAX
