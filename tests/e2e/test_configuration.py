@@ -137,12 +137,12 @@ def test_a_check_has_the_warnings_of_a_start(tmp_path: pathlib.Path) -> None:
     assert len(warnings) == 3 and "tickTme" in warnings[0] and "Did you mean tickTime?" in warnings[0]
     assert not (tmp_path / "data").exists()
     with Started(file) as server:
-        assert messages(server.log())[:3] == warnings
         beside = check(file)
         assert beside.returncode == 0
         assert [line for line in messages(beside.stderr) if "a start now would report" not in line] == warnings
         assert re.search("now would report: .*in use by process", beside.stderr)
         assert re.search("now would report: cannot listen on .*in use", beside.stderr)
+    assert messages(server.log())[:3] == warnings
 
 
 def test_a_member_whose_own_name_does_not_resolve_would_start(tmp_path: pathlib.Path) -> None:
@@ -195,7 +195,7 @@ def test_flags_of_the_jvm_are_found_beside_the_file(tmp_path: pathlib.Path) -> N
     with Started(file) as server:
         settings = server.settings()
         assert settings["jute.maxbuffer"] == "4194304" and settings["maxCnxns"] == "9"
-        warnings = messages(server.log())
+    warnings = messages(server.log())
     assert any("-Xmx2g" in line for line in warnings) and any("nio.numWorkerThreads" in line for line in warnings)
     told = messages(check(file, SERVER_JVMFLAGS="-Dzookeeper.skipACL=yes").stderr)
     assert not any("skipACL" in line for line in told)          # java.env replaces it
