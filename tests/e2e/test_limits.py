@@ -290,19 +290,21 @@ def test_a_word_may_come_byte_by_byte(server, witness):
 
 def test_a_silent_session_expires_and_a_pinging_one_does_not(make_server):
     server = make_server(tickTime=200).start()
-    silent, pinging = (wire.open_session(server, timeout_ms=1000) for _ in range(2))
-    for name, link in (("silent", silent), ("pinging", pinging)):
-        link.result(Op.CREATE, wire.create(f"/{name}", flags=Mode.EPHEMERAL))
+    pinging, silent = (wire.open_session(server, timeout_ms=3000) for _ in range(2))
+    pinging.result(Op.CREATE, wire.create("/pinging", flags=Mode.EPHEMERAL))
     began = time.monotonic()
+    silent.result(Op.CREATE, wire.create("/silent", flags=Mode.EPHEMERAL))
     assert pinging.result(Op.EXISTS, wire.exists("/silent", True))
     while not pinging.events:
         pinging.call(Op.PING)
         time.sleep(0.05)
         assert time.monotonic() < began + 10
-    assert time.monotonic() > began + 0.9
+    assert time.monotonic() > began + 2.9
     assert pinging.events[0].type == EventType.DELETED
     assert silent.closed_by_server()
-    time.sleep(max(0, began + 2.5 - time.monotonic() - 0.5))
+    for _ in range(20):  # some ticks beyond the end that it would have had without pings
+        pinging.call(Op.PING)
+        time.sleep(0.05)
     pinging.result(Op.EXISTS, wire.exists("/pinging"))
 
 
