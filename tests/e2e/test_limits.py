@@ -20,13 +20,13 @@ from wire import Err, EventType, Mode, Op, WatcherType, WatchMode
 
 FRAME_BYTES_MAX = 0xfffff
 MEBIBYTE = 1 << 20
-SETTINGS = {"extendedTypesEnabled": "true", "maxClientCnxns": 0, "nio.sessionlessCnxnTimeout": 1000,
-            "4lw.commands.whitelist": "*"}
+SETTINGS = {"extendedTypesEnabled": "true", "maxClientCnxns": 0, "4lw.commands.whitelist": "*"}
 
 
 @pytest.fixture(scope="module")
-def shared_server(server_kind, tmp_path_factory):
-    with harness.server_of_kind(server_kind, tmp_path_factory.mktemp("server"), config=SETTINGS) as server:
+def shared_server(server_kind, tmp_path_factory, request):
+    config = {**SETTINGS, **getattr(request, "param", {})}
+    with harness.server_of_kind(server_kind, tmp_path_factory.mktemp("server"), config=config) as server:
         yield server
 
 
@@ -264,6 +264,7 @@ def test_random_bytes_on_fresh_connections(server, witness, seed):
 # --- slow and silent peers ---
 
 
+@pytest.mark.parametrize("shared_server", [{"nio.sessionlessCnxnTimeout": 1000}], indirect=True, ids=["1s"])
 @pytest.mark.parametrize("first_bytes", (b"", b"\0\0", b"ruo", wire.frame(wire.connect_request())[:30]))
 def test_who_does_not_complete_the_handshake_is_closed(server, witness, first_bytes):
     with tcp(server) as link:
