@@ -178,7 +178,7 @@ class Deployment(Ensemble):
         """Of the site's client by default, after its login."""
         client = client or self.shape.client
         with self.dial(number, client) as link:
-            assert link.connect().timeout_ms > 0
+            assert link.connect(timeout_ms=40000).timeout_ms > 0
             if client.password and log_in(link, USER, client.password) != Err.OK:
                 raise Refused(client)
             if client.principal:

@@ -29,7 +29,7 @@ def disk(only_zabd, tmp_path):
 @pytest.fixture
 def server(disk, tmp_path):
     with harness.zabd(tmp_path / "server", dataDir=disk.path / "data", preAllocSize=SEGMENT_KIB, tickTime=200,
-                      snapCount=200) as server:
+                      maxSessionTimeout=60000, snapCount=200) as server:
         yield server
 
 
@@ -68,7 +68,7 @@ class Writer:
 
 def test_a_full_disk_refuses_writes_and_the_rest_lives_on(disk, server):
     writer = Writer(server, "/w")
-    leaver, silent = (wire.open_session(server, timeout_ms=4000) for _ in range(2))
+    leaver, silent = (wire.open_session(server, timeout_ms=timeout_ms) for timeout_ms in (60000, 4000))
     for link, path in ((leaver, "/leaves"), (silent, "/expires")):
         assert link.call(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL)).err == Err.OK
     disk.fill()

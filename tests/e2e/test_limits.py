@@ -408,7 +408,7 @@ def test_a_thousand_quick_connections_leave_nothing_behind(server, witness):
 
 
 def test_many_connections_at_once(server, witness):
-    links = [wire.open_session(server) for _ in range(300)]
+    links = [wire.open_session(server, timeout_ms=40000) for _ in range(300)]
     for link in links:
         link.send(Op.GET_DATA, wire.get_data("/"))
     assert all(link.receive_reply().err == Err.OK for link in links)
