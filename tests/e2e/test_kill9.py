@@ -184,12 +184,17 @@ class Churn:
             pass
 
     def _one_session(self):
+        began = time.monotonic()
         with wire.open_session(self._server, timeout_ms=DIES_MS) as link:
             self._serial += 1
             name = f"e{self._serial}"
             self._maybe_there.add(name)
-            link.result(Op.CREATE, wire.create(f"{self.HOME}/{name}", flags=Mode.EPHEMERAL))
-            link.result(Op.CLOSE_SESSION)
+            create = wire.create(f"{self.HOME}/{name}", flags=Mode.EPHEMERAL)
+            for op, body in ((Op.CREATE, create), (Op.CLOSE_SESSION, b"")):
+                err = link.call(op, body).err
+                if err == Err.SESSION_EXPIRED and time.monotonic() - began >= DIES_MS / 1000:
+                    return
+                assert err == Err.OK, f"{op.name} failed with {err}"
             self._maybe_there.discard(name)
 
     def verify(self):
