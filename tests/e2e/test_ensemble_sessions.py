@@ -98,11 +98,11 @@ def test_an_ephemeral_is_gone_everywhere_when_its_session_closes(three):
 @pytest.mark.parametrize("where", ["leader", "follower"])
 def test_a_silent_session_ends_everywhere(three, where):
     number = three.leader() if where == "leader" else three.followers()[0]
+    since = time.monotonic()
     session = Session(three[number], DIES_MS)
     session.call(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
-    since = time.monotonic()
     wait_until_gone(three, "/e", three.members)
-    assert time.monotonic() - since >= DIES_MS / 1000 * 0.8, "it ended before its time"
+    assert time.monotonic() - since >= DIES_MS / 1000 * 0.95, "it ended before its time"
     for member in three.members.values():
         assert session.refused_by(member)
     three.await_converged()
