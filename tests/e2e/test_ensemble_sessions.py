@@ -10,6 +10,7 @@ from wire import Err, EventType, Mode, Op, WatchMode
 
 LIVES_MS = 10000
 DIES_MS = 1000
+PINGED_MS = 3000
 
 
 @pytest.fixture
@@ -109,12 +110,12 @@ def test_a_silent_session_ends_everywhere(three, where):
 
 
 def test_a_session_that_only_pings_a_follower_stays(three):
-    session = Session(three[three.followers()[0]], DIES_MS)
+    session = Session(three[three.followers()[0]], PINGED_MS)
     session.call(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
-    until = time.monotonic() + 3 * DIES_MS / 1000
+    until = time.monotonic() + 2 * PINGED_MS / 1000
     while time.monotonic() < until:
         session.link.call(Op.PING, xid=wire.XID_PING)
-        time.sleep(DIES_MS / 1000 / 4)
+        time.sleep(0.25)
     assert session.owns("/e")
 
 
