@@ -63,6 +63,15 @@ def open_session(server, user=None, **more):
     return connection
 
 
+def let_expire(server, connection):
+    """The session comes back with a short timeout, and is silent. Returns its new connection."""
+    session = connection.session
+    connection.close()
+    silent = wire.RawConnection(server.host, server.port)
+    silent.send_frame(wire.connect_request(timeout_ms=400, session_id=session.session_id, password=session.password))
+    return silent
+
+
 def test_each_change_has_a_record(server):
     with open_session(server, b"ben:secret") as connection:
         connection.result(Op.CREATE, wire.create("/each", b"1"))
@@ -137,8 +146,9 @@ def test_the_parts_of_a_multi(server):
 
 
 def test_an_expired_session_has_a_record_and_so_has_what_it_takes_along(server):
-    connection = open_session(server, timeout_ms=400)
+    connection = open_session(server)
     connection.result(Op.CREATE, wire.create("/expires", flags=Mode.EPHEMERAL))
+    connection = let_expire(server, connection)
     session = await_records(server, of("/expires"))[0]["session"]
     expired = await_records(server, lambda record: record["operation"] == "expireSession"
                             and record["session"] == session)
@@ -300,8 +310,9 @@ def test_each_member_of_an_ensemble_tells_of_its_own_clients(tmp_path):
         users = {record["user"].split(",")[0] for _, record in found if record["operation"] == "create"}
         assert users == {"digest:ben"}
 
-        lost = wire.open_session(ensemble[leader], timeout_ms=1000)
+        lost = wire.open_session(ensemble[leader])
         lost.result(Op.CREATE, wire.create("/lost", flags=Mode.EPHEMERAL))
+        lost = let_expire(ensemble[leader], lost)
         await_records(ensemble[leader], lambda record: record["operation"] == "expireSession")
         lost.close()
         ensemble.await_converged()
