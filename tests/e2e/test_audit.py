@@ -298,6 +298,7 @@ def test_each_member_of_an_ensemble_tells_of_its_own_clients(tmp_path):
                 connection.result(Op.CLOSE_SESSION)
         for number in ensemble.members:
             await_records(ensemble[number], lambda record: record["operation"] == "closeSession")
+            await_records(ensemble[number], of(f"/ephemeral{number}"), 2)
         ensemble.await_converged()
         found = [(number, record) for number in ensemble.members for record in records(ensemble[number])]
         for number in ensemble.members:
