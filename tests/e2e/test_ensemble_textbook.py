@@ -47,8 +47,9 @@ def session_at(ensemble, number):
 def write_hopelessly(connection, path, count=20):
     """Creates that are sent to a member that can commit none of them: it must close the connection."""
     with connection:
-        for i in range(count):
-            connection.send(Op.CREATE, wire.create(f"{path}{i}"))
+        # In one piece: a second send would fail if the member had closed already.
+        connection.send_bytes(b"".join(wire.frame(wire.header(i + 1, Op.CREATE) + wire.create(f"{path}{i}"))
+                                       for i in range(count)))
         assert connection.closed_by_server(), "answered without a quorum"
 
 
@@ -163,8 +164,9 @@ def test_a_healed_minority_drops_what_was_never_committed(play):
     hopeless = session_at(ensemble, leader)
     ensemble.isolate(leader)
     write_hopelessly(hopeless, "/lost-")
-    logs = b"".join(file.read_bytes() for file in (ensemble[leader].data_dir / "zabd" / "log").iterdir())
-    assert b"/lost-19" in logs, "nothing to be dropped"
+    log = ensemble[leader].data_dir / "zabd" / "log"
+    ensemble.eventually(lambda: any(b"/lost-19" in file.read_bytes() for file in log.glob("*.log")),
+                        "nothing to be dropped")
     await_leader_among(ensemble, others)
     load.await_answers(*others)
     ensemble.kill(leader)
