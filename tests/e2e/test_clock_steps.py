@@ -93,7 +93,7 @@ def test_a_leader_whose_clock_stays_wrong_makes_a_time_a_question(tmp_path):
     ensemble[2].write_config(**{"zabd.leaderPriority": 1})
     clock = Clock(ensemble[2])
     with ensemble:
-        ensemble.await_mode(2, "leader")
+        ensemble.eventually(lambda: ensemble.await_all_in() == 2, "2 does not lead")
         create(ensemble[1], "/app")
         write(ensemble[1], archive, b"before")
         clock.set("+2h")
