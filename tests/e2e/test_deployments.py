@@ -127,7 +127,7 @@ class Deployment(Ensemble):
         return self
 
     def await_serving(self):
-        self.eventually(lambda: None not in self.modes().values(), "not all serve", SECONDS)
+        self.eventually(lambda: not {None, "read-only"} & set(self.modes().values()), "not all serve", SECONDS)
 
     def add(self, number):
         """Sets up a member, and leaves the files of the others as they are."""
