@@ -104,12 +104,13 @@ def test_a_command_that_hangs_holds_up_neither_clients_nor_the_end(tmp_path: pat
 def test_a_backlog_above_its_limit_leaves_a_gap_and_a_new_base(tmp_path: pathlib.Path) -> None:
     archive = tmp_path / "archive"
     with admin_server(tmp_path, archiving(archive, backlogMaxMiB=1)) as server:
-        await_archived(server, archive)
+        eventually((server.data_dir / "zabd/archive-position").exists)
         archive.rename(tmp_path / "away")
         create(server, "/a", "/b", "/c", data=bytes(900_000))
         server.restart()
         server.await_in_log("(?s)stopped.*cannot archive")
         eventually(lambda: metric(server, "zabd_archive_failures_total") > 3)
+        eventually(lambda: not (server.data_dir / "zabd/log/0000000000000001.log").exists())
         (tmp_path / "away").rename(archive)
         await_archived(server, archive)
         server.await_in_log("the archive has a gap")
