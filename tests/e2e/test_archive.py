@@ -192,7 +192,7 @@ def test_verify_misses_logs_and_freshness(tmp_path: pathlib.Path) -> None:
 
         def write_and_count_bases() -> int:
             create(server)  # a session is a transaction
-            return len(list(archive.glob("*.base")))
+            return len({base.name.split("-")[1] for base in archive.glob("*.base")})  # by their zxids
 
         eventually(lambda: write_and_count_bases() >= 3)
     zabd("verify", archive, "--fresher-than", "5m")
