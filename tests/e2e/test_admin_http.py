@@ -211,12 +211,12 @@ def test_a_super_user_alone_opens_reading_to_no_other_machine(tmp_path: pathlib.
     with namespaces.namespace(), admin_server(tmp_path, tokens=False, config=config) as server:
         assert server.http("GET", "/metrics", token=None).status == 401
         assert server.http("GET", "/metrics", headers=basic("super", "duper"), token=None).status == 200
-        assert "reading needs credentials too. Set zabd.admin.readerToken" in server.log_text()
+        server.await_in_log(r"reading needs credentials too\. Set zabd\.admin\.readerToken")
 
 
 def test_other_machines_need_credentials(tmp_path):
     with admin_server(tmp_path, tokens=False, config={"admin.serverAddress": "0.0.0.0"}) as server:
-        assert "answers only health checks. Set zabd.admin.operatorToken" in server.log_text()
+        server.await_in_log(r"answers only health checks\. Set zabd\.admin\.operatorToken")
         assert {server.http("GET", path, token=None).status for path in ("/livez", "/readyz", "/commands/ruok")} == {200}
         assert {server.http("GET", path, token=token).status for path in READABLE for token in (None, READER)} == {403}
 
@@ -224,7 +224,7 @@ def test_other_machines_need_credentials(tmp_path):
         assert server.get(WHO)[0] == 200
         assert server.http("GET", WHO, headers={"Host": f"10.0.0.1:{server.admin_port}"}).status == 200
         assert server.http("GET", WHO, headers={"Host": "evil.example"}).status == 421
-        assert "credentials cross the network unencrypted" in server.log_text()
+        server.await_in_log("credentials cross the network unencrypted")
 
 
 # --- malformed and too much ---

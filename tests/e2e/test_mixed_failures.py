@@ -172,7 +172,7 @@ def test_a_follower_that_was_away_too_long_for_the_log_gets_a_snapshot(make, loa
     write_many(ensemble, 3, "/many", *MANY)
     ensemble.launch(1)
     ensemble.await_mode(1, "follower")
-    assert ensemble.latest_sync() == "SNAP"
+    ensemble.eventually(lambda: ensemble.latest_sync() == "SNAP", "no snapshot was sent")
     finish(ensemble, load)
 
 

@@ -65,7 +65,7 @@ def test_an_observer_learns_through_zabd_voters_whoever_leads(tmp_path):
         ensemble.await_leader(other_than=3)
         ensemble.await_converged()
         assert error_of_create(ensemble[4], "/under-zabd") == Err.OK
-        assert "observerMasterPort: cannot listen" in ensemble[2].log_text()
+        ensemble[2].await_in_log("observerMasterPort: cannot listen")
     finally:
         ensemble.kill_all()
 
@@ -86,7 +86,7 @@ def test_a_write_that_zookeeper_cannot_take_is_refused_until_it_has_gone(tmp_pat
                 ensemble.launch(theirs)
                 ensemble.await_converged(node_by_node=False)
                 assert error_of_create(ensemble[ours], path, data=large) == Err.OK
-            assert "replacing our data up to 0x0 with a snapshot" in ensemble[theirs].log_text()
+            ensemble[theirs].await_in_log("replacing our data up to 0x0 with a snapshot")
 
 
 def test_create2_in_a_multi_has_its_stat_if_all_members_know_it(tmp_path):

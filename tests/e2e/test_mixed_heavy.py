@@ -106,7 +106,7 @@ def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, 
             ensemble.wipe(1)
             ensemble.launch(1)
             ensemble.await_mode(1, "follower")
-            assert ensemble.latest_sync() == "SNAP"
+            ensemble.eventually(lambda: ensemble.latest_sync() == "SNAP", "no snapshot was sent")
         for churn in churns:
             churn.stop()
         ensemble.await_converged()
