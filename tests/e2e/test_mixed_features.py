@@ -60,6 +60,7 @@ def test_an_observer_learns_through_zabd_voters_whoever_leads(tmp_path):
         assert ensemble.await_leader() == 3
         ensemble.launch(2, 4)
         ensemble.await_mode(4, "observer")
+        ensemble.await_mode(2, "follower")      # an empty member does not count for the next quorum
         assert error_of_create(ensemble[4], "/under-zookeeper", data=b"x" * 900_000) == Err.OK
         ensemble.kill(3)
         ensemble.await_leader(other_than=3)
