@@ -231,20 +231,31 @@ def test_an_ephemeral_is_gone_everywhere_when_its_session_closes(ensemble, home)
 
 
 def test_silent_sessions_end_everywhere_and_others_stay(ensemble, home):
-    silent = [Session(member, 1000) for member in ensemble.members.values()]
-    pinging = [Session(member, 2000) for member in ensemble.members.values()]
-    for i, session in enumerate(silent + pinging):
-        session.call(Op.CREATE, wire.create(f"{home}/{i}", flags=Mode.EPHEMERAL))
+    """Those that ping are older and have the same timeout, so only their pings let them outlive the others."""
+    pinging, silent = {}, {}
 
-    def all_gone():
-        for session in pinging:
+    def ping():
+        for session in pinging.values():
             session.link.call(Op.PING, xid=wire.XID_PING)
-        return not any(ensemble.has(n, f"{home}/{i}") for n in ensemble.members for i in range(len(silent)))
-    ensemble.eventually(all_gone, "silent sessions stay")
-    for i, session in enumerate(pinging):
-        assert session.owns(f"{home}/{len(silent) + i}")
+
+    def stays(number, path):
+        ping()
+        return ensemble.has(number, path)
+
+    for name, sessions in (("pinging", pinging), ("silent", silent)):
+        for number, member in ensemble.members.items():
+            path = f"{home}/{name}{number}"
+            sessions[path] = Session(member, 4000)
+            sessions[path].call(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL))
+            ping()
+    ensemble.eventually(lambda: not any(stays(n, path) for n in ensemble.members for path in silent),
+                        "silent sessions stay")
+    while pinging:
+        ping()
+        path, session = pinging.popitem()
+        assert session.owns(path)
         session.call(Op.CLOSE_SESSION)
-    for session in silent:
+    for session in silent.values():
         assert all(session.refused_by(member) for member in ensemble.members.values())
 
 
