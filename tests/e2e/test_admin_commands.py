@@ -34,16 +34,17 @@ ALIASES = {
 CHANGING = ("connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask", "stat_reset")
 # What they tell is of Java, or of counters that only ZooKeeper's own pipeline has: see test_monitor_...
 OWN_FIELDS = ("environment", "monitor", "system_properties")
+IDLE_MS = 900_000       # the sessions of populate() send no pings
 
 
 def populate(server):
     """Two sessions with ephemerals and watches of several kinds."""
-    first = wire.open_session(server, timeout_ms=30000)
+    first = wire.open_session(server, timeout_ms=IDLE_MS)
     first.result(Op.CREATE, wire.create("/a", b"12345"))
     first.result(Op.CREATE, wire.create("/a/x", flags=Mode.EPHEMERAL))
     first.result(Op.GET_DATA, wire.get_data("/a", True))
     first.result(Op.GET_CHILDREN, wire.get_children("/a", True))
-    second = wire.open_session(server, timeout_ms=30000)
+    second = wire.open_session(server, timeout_ms=IDLE_MS)
     second.result(Op.ADD_WATCH, wire.add_watch("/a", WatchMode.PERSISTENT))
     return first, second
 
@@ -52,7 +53,7 @@ def zookeeper(directory, port):
     """Apache ZooKeeper with its AdminServer."""
     config = {"admin.enableServer": "true", "admin.serverPort": port, "admin.serverAddress": harness.HOST,
               "4lw.commands.whitelist": "*"}
-    server = harness.zookeeper(directory, config=config)
+    server = harness.zookeeper(directory, config=config, maxSessionTimeout=IDLE_MS)
     classes = server._command.index("-cp") + 1
     server._command[classes] = ":".join([server._command[classes], *(f"/usr/share/java/{jar}.jar" for jar in JARS)])
     # It reads them from system properties alone.
@@ -66,7 +67,8 @@ def servers(tmp_path_factory):
     """ZooKeeper's and ours: a function of a command's name that gives both answers, parsed; and our server."""
     port = harness.free_port()
     theirs = zookeeper(tmp_path_factory.mktemp("zookeeper"), port).start()
-    ours = admin.admin_server(tmp_path_factory.mktemp("zabd"), config={"4lw.commands.whitelist": "*"})
+    ours = admin.admin_server(tmp_path_factory.mktemp("zabd"), config={"4lw.commands.whitelist": "*"},
+                              maxSessionTimeout=IDLE_MS)
     ours.server.start()
     links = [*populate(theirs), *populate(ours.server)]
 

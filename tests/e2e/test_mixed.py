@@ -15,6 +15,7 @@ pytestmark = mixed.needs_java
 
 READABLE = [(wire.PERMS_ALL, "world", "anyone")]
 TTL_MS = 3600000
+IDLE_MS = 120000        # for sessions that send no pings
 BIG = b"x" * 1000000
 
 
@@ -24,7 +25,8 @@ def ensemble(request, server_kind, tmp_path_factory):
         pytest.skip("one of the servers is always zabd")
     kinds = {**mixed.led_by(request.param), 4: ZABD, 5: ZOOKEEPER}
     # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
-    with MixedEnsemble(tmp_path_factory.mktemp("ensemble"), kinds, observers=2, syncLimit=100) as started:
+    with MixedEnsemble(tmp_path_factory.mktemp("ensemble"), kinds, observers=2, syncLimit=100,
+                       maxSessionTimeout=IDLE_MS) as started:
         started.make_lead(3)
         yield started
 
@@ -108,7 +110,7 @@ def write_multis(link, home):
 
 def test_transactions_of_every_kind_through_every_member(ensemble, home):
     """Also while their sessions, with their ephemerals, live, and when they are gone."""
-    links = {n: wire.open_session(member) for n, member in ensemble.members.items()}
+    links = {n: wire.open_session(member, timeout_ms=IDLE_MS) for n, member in ensemble.members.items()}
     for number, link in links.items():
         write_every_kind(link, f"{home}/from{number}")
     ensemble.await_converged()
