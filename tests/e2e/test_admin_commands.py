@@ -286,7 +286,7 @@ def test_members_of_an_ensemble(tmp_path):
             assert sorted(ask(number, "voting_view")["current_config"]) == ["1", "2", "3"]
             state = ask(number, "zabstate")
             assert (state["myid"], state["voting"], state["zabstate"]) == (number, number != 4, "broadcast")
-            assert ask(number, "monitor")["server_state"] == ensemble.mode(number)
+            assert ask(number, "monitor")["server_state"] == {leader: "leader", 4: "observer"}.get(number, "follower")
         assert MONITOR_OF_A_LEADER <= set(ask(leader, "monitor"))
         assert "proposal_stats" in ask(leader, "server_stats")
         observers = ask(leader, "observers")

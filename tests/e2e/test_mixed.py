@@ -181,8 +181,8 @@ def test_data_up_to_the_limit_pass_between_members(ensemble, home):
 
 
 def test_a_member_of_each_kind_shows_the_other_its_place(ensemble):
-    modes = ensemble.modes()
-    assert modes == {1: "follower", 2: "follower", 3: "leader", 4: "observer", 5: "observer"}
+    modes = {1: "follower", 2: "follower", 3: "leader", 4: "observer", 5: "observer"}
+    ensemble.eventually(lambda: ensemble.modes() == modes, "other roles")
     leader = ensemble.figures(3)
     assert [leader[f"zk_{name}"] for name in ("learners", "synced_followers", "synced_observers")] == ["4", "2", "2"]
 
