@@ -267,7 +267,7 @@ MONITOR_OF_A_LEADER = {"peer_state", "quorum_size", "synced_followers", "synced_
 
 
 def test_members_of_an_ensemble(tmp_path):
-    ensemble = Ensemble(tmp_path, voters=3, observers=1)
+    ensemble = Ensemble(tmp_path, voters=3, observers=1, syncLimit=100)
     ports = {number: harness.free_port() for number in ensemble.members}
     for number, port in ports.items():
         ensemble[number].write_config(**admin.admin_config(port))

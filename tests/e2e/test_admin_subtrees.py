@@ -27,7 +27,8 @@ LARGE = bytes(300_000)      # four of them are more than a transaction holds
 def ensemble(tmp_path_factory):
     config = {"extendedTypesEnabled": "true", "zabd.admin.operators": f"{digest(BEN)},{digest(EVE)}",
               "DigestAuthenticationProvider.superDigest": digest(SUPER)}
-    with AdminEnsemble(tmp_path_factory.mktemp("subtrees"), config=config) as running:
+    # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
+    with AdminEnsemble(tmp_path_factory.mktemp("subtrees"), config=config, syncLimit=100) as running:
         yield running
 
 

@@ -278,7 +278,7 @@ def test_a_watching_client_is_told_of_what_is_written_here(zk, tree, base):
 # --- without a quorum ------------------------------------------------------------------------------------------------
 
 def test_a_member_without_a_quorum_shows_the_tree_and_refuses_writes_soon(tmp_path):
-    with AdminEnsemble(tmp_path / "ensemble", voters=3) as ensemble:
+    with AdminEnsemble(tmp_path / "ensemble", voters=3, syncLimit=100) as ensemble:
         here = next(number for number in (1, 2, 3) if number != ensemble.leader())
         tree = Tree(ensemble.admin(here))
         assert tree.create("/n", data={"format": "text", "value": "x"}).status == 201

@@ -23,7 +23,8 @@ _numbers = itertools.count()
 
 @pytest.fixture(scope="module")
 def ensemble(tmp_path_factory):
-    with AdminEnsemble(tmp_path_factory.mktemp("ensemble"), extendedTypesEnabled="true") as running:
+    # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
+    with AdminEnsemble(tmp_path_factory.mktemp("ensemble"), extendedTypesEnabled="true", syncLimit=100) as running:
         yield running
 
 

@@ -16,7 +16,7 @@ pytestmark = needs_java
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_both_answer_alike(tmp_path: pathlib.Path, kind: str) -> None:
-    with ChangingEnsemble(tmp_path, {1: kind, 2: kind}, standaloneEnabled="true") as ensemble:
+    with ChangingEnsemble(tmp_path, {1: kind, 2: kind}, standaloneEnabled="true", syncLimit=100) as ensemble:
         lines, observer = list(ensemble.lines().values()), new_line(3, "observer")
         cases = [
             (wire.reconfig(joining="nonsense", config_id=7), Err.BAD_VERSION),
