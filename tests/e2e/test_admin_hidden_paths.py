@@ -44,9 +44,13 @@ def all_pages(member, route, token):
     """The text of all pages of one entry each."""
     paged = not route.startswith(("sessions", "top", "slow"))
     address = f"/api/v1/{route}{'&' if '?' in route else '?'}servers=all{'&limit=1' if paged else ''}"
-    pages = [member.await_answer(address, lambda body: "missing" not in body, token)]
+
+    def page(query):
+        return member.await_answer(address + query, lambda body: "missing" not in body, token)
+
+    pages = [page("")]
     while pages[-1].get("next"):
-        pages.append(member.await_answer(f"{address}&cursor={urllib.parse.quote(pages[-1]['next'])}", bool, token))
+        pages.append(page(f"&cursor={urllib.parse.quote(pages[-1]['next'])}"))
     return json.dumps(pages, ensure_ascii=False)
 
 
