@@ -135,8 +135,9 @@ def test_a_recursive_read_while_the_tree_changes_has_what_stayed_once(server, zk
     changer = threading.Thread(target=change)
     changer.start()
     try:
-        before = len(changes)
-        for _ in range(10):
+        before, reads = len(changes), 0
+        while reads < 10 or (len(changes) == before and changer.is_alive()):
+            reads += 1
             paths = [line["path"] for line in export(tree, base, DEEP + "&data=true")]
             assert len(paths) == len(set(paths))
             assert expected <= set(paths)
