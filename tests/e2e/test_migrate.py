@@ -77,7 +77,8 @@ def migrate(ensemble, operator, number, kind, *options):
 
 def replace_all(ensemble, operator, kind, *options):
     """The leader last."""
-    for number in [*ensemble.followers(), ensemble.leader()]:
+    leader = ensemble.await_all_in()
+    for number in [*ensemble.others(leader), leader]:
         done = migrate(ensemble, operator, number, kind, *options, "--go")
         assert done.returncode == 0, done.stdout + done.stderr
         ensemble.await_all_in()
@@ -198,9 +199,11 @@ def test_without_go_it_is_only_told(ensemble, operator):
 
 @pytest.mark.parametrize("what", ["leader", "away", "same", "sasl"])
 def test_what_is_not_wise_is_refused_with_a_reason(ensemble, operator, what):
-    number = ensemble.leader() if what == "leader" else ensemble.followers()[0]
+    leader = ensemble.await_all_in()
+    follower, other = ensemble.others(leader)
+    number = leader if what == "leader" else follower
     if what == "away":
-        ensemble.kill(ensemble.followers()[1])
+        ensemble.kill(other)
     if what == "sasl":
         ensemble[number].write_config(**{"quorum.auth.enableSasl": "true"})
     kind = ZOOKEEPER if what == "same" else ZABD
