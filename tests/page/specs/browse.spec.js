@@ -97,6 +97,9 @@ test('every view opens, and none reports an error', async ({ at, stage }) => {
     const headers = { Authorization: `Bearer ${stage.operator}`, 'X-Zabd-Request': '1' };
     const written = { data: { format: 'text', value: 'x' }, mode: 'persistent' };
     await page.request.post(`${new URL(page.url()).origin}/api/v1/tree/audited`, { headers, data: written });
+    // The record is written after the answer, and the view searches only once.
+    const audit = () => page.request.get(`${new URL(page.url()).origin}/api/v1/audit?path=/audited`, { headers });
+    await expect.poll(async () => (await (await audit()).json()).records.length).toBe(1);
     await go('audit?path=/audited');
     await expect(page.getByRole('table', { name: 'Audit records' }).locator('tbody tr')).toHaveCount(1);
     await keep(page, 'audit');
