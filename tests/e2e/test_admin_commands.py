@@ -14,6 +14,7 @@ import admin
 import harness
 import wire
 from ensemble import Ensemble
+from http_sessions import eventually
 from wire import Mode, Op, WatchMode
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
@@ -155,14 +156,21 @@ def test_aliases_answer_as_the_command_does(servers, command):
 
 def test_monitor_and_mntr_tell_the_same(servers):
     _, ours = servers
-    word = dict(line.split("\t", 1) for line in ours.word("mntr").splitlines())
-    monitor = ours.get("/commands/monitor")[1]
-    told = {f"zk_{name}": value for name, value in monitor.items() if name not in ("command", "error")}
-    assert list(told) == list(word)
     moves = ("packets", "uptime", "open_file", "num_alive", "latency", "bytes", "longest_turn")
-    for name, value in told.items():
-        if not any(word in name for word in moves):
-            assert str(value) == word[name], name
+
+    def still(figures):
+        return [(name, None if any(word in name for word in moves) else str(value)) for name, value in figures]
+
+    def mntr():
+        return still(line.split("\t", 1) for line in ours.word("mntr").splitlines())
+
+    def at_rest():
+        """Both, unless a checkpoint was written meanwhile."""
+        word, monitor = mntr(), ours.get("/commands/monitor")[1]
+        return word == mntr() and (word, monitor)
+
+    word, monitor = eventually(at_rest)
+    assert still((f"zk_{name}", value) for name, value in monitor.items() if name not in ("command", "error")) == word
 
 
 def test_a_plugin_reads_the_figures_of_both(servers):
