@@ -53,8 +53,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
-    const bool starts = !started_;
-    if (starts) start(out);
+    if (!started_) start(out);
     work_.grant(options_.work_per_step);
     pipeline_.step_zab(zab::Tick{}, out);
     member_.review_if_due(out);
@@ -64,7 +63,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
         member_.sessions().advance(now_.monotonic);
         if (!put_off) expire_sessions(out);
     }
-    if (!starts) reap(out);  // the first step ends the recovery, and adds nothing to the log
+    reap(out);
     pipeline_.put_checkpoint_if_due(out);
     pipeline_.look_after_memory(out);
 }

@@ -5,6 +5,11 @@
 namespace zabd::core {
 
 std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now, Progress progress) {
+    if (!scan_at_) {  // this may be the step that ends the recovery, which must add nothing to the log
+        scan_at_ = now.monotonic + interval_;
+        next_at_ = now.monotonic;
+        return std::nullopt;
+    }
     if (const auto* expired = ttl_paced_ ? nullptr : due_ttl_node(tree, now.wall, progress))
         return add_to_round(tree, *expired);
     look_for_containers(tree, now);
@@ -27,7 +32,6 @@ std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now,
 
 void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
     constexpr int kNodesAtOnce = 4096;
-    if (!scan_at_) scan_at_ = now.monotonic + interval_;
     if (now.monotonic >= *scan_at_ && !scan_from_) {
         scan_at_ = now.monotonic + interval_;
         scan_from_ = NodeId::kNone;

@@ -37,7 +37,7 @@ public:
         Zxid proposed, applied;
     };
     /// Path of a node whose deletion the caller proposes now; nullopt: none at the moment. Call it again until it
-    /// returns nullopt.
+    /// returns nullopt. The very first call only starts the interval.
     std::optional<std::string> next(const znode::Tree& tree, const Now& now, Progress progress);
     /// The deletions that were proposed may never be applied.
     void leader_lost() { round_ = {}; }

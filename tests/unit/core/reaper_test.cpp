@@ -95,6 +95,7 @@ TEST_CASE("a TTL node is proposed once until that is applied or the leader is lo
                  .parent_creations = tree.find("/")->creations() + 1});
     Reaper reaper(default_options());
     const Now now{{}, WallTime{11}};
+    CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == std::nullopt);  // the first step adds nothing to the log
     CHECK(reaper.next(tree, now, {Zxid{1}, Zxid{1}}) == "/ttl");
     CHECK(reaper.next(tree, now, {Zxid{2}, Zxid{1}}) == std::nullopt);
     CHECK(reaper.next(tree, now, {Zxid{9}, Zxid{1}}) == std::nullopt);
