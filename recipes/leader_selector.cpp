@@ -23,11 +23,12 @@ using client::Errc;
 
 namespace {
 
-bool was_cancelled(const std::exception_ptr& failure) {
+/// Whether a callback's exception only says that its turn is over. `stopped`: the selector has cancelled it.
+bool ends_only_turn(const std::exception_ptr& failure, bool stopped) {
     try {
         std::rethrow_exception(failure);
     } catch (const system_error& error) {
-        return error.code() == asio::error::operation_aborted;
+        return error.code() == ContestErrc::kFenced || (stopped && error.code() == asio::error::operation_aborted);
     } catch (...) {
         return false;
     }
@@ -74,7 +75,7 @@ asio::awaitable<void> LeaderSelector::run_once() {
         co_await std::move(turn).async_wait(asio::experimental::wait_for_one(), asio::use_awaitable);
     if (started && callbacks_.on_stopped) callbacks_.on_stopped();
     const bool stopped = order[0] == 1;
-    if (failure && !(stopped && was_cancelled(failure))) std::rethrow_exception(failure);
+    if (failure && !ends_only_turn(failure, stopped)) std::rethrow_exception(failure);
     co_await grant.release();
 }
 

@@ -7,7 +7,7 @@
 //     LeaderSelector selector(client, "/jobs/leader", {.on_started = lead, .on_stopped = stopped});
 //     co_await selector.run();                        // until cancelled
 //
-// Layout    That of lock.hpp: Curator's LeaderSelector. With Flavor::kKazoo, kazoo's Election.
+// Layout    That of lock.hpp, which Curator's LeaderSelector and kazoo's Election respect.
 // Turns     on_started is called when the turn begins, and may run as long as it likes. When the grant is no longer
 //           held (by default as soon as it is uncertain), the callback is cancelled, as Asio cancels coroutines, and
 //           run() waits for its end. Then on_stopped is called, then the node is deleted, and then the client queues
@@ -17,7 +17,7 @@
 //           check held() before each action that two clients must not do at the same time.
 // Failure   An exception of the callback ends run(), after on_stopped was called. Errors that may pass by themselves
 //           (an expired session, a lost connection, no quorum, an overloaded server) do not: run() tries again after a
-//           pause, in a new session if needed.
+//           pause, in a new session if needed. A callback that throws kFenced has only lost its turn.
 // Ending    Cancel run(). It cancels the callback, waits for its end, and calls on_stopped.
 #pragma once
 

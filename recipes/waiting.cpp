@@ -32,8 +32,8 @@ bool timed_out(const boost::system::error_code& error, Deadline deadline) {
     return error == Errc::kOperationTimeout || (error == Errc::kNotSent && Deadline::clock::now() + kSlack >= deadline);
 }
 
-void fail(const std::error_code& error, const std::string& path) {
-    if (path.empty()) throw boost::system::system_error(boost::system::error_code(error));
+void fail(const boost::system::error_code& error, const std::string& path) {
+    if (path.empty()) throw boost::system::system_error(error);
     throw client::failure_at(path, error);
 }
 

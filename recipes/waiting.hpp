@@ -14,7 +14,6 @@
 #include <chrono>
 #include <optional>
 #include <string>
-#include <system_error>
 
 namespace zabd::recipes {
 
@@ -30,8 +29,9 @@ inline constexpr Deadline kNever = Deadline::max();
 /// Whether a read failed only because the deadline has passed.
 [[nodiscard]] bool timed_out(const boost::system::error_code& error, Deadline deadline);
 
-/// Throws this error. The exception's text names the path, if there is one.
-[[noreturn]] void fail(const std::error_code& error, const std::string& path = {});
+/// Throws this error. The exception's text names the path, if there is one. It takes no std::error_code, because
+/// operation_aborted that has been one no longer equals itself.
+[[noreturn]] void fail(const boost::system::error_code& error, const std::string& path = {});
 void throw_if(const boost::system::error_code& error, const std::string& path = {});
 
 /// Call it with the error of a read. If the read failed only because the session expired, waits for the new session and
