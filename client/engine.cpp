@@ -33,6 +33,16 @@ constexpr int kBackoffsPerSession = 4;
 
 Instant now() { return instant_of(std::chrono::steady_clock::now()); }
 
+/// What no retry can heal. Only the start is judged: later a file may be missing for a moment, while it is renewed.
+std::optional<std::string> mistake_in(std::string_view connection_string, const Options& options, Channel& channel) {
+    if (const auto parsed = ConnectionString::parse(connection_string); !parsed) return parsed.error().where;
+    if (options.tls)
+        if (const auto loaded = channel.load(*options.tls); !loaded) return "TLS: " + loaded.error().where;
+    if (options.sasl)
+        if (const auto usable = check(*options.sasl); !usable) return "SASL: " + usable.error().where;
+    return std::nullopt;
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed, and make_strand() only copies
@@ -51,11 +61,11 @@ Engine::Engine(Executor executor, std::string_view connection_string, const Opti
       close_timer_(executor_),
       move_timer_(executor_),
       input_(kInputBytes) {
-    if (target_.hosts.empty()) {
-        bad_ = Errc::kBadArguments;
-        connection_error_.set(ConnectionString::parse(connection_string).error().where);
-    }
     if (target_.tls && !options_.tls) options_.tls.emplace();
+    if (const auto mistake = mistake_in(connection_string, options_, channel_)) {
+        bad_ = Errc::kBadArguments;
+        connection_error_.set(*mistake);
+    }
     given_ = members_ = target_.hosts;
     if (options_.shuffle_hosts) std::ranges::shuffle(target_.hosts, random_);
 }

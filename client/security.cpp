@@ -23,12 +23,16 @@ constexpr bool kHasSecurity = true;
 constexpr std::size_t kTlsRecordBytes = 16 << 10;
 constexpr const char* kLeftOut = "this program was built without it: set zabd_SECURITY in its CMake project";
 
+[[maybe_unused]] sasl::ClientOptions client_options(const Sasl& options) {
+    sasl::ClientOptions own{
+        .user = options.user, .password = options.password, .server_principal = options.server_principal};
+    if (options.kerberos) own.kerberos = {options.user, options.keytab, options.ticket_cache};
+    return own;
+}
+
 Result<Login> first_step(const Sasl& options, const std::string& host) {
     if constexpr (kHasSecurity) {
-        sasl::ClientOptions own{
-            .user = options.user, .password = options.password, .server_principal = options.server_principal};
-        if (options.kerberos) own.kerberos = {options.user, options.keytab, options.ticket_cache};
-        auto exchange = sasl::client_exchange(own, host);
+        auto exchange = sasl::client_exchange(client_options(options), host);
         auto first = exchange->step({});
         if (!first) return std::unexpected(first.error());
         return Login{std::move(exchange), std::move(first->token)};
@@ -38,7 +42,7 @@ Result<Login> first_step(const Sasl& options, const std::string& host) {
 
 }  // namespace
 
-Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
+Result<void> Channel::load(const Tls& options) {
     if constexpr (kHasSecurity) {
         tls::Options wanted;
         wanted.key_store = {.location = options.certificate, .password = options.password, .key = options.key};
@@ -52,11 +56,18 @@ Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
             context_ = std::move(*opened);
             files_state_ = std::move(state);
         }
-        const std::vector names{options.server_name.empty() ? host : options.server_name};
-        tls_ = std::make_shared<tls::Stream>(context_, socket_.native_handle(), tls::Stream::Side::kClient, names);
         return {};
     }
     return failure(ErrorKind::kUnsupported, kLeftOut);
+}
+
+Result<void> Channel::begin_tls(const Tls& options, const std::string& host) {
+    if (auto loaded = load(options); !loaded) return loaded;
+    if constexpr (kHasSecurity) {
+        const std::vector names{options.server_name.empty() ? host : options.server_name};
+        tls_ = std::make_shared<tls::Stream>(context_, socket_.native_handle(), tls::Stream::Side::kClient, names);
+    }
+    return {};
 }
 
 asio::awaitable<Result<void>> Channel::encrypt(const Tls& options, const std::string& host) {
@@ -115,6 +126,11 @@ std::string Channel::explain(const boost::system::error_code& error) {
         if (!tls_->failure().empty()) return "TLS: " + tls_->failure();
     }
     return error == asio::error::eof ? "closed by the server" : error.message();
+}
+
+Result<void> check(const Sasl& options) {
+    if constexpr (kHasSecurity) return sasl::check(client_options(options));
+    return failure(ErrorKind::kUnsupported, kLeftOut);
 }
 
 std::future<Result<Login>> begin_login(const Sasl& options, const std::string& host) {

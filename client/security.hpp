@@ -29,6 +29,8 @@ public:
 
     /// To connect and to wait. It must be non-blocking for all that follows.
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
+    /// Reads the files, unless they are unchanged since the last call.
+    Result<void> load(const Tls& options);
     /// The TLS handshake. close() ends it early.
     boost::asio::awaitable<Result<void>> encrypt(const Tls& options, const std::string& host);
     void close();
@@ -50,6 +52,9 @@ private:
     std::shared_ptr<tls::Stream> tls_;
     std::string unwritten_;  // TLS has begun to send these, so they can no longer be withdrawn
 };
+
+/// What is wrong with the settings, as far as neither a server nor a KDC is needed to tell.
+[[nodiscard]] Result<void> check(const Sasl& options);
 
 /// Does the first step on a thread of its own, because Kerberos may wait for its KDC.
 [[nodiscard]] std::future<Result<Login>> begin_login(const Sasl& options, const std::string& host);

@@ -50,4 +50,11 @@ Result<void> check(const ServerOptions& options) {
     return options.kerberos ? check_keytab(*options.kerberos) : Result<void>{};
 }
 
+Result<void> check(const ClientOptions& options) {
+    if (!options.kerberos && options.user.empty()) return failure(ErrorKind::kBadConfig, "DIGEST-MD5 needs a user");
+    if (!options.kerberos || options.kerberos->keytab.empty()) return {};
+    const auto keys = check_keytab(*options.kerberos);
+    return keys ? keys : failure(ErrorKind::kBadConfig, options.kerberos->keytab + ": " + keys.error().where);
+}
+
 }  // namespace zabd::sasl

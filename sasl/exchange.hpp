@@ -38,5 +38,7 @@ public:
 
 /// Whether a server has its keys and the libraries their mechanisms. ErrorKind::kBadConfig.
 [[nodiscard]] Result<void> check(const ServerOptions& options);
+/// Whether a client has a user, or the keys of its keytab. Asks no KDC. ErrorKind::kBadConfig.
+[[nodiscard]] Result<void> check(const ClientOptions& options);
 
 }  // namespace zabd::sasl

@@ -34,6 +34,15 @@ def test_the_machines_authorities(certificates: Certificates, tmp_path: pathlib.
                       SSL_CERT_FILE=str(certificates.authority.certificate)) == (0, "[zookeeper]\n")
 
 
+@pytest.mark.parametrize("setting, why", [
+    ("tls-ca=/none.pem", "TLS: /none.pem: cannot be read"), ("tls-cert=/dev/null", "TLS: /dev/null"),
+    ("keytab=/none.keytab", "SASL: /none.keytab")])
+def test_a_file_that_cannot_be_used_is_named_at_once(setting: str, why: str, tmp_path: pathlib.Path) -> None:
+    settings = written(tmp_path / "settings", setting + "\n")
+    code, printed = zabctl(f"{harness.HOST}:{harness.free_port()}", "--config", settings, "--timeout", "1h", "ls", "/")
+    assert code != 0 and why in printed
+
+
 @pytest.mark.parametrize("fault, why", [
     ("expired", "the certificate CN=own is refused: certificate has expired"),
     ("host", "the certificate CN=own is not for the host elsewhere.example"),
