@@ -1,6 +1,6 @@
 // One HTTP request's claim on its session's node in the queue of a lock or an election.
 //
-// Layout    that of recipes/contest.hpp with Curator's names. A session has one node in a queue. It is found among the
+// Layout    that of recipes/contest.hpp with twins. A session has one contender in a queue. It is found among the
 //           session's ephemerals, so a repeated request needs nothing from the first one, and no name occurs twice.
 // Clients   enter() and release_lock() need a client of the owner's session. The rest takes any client of the same
 //           server, so that a wait neither keeps the session alive nor stands in the way of its renewals.
@@ -31,6 +31,11 @@ public:
         bool election = false;
         std::string identifier;  // the data of a new node
     };
+    /// Paths. The twin's is empty if somebody has deleted it.
+    struct Nodes {
+        std::string contender;
+        std::string twin;
+    };
     /// Finds the session's node, or creates it with missing parents as containers.
     [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, Wanted wanted);
 
@@ -38,7 +43,7 @@ public:
         kFirst,
         kBehind,
         kGone,   // the node was deleted
-        kMixed,  // kazoo clients are in the queue, and they ignore our nodes
+        kMixed,  // Curator and kazoo clients are in the queue, and they ignore each other
     };
     /// If the answer is kBehind, `watch` gets an event when it may have changed.
     [[nodiscard]] boost::asio::awaitable<Standing> look(client::Handle client, client::Watch& watch);
@@ -48,14 +53,14 @@ public:
     /// changed, so look again.
     [[nodiscard]] boost::asio::awaitable<bool> give_up(client::Handle client) const;
 
-    [[nodiscard]] const std::string& node() const { return node_; }
+    [[nodiscard]] const std::string& node() const { return nodes_.contender; }
     /// The node that was first in the queue at the last look.
     [[nodiscard]] const std::string& holder() const { return holder_; }
 
 private:
-    LockClaim(std::string node, std::int32_t aversion) : node_(std::move(node)), aversion_(aversion) {}
+    LockClaim(Nodes nodes, std::int32_t aversion) : nodes_(std::move(nodes)), aversion_(aversion) {}
 
-    std::string node_;
+    Nodes nodes_;
     std::int32_t aversion_;
     std::string holder_;
     std::string blocker_;  // the node before ours at the last look; empty: there was none

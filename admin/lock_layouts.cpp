@@ -72,6 +72,7 @@ bool is_unmistakable(std::string_view name, const Contender& contender) {
 /// The children of one node that can belong to a recipe.
 struct Family {
     std::vector<LockNode> contenders;
+    std::vector<std::string> twins;  // names
     std::vector<LockNode> leases;
     std::vector<LockNode> ids;      // ephemeral nodes whose name is only a random id
     std::vector<LockNode> members;  // members of a double barrier of zabd's client
@@ -104,9 +105,8 @@ std::vector<LockEntry> entries_of(std::vector<LockNode> nodes) {
 // --- contests --------------------------------------------------------------------------------------------------------
 
 /// The contenders in the order of the queue.
-std::vector<Contender> line_up(const std::vector<LockNode>& nodes) {
-    std::vector<std::string> names;
-    names.reserve(nodes.size());
+std::vector<Contender> line_up(const std::vector<LockNode>& nodes, const std::vector<std::string>& twins = {}) {
+    auto names = twins;
     for (const auto& node : nodes) names.emplace_back(base_of(node.path));
     auto contenders = recipes::parse_contenders(names);
     if (recipes::numbers_tell_order(contenders)) return contenders;
@@ -160,8 +160,9 @@ LockView contest_of(std::string path, const std::vector<LockNode>& nodes, const 
 }
 
 /// Contenders that do not see each other are in separate queues.
-std::vector<LockView> contests_of(const std::string& path, const std::vector<LockNode>& nodes) {
-    auto line = line_up(nodes);
+std::vector<LockView> contests_of(const std::string& path, const Family& family) {
+    const auto& nodes = family.contenders;
+    auto line = line_up(nodes, family.twins);
     if (!recipes::mixes_blind_dialects(line)) return {contest_of(path, nodes, line)};
     const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
     std::vector<Contender> others;
@@ -247,7 +248,8 @@ bool lasts_in_recipe(std::string_view name) {
 }
 
 bool is_name_of_recipe(std::string_view name) {
-    return is_id(name) || is_member(name) || recipes::parse_contender(name) || lasts_in_recipe(name);
+    return is_id(name) || is_member(name) || recipes::parse_contender(name) || recipes::is_twin(name) ||
+           lasts_in_recipe(name);
 }
 
 std::string_view name_of(LockKind kind) {
@@ -301,6 +303,8 @@ void LockFinder::see(LockNode node) {
     const bool ephemeral = node.session != SessionId::kNone;
     if (const auto contender = recipes::parse_contender(name)) {
         if (ephemeral || is_unmistakable(name, *contender)) impl.family_of(node).contenders.push_back(std::move(node));
+    } else if (recipes::is_twin(name)) {
+        impl.family_of(node).twins.emplace_back(name);
     } else if (is_lease(name)) {
         impl.family_of(node).leases.push_back(std::move(node));
     } else if (is_member(name)) {
@@ -355,7 +359,7 @@ bool LockFinder::Impl::part_of_semaphore(const std::string& path, const Limits& 
 void LockFinder::Impl::find_at(const std::string& path, const Family& own, const Limits& limits,
                                std::vector<LockView>& found) const {
     if (!own.contenders.empty() && !part_of_semaphore(path, limits))
-        std::ranges::move(contests_of(path, own.contenders), std::back_inserter(found));
+        std::ranges::move(contests_of(path, own), std::back_inserter(found));
     if (!own.leases.empty() && base_of(path) == "leases") {
         std::string above(parent_of(path));
         auto queue = contenders_below(above + "/locks");

@@ -3,9 +3,7 @@
 #include "client/as_value.hpp"
 
 namespace zabd::server::admin {
-namespace {
 
-/// Sends no request for a node above one that exists, because the caller may lack the permission there.
 boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client, std::string path,
                                                                    client::CreateMode mode) {
     const client::CreateOptions options{.mode = mode};
@@ -25,8 +23,6 @@ boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handl
     }
     co_return boost::system::error_code();
 }
-
-}  // namespace
 
 boost::asio::awaitable<std::tuple<boost::system::error_code, client::Created>> create_with_parents(
     client::Handle client, std::string path, std::string_view data, client::CreateOptions options,

@@ -12,6 +12,11 @@
 
 namespace zabd::server::admin {
 
+/// Sends no request for a node above one that exists, because the caller may lack the permission there.
+[[nodiscard]] boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client,
+                                                                                 std::string path,
+                                                                                 client::CreateMode mode);
+
 /// `parents`: the mode of missing ancestors; nullopt: none are created. They get no data and the open ACL, and stay if
 /// the node's own creation fails. `data` and what `options` point to must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<std::tuple<boost::system::error_code, client::Created>> create_with_parents(

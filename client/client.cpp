@@ -98,9 +98,15 @@ void Handle::start_close(const Target& target, Handler<void(error_code)> handler
     target.engine ? target.engine->close(std::move(handler)) : complete(std::move(handler), target.executor, {});
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed
 asio::awaitable<Created> Handle::create_protected(std::string path, std::string data, CreateOptions options,
                                                   ProtectedName form) const {
-    return protected_create(alive(), std::move(path), std::move(data), options, form);
+    return protected_create(alive(), path, std::move(data), options, form);
+}
+
+asio::awaitable<Twins> Handle::create_twins(const std::string& path, const std::string& twin_name, std::string data,
+                                            const CreateOptions& options) const {
+    return protected_twins(alive(), path, twin_name, std::move(data), options);
 }
 
 asio::awaitable<void> Handle::ensure_path(std::string path) const { return make_path(alive(), std::move(path)); }

@@ -161,6 +161,10 @@ public:
     boost::asio::awaitable<Created> create_protected(std::string path, std::string data = {},
                                                      CreateOptions options = {},
                                                      ProtectedName form = ProtectedName::kCurator) const;
+    /// As create_protected(), with a second node of the same data and options in the same transaction. It has the same
+    /// parent, and the name "twin_c_<guid>-" and `twin_name`.
+    boost::asio::awaitable<Twins> create_twins(const std::string& path, const std::string& twin_name,
+                                               std::string data = {}, const CreateOptions& options = {}) const;
     /// Creates the node and its missing ancestors (persistent, without data). If the node exists, that is no error, and
     /// it keeps its data.
     boost::asio::awaitable<void> ensure_path(std::string path) const;
@@ -401,8 +405,8 @@ private:
 /// A Handle that owns its session.
 class Client : public Handle {
 public:
-    /// Starts to connect. If the connection string is invalid, every operation fails with kBadArguments;
-    /// ConnectionString::parse() tells what is wrong with it.
+    /// Starts to connect. If the connection string is invalid, or a file for TLS or a keytab cannot be used, every
+    /// operation fails at once with kBadArguments, and the text of a Failure says why.
     Client(executor_type executor, std::string_view connection_string, const Options& options = {});
     template <std::derived_from<boost::asio::execution_context> Context>
     Client(Context& context, std::string_view connection_string, const Options& options = {})

@@ -12,9 +12,11 @@
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 namespace zabd::client {
 namespace {
@@ -23,6 +25,7 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 constexpr Millis kStrayPause{100};  // between two attempts to delete a node whose creation the caller did not learn of
+constexpr const char* kTwinPrefix = "twin";
 
 std::string new_guid(ProtectedName form) {
     auto guid = random_id();
@@ -66,7 +69,9 @@ public:
         path_ = path.substr(0, slash) + guid_ + path.substr(slash);
     }
 
-    static asio::awaitable<Created> run(ProtectedCreate self, std::string data) {
+    void add_twin(const std::string& name) { twin_path_ = child(kTwinPrefix + guid_ + name); }
+
+    static asio::awaitable<Twins> run(ProtectedCreate self, std::string data) {
         self.options_.acl = &self.acl_;
         try {
             co_return co_await self.create_or_find(data);
@@ -82,48 +87,90 @@ public:
     }
 
 private:
-    asio::awaitable<Created> create_or_find(const std::string& data) {
-        const RequestMaker maker(engine_->chroot());
+    using Outcome = std::tuple<error_code, Twins>;
+
+    asio::awaitable<Twins> create_or_find(const std::string& data) {
         for (;;) {
-            auto [error, created] = co_await ask<Created>(engine_, maker.create(path_, data, options_));
+            auto attempt = twin_path_.empty() ? create_one(data) : create_both(data);
+            auto [error, created] = co_await std::move(attempt);
             if (!error) co_return std::move(created);
             if (error != Errc::kConnectionLoss) throw boost::system::system_error(error);
             in_doubt_ = true;
             auto [unknown, found] = co_await find(options_.timeout);
             if (unknown) throw boost::system::system_error(unknown);
-            if (found) co_return std::move(*found);
+            if (!found.node.path.empty()) co_return std::move(found);
+            unknown = co_await remove(found);  // a twin whose node somebody has deleted meanwhile
+            if (unknown) throw boost::system::system_error(unknown);
             in_doubt_ = false;
         }
     }
 
-    /// Looks for the node after a sync, because the server that the client is connected to now may lag behind.
-    asio::awaitable<std::tuple<error_code, std::optional<Created>>> find(Millis timeout) const {
+    asio::awaitable<Outcome> create_one(const std::string& data) const {
         const RequestMaker maker(engine_->chroot());
-        const ReadOptions options{.linearizable = true, .timeout = timeout};
-        auto [error, children] = co_await ask<Children>(engine_, maker.children(parent_, options));
-        if (error) co_return std::tuple(error, std::optional<Created>());
-        for (const auto& name : children.names) {
-            if (!name.starts_with(guid_)) continue;
-            const auto path = (parent_ == "/" ? "" : parent_) + "/" + name;
-            auto [failed, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));
-            if (failed) co_return std::tuple(failed, std::optional<Created>());
-            if (stat) co_return std::tuple(error, std::optional<Created>(Created{path, *stat}));
-        }
-        co_return std::tuple(error, std::optional<Created>());
+        auto [error, created] = co_await ask<Created>(engine_, maker.create(path_, data, options_));
+        co_return Outcome(error, Twins{std::move(created), {}});
     }
 
-    /// Tries to delete the node until it is gone, or until an error that a retry cannot mend.
+    asio::awaitable<Outcome> create_both(const std::string& data) {
+        const RequestMaker maker(engine_->chroot());
+        const CallOptions call{.timeout = options_.timeout};
+        Multi both;
+        both.create(path_, data, options_).create(twin_path_, data, options_);
+        auto [error, results] = co_await ask<std::vector<MultiResult>>(engine_, maker.multi(both, call));
+        if (!error && results.size() != both.size()) error = make_error_code(Errc::kMarshallingError);
+        if (error) co_return Outcome(error, Twins());
+        Twins created{{std::move(results[0].path), results[0].stat}, std::move(results[1].path)};
+        if (created.node.stat.czxid != Zxid{}) co_return Outcome(error, std::move(created));
+        in_doubt_ = true;  // many servers send no Stat in a multi, and reading it may fail
+        const ReadOptions read{.timeout = options_.timeout};
+        const auto [unread, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(created.node.path, read));
+        created.node.stat = stat.value_or(Stat());
+        co_return Outcome(unread, std::move(created));
+    }
+
+    /// Looks for the nodes after a sync, because the server that the client is connected to now may lag behind. The
+    /// path of a node that is not there is empty.
+    asio::awaitable<Outcome> find(Millis timeout) const {
+        const RequestMaker maker(engine_->chroot());
+        const ReadOptions options{.linearizable = true, .timeout = timeout};
+        const auto [error, children] = co_await ask<Children>(engine_, maker.children(parent_, options));
+        Twins found;
+        for (const auto& name : children.names) {
+            const auto path = child(name);
+            if (name.starts_with(kTwinPrefix + guid_)) found.twin = path;
+            if (!name.starts_with(guid_)) continue;
+            auto [failed, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));
+            if (failed) co_return Outcome(failed, Twins());
+            if (stat) found.node = {path, *stat};
+        }
+        co_return Outcome(error, std::move(found));
+    }
+
+    asio::awaitable<error_code> remove(const Twins& found) const {
+        const RequestMaker maker(engine_->chroot());
+        const std::array paths{found.node.path, found.twin};
+        for (const auto& path : paths) {
+            if (path.empty()) continue;
+            const auto [error] = co_await ask<void>(engine_, maker.remove(path, {}));
+            if (error && error != Errc::kNoNode) co_return error;
+        }
+        co_return error_code();
+    }
+
+    /// Tries to delete the nodes until they are gone, or until an error that a retry cannot mend.
     static asio::awaitable<void> remove_stray(ProtectedCreate self) {
-        const RequestMaker maker(self.engine_->chroot());
         asio::steady_timer pause(self.engine_->executor());
         for (;;) {
             auto [error, found] = co_await self.find(Millis(0));
-            if (!error && !found) co_return;
-            if (!error) std::tie(error) = co_await ask<void>(self.engine_, maker.remove(found->path, {}));
+            if (!error) error = co_await self.remove(found);
             if (!may_pass(error) || self.engine_->protocol().over()) co_return;
             pause.expires_after(kStrayPause);
             co_await pause.async_wait(kAsValue);
         }
+    }
+
+    [[nodiscard]] std::string child(const std::string& name) const {
+        return (parent_ == "/" ? "" : parent_) + "/" + name;
     }
 
     std::shared_ptr<Engine> engine_;
@@ -133,15 +180,28 @@ private:
     Asked asked_;
     std::string parent_;
     std::string path_;
+    std::string twin_path_;  // empty: there is no twin
     bool in_doubt_ = false;  // an attempt was sent, and it is not yet known whether it was applied
 };
 
+asio::awaitable<Created> node_of(asio::awaitable<Twins> creation) {
+    auto created = co_await std::move(creation);
+    co_return std::move(created.node);
+}
+
 }  // namespace
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): it takes values, as the coroutines beside it must
-asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, std::string path, std::string data,
-                                          CreateOptions options, ProtectedName form) {
-    return ProtectedCreate::run(ProtectedCreate(std::move(engine), path, options, form), std::move(data));
+// These two are no coroutines, because the ACL that the options point to must be read during the call.
+asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, const std::string& path, std::string data,
+                                          const CreateOptions& options, ProtectedName form) {
+    return node_of(ProtectedCreate::run(ProtectedCreate(std::move(engine), path, options, form), std::move(data)));
+}
+
+asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std::string& path,
+                                       const std::string& twin_name, std::string data, const CreateOptions& options) {
+    ProtectedCreate create(std::move(engine), path, options, ProtectedName::kCurator);
+    create.add_twin(twin_name);
+    return ProtectedCreate::run(std::move(create), std::move(data));
 }
 
 asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path) {

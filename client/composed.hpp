@@ -11,8 +11,13 @@
 namespace zabd::client {
 
 /// Client::create_protected().
-boost::asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, std::string path, std::string data,
-                                                 CreateOptions options, ProtectedName form);
+boost::asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, const std::string& path,
+                                                 std::string data, const CreateOptions& options, ProtectedName form);
+
+/// Client::create_twins().
+boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std::string& path,
+                                              const std::string& twin_name, std::string data,
+                                              const CreateOptions& options);
 
 /// Client::ensure_path().
 boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path);

@@ -86,6 +86,12 @@ struct Created {
     Stat stat;
 };
 
+/// Two nodes that one transaction has created.
+struct Twins {
+    Created node;
+    std::string twin;  // its path; empty: there is none
+};
+
 struct NodeAcl {
     AclList acl;
     Stat stat;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
 #include <span>
 #include <system_error>
 #include <tuple>
@@ -16,6 +17,8 @@ namespace {
 
 constexpr std::size_t kNumberDigits = 10;  // at least; the server pads with zeros to this width, sign included
 constexpr std::string_view kProtected = "_c_";
+constexpr std::string_view kTwin = "twin";
+constexpr std::size_t kGuidBytes = 40;  // "_c_<uuid>-"
 
 struct Base {
     std::string_view text;
@@ -94,10 +97,25 @@ std::optional<Contender> parse_contender(std::string_view name) {
     return contender;
 }
 
+bool is_twin(std::string_view name) {
+    if (!name.starts_with(kTwin) || name.size() < kTwin.size() + kGuidBytes) return false;
+    name.remove_prefix(kTwin.size());
+    return name.starts_with(kProtected) && parse_base(name.substr(kGuidBytes), Dialect::kKazoo, kKazooBases);
+}
+
 std::vector<Contender> parse_contenders(const std::vector<std::string>& children) {
     std::vector<Contender> contenders;
-    for (const auto& child : children) {
-        if (auto contender = parse_contender(child)) contenders.push_back(*std::move(contender));
+    std::map<std::string_view, std::string_view> twins;  // by guid
+    for (const std::string_view child : children) {
+        if (is_twin(child)) {
+            twins.emplace(child.substr(kTwin.size(), kGuidBytes), child);
+        } else if (auto contender = parse_contender(child)) {
+            contenders.push_back(*std::move(contender));
+        }
+    }
+    for (auto& contender : contenders) {
+        const auto twin = twins.find(std::string_view(contender.name).substr(0, kGuidBytes));
+        if (twin != twins.end()) contender.twin = twin->second;
     }
     // The name is compared too, so that the order does not depend on the order of `children`.
     std::ranges::sort(contenders, {}, [](const Contender& c) { return std::tie(c.number, c.share, c.name); });
@@ -117,7 +135,7 @@ void order_by_czxid(std::vector<Contender>& contenders) { std::ranges::sort(cont
 bool mixes_blind_dialects(const std::vector<Contender>& contenders) {
     const auto kazoo = [](const Contender& c) { return c.dialect == Dialect::kKazoo; };
     const auto curator = [](const Contender& c) {
-        return c.dialect == Dialect::kCurator || c.dialect == Dialect::kGoZk;
+        return (c.dialect == Dialect::kCurator || c.dialect == Dialect::kGoZk) && c.twin.empty();
     };
     return std::ranges::any_of(contenders, kazoo) && std::ranges::any_of(contenders, curator);
 }

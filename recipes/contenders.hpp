@@ -8,6 +8,10 @@
 //             <32 hex>__lock__N, <32 hex>__rlock__N             kazoo
 //             x-<session>-N, n_N                                the lock and election of ZooKeeper's own recipes
 //           Nodes with any other name are ignored.
+// Twins     Curator and kazoo order no name alike, so a contender that both must respect has two nodes, which one
+//           transaction creates with numbers in a row: its own in Curator's form, and
+//             twin_c_<uuid>-__lock__N, ...__rlock__N            which kazoo takes for a contender
+//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, waits for none.
 // Order     by N, which comes from the parent's signed 32-bit counter. After 2147483647 numbers become negative and may
 //           repeat; then only the nodes' czxids tell which node was created first.
 #pragma once
@@ -34,13 +38,16 @@ struct Contender {
     Dialect dialect{};
     Share share{};
     std::int32_t number = 0;
-    Zxid czxid{};  // the caller sets it before order_by_czxid()
+    Zxid czxid{};        // the caller sets it before order_by_czxid()
+    std::string twin{};  // the name of its twin, if parse_contenders() has found one
 
     friend bool operator==(const Contender&, const Contender&) = default;
 };
 
 /// nullopt: not the name of a contender.
 std::optional<Contender> parse_contender(std::string_view name);
+
+bool is_twin(std::string_view name);
 
 /// The contenders among a node's children, ordered by number.
 std::vector<Contender> parse_contenders(const std::vector<std::string>& children);
@@ -51,8 +58,8 @@ bool numbers_tell_order(const std::vector<Contender>& contenders);
 
 void order_by_czxid(std::vector<Contender>& contenders);
 
-/// True if contenders of both Curator (or go-zk) and kazoo are in the queue. The two ignore each other's nodes, so two
-/// clients may hold the lock at the same time.
+/// True if the queue has contenders of kazoo, and contenders of Curator or go-zk without a twin. The two ignore each
+/// other's nodes, so two clients may hold the lock at the same time.
 bool mixes_blind_dialects(const std::vector<Contender>& contenders);
 
 std::optional<std::size_t> place_of(const std::vector<Contender>& ordered, std::string_view name);
@@ -61,12 +68,16 @@ std::optional<std::size_t> place_of(const std::vector<Contender>& ordered, std::
 /// nullptr: it need not wait.
 const Contender* blocker_of(const std::vector<Contender>& ordered, std::size_t place);
 
-/// The naming convention for nodes that this library creates: Curator's, which go-zk understands too, or kazoo's.
-enum class Flavor : std::uint8_t { kCurator, kKazoo };
+/// The naming convention for nodes that this library creates.
+enum class Flavor : std::uint8_t {
+    kCurator,  // which go-zk understands too; kazoo does not see these contenders
+    kKazoo,    // Curator does not see these
+    kBoth,     // Curator's, with a twin for kazoo
+};
 
 enum class Purpose : std::uint8_t { kLock, kRead, kWrite, kLatch };
 
-/// The part of a contender's name between its unique prefix and its number.
+/// The part of a contender's name between its unique prefix and its number. A twin has that of Flavor::kKazoo.
 std::string_view base_name(Flavor flavor, Purpose purpose);
 
 }  // namespace zabd::recipes

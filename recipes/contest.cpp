@@ -50,15 +50,27 @@ asio::awaitable<void> ensure_queue(Handle client, std::string path, Flavor flavo
     co_await ensure_container(client, std::move(path));
 }
 
-/// nullopt: the parent does not exist.
-asio::awaitable<std::optional<client::Created>> try_create(Handle client, std::string path, std::string data,
-                                                           client::CreateOptions options, client::ProtectedName form) {
-    try {
-        co_return co_await client.create_protected(std::move(path), std::move(data), options, form);
-    } catch (const system_error& failure) {
-        if (failure.code() != Errc::kNoNode) throw;
+std::string identifier_of(const ContestOptions& options) {
+    return options.identifier.empty() ? asio::ip::host_name() : options.identifier;
+}
+
+OwnNode owned(const Handle& client, client::Created created) { return {client, std::move(created)}; }
+OwnNode owned(const Handle& client, client::Twins twins) {
+    return {client, std::move(twins.node), std::move(twins.twin)};
+}
+
+/// Awaits what `create` returns, and creates the parent if that is missing.
+template <class Create>
+asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, Flavor flavor, Create create) {
+    for (;;) {
+        try {
+            auto created = co_await create();
+            co_return owned(client, std::move(created));
+        } catch (const system_error& failure) {
+            if (failure.code() != Errc::kNoNode) throw;
+        }
+        co_await ensure_queue(client, parent, flavor);  // the server may delete an empty container at any time
     }
-    co_return std::nullopt;
 }
 
 /// Waits until the node is deleted. May return earlier, so the caller checks again.
@@ -100,8 +112,13 @@ asio::awaitable<std::vector<Participant>> Contest::participants() {
 }
 
 asio::awaitable<OwnNode> Contest::enter(Purpose purpose) {
-    std::string base(base_name(options_.flavor, purpose));
-    co_return co_await create_own(client_, path_, std::move(base), options_, client::CreateMode::kEphemeralSequential);
+    constexpr auto kMode = client::CreateMode::kEphemeralSequential;
+    const std::string base(base_name(options_.flavor, purpose));
+    if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode);
+    return create_in_queue(client_, path_, options_.flavor, [this, base, purpose] {
+        const std::string twin(base_name(Flavor::kKazoo, purpose));
+        return client_.create_twins(child_of(path_, base), twin, identifier_of(options_), {.mode = kMode});
+    });
 }
 
 asio::awaitable<void> Contest::await_turn(const OwnNode& own) {
@@ -114,6 +131,7 @@ asio::awaitable<std::optional<std::string>> Contest::find_blocker(const OwnNode&
     if (mixes_blind_dialects(contenders)) fail(ContestErrc::kMixedContenders, path_);
     const auto place = place_of(contenders, own.name());
     if (!place) fail(ContestErrc::kContenderGone, path_);
+    if (contenders[*place].twin.empty() != own.twin().empty()) fail(ContestErrc::kContenderGone, own.twin());
     const auto* blocker = blocker_of(contenders, *place);
     if (blocker == nullptr) co_return std::nullopt;
     co_return child_of(path_, blocker->name);
@@ -137,18 +155,14 @@ asio::awaitable<std::vector<Contender>> Contest::list_contenders() {
     co_return present;
 }
 
-asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string base, const ContestOptions& options,
-                                    client::CreateMode mode) {
+asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string_view base,
+                                    const ContestOptions& options, client::CreateMode mode) {
     const auto form =
         options.flavor == Flavor::kKazoo ? client::ProtectedName::kKazoo : client::ProtectedName::kCurator;
-    const auto identifier = options.identifier.empty() ? asio::ip::host_name() : options.identifier;
-    const auto path = child_of(parent, base);
-    const client::CreateOptions create{.mode = mode};
-    for (;;) {
-        auto created = co_await try_create(client, path, identifier, create, form);
-        if (created) co_return OwnNode(client, *std::move(created));
-        co_await ensure_queue(client, parent, options.flavor);  // the server may delete an empty container at any time
-    }
+    const auto create = [client, path = child_of(parent, base), identifier = identifier_of(options), mode, form] {
+        return client.create_protected(path, identifier, {.mode = mode}, form);
+    };
+    return create_in_queue(std::move(client), std::move(parent), options.flavor, create);
 }
 
 asio::awaitable<void> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<void> waiting) {

@@ -1,8 +1,8 @@
 // The queue of contenders that locks, leader latches and leader selectors have in common.
 //
 // Layout    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
-//           identifier as data. With Curator's flavor `path` is created as a container, which the server removes some
-//           time after its last contender; with kazoo's flavor it is a plain node.
+//           identifier as data. `path` is created as a container, which the server removes some time after its
+//           last contender; with kazoo's flavor it is a plain node.
 // Fair      Contenders win in the order in which the server created their nodes.
 // No herd   Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if
 //           the node no longer exists.
@@ -10,7 +10,7 @@
 //           cancelled, the contender's node is deleted (own_node.hpp).
 // Unsafe    If contenders of Curator and of kazoo use the same path, no lock on that path is safe, because they ignore
 //           each other's nodes. The contest then fails with kMixedContenders; it checks this whenever it reads the
-//           queue.
+//           queue. Contenders of Flavor::kBoth may share a path with either.
 // Errors    Functions throw system_error with a ContestErrc or an error of the client. If the session expires while
 //           waiting, the error is kContenderGone: try again in the client's next session.
 #pragma once
@@ -24,6 +24,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -46,7 +47,7 @@ struct ContestOptions {
     /// Identifies this contender for others (participants()); it is the data of the contender's node. Empty: this
     /// host's name.
     std::string identifier{};
-    Flavor flavor = Flavor::kCurator;
+    Flavor flavor = Flavor::kBoth;
 };
 
 /// A contender, as participants() returns it.
@@ -81,7 +82,7 @@ private:
 
 /// Creates an ephemeral node below `parent` with a unique name in the flavor's form. Creates `parent` too if it is
 /// missing. `mode` is sequential for contenders and for Curator's leases, and plain ephemeral for kazoo's leases.
-boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string parent, std::string base,
+boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string parent, std::string_view base,
                                            const ContestOptions& options, client::CreateMode mode);
 
 /// Awaits `waiting`. If that fails because the session of `own` has expired, throws kContenderGone instead.

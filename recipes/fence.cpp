@@ -3,6 +3,8 @@
 #include "recipes/contest.hpp"
 #include "recipes/waiting.hpp"
 
+#include <utility>
+
 namespace zabd::recipes {
 
 namespace asio = boost::asio;
@@ -15,12 +17,17 @@ client::Multi fenced(const Grant& grant) {
 
 asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle client, const Grant& grant,
                                                                client::Multi writes, client::CallOptions options) {
-    if (grant.path().empty()) fail(ContestErrc::kFenced, grant.path());
-    auto multi = fenced(grant);
-    multi.append(writes);
+    return fenced_multi(std::move(client), grant.path(), std::move(writes), options);
+}
+
+asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle client, std::string grant_path,
+                                                               client::Multi writes, client::CallOptions options) {
+    if (grant_path.empty()) fail(ContestErrc::kFenced);
+    client::Multi multi;
+    multi.check(grant_path).append(writes);
     auto [error, results] = co_await client.multi(multi, options, as_value);
     const bool fenced_off = !results.empty() && results.front().error == client::Errc::kNoNode;
-    if (fenced_off) fail(ContestErrc::kFenced, grant.path());
+    if (fenced_off) fail(ContestErrc::kFenced, grant_path);
     throw_if(error);
     results.erase(results.begin());
     co_return std::move(results);

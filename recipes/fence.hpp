@@ -45,6 +45,11 @@ boost::asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Ha
                                                                       client::Multi writes,
                                                                       client::CallOptions options = {});
 
+/// The same with Grant::path(), for a BlockingGrant or a grant of another process.
+boost::asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle client, std::string grant_path,
+                                                                      client::Multi writes,
+                                                                      client::CallOptions options = {});
+
 /// Sets a node's data if the grant's node still exists at that moment; throws kFenced if it does not. `client` may be
 /// any client with the same servers and chroot.
 boost::asio::awaitable<client::Stat> fenced_set(client::Handle client, const Grant& grant, std::string path,

@@ -81,6 +81,10 @@ void GrantMonitor::read_node() {
         self->reading_ = false;
         if (!self->ended_) self->handle_node(error, node);
     });
+    if (node_.twin().empty()) return;
+    client_.get(node_.twin(), {.watch = &watch_}, [self = shared_from_this()](const error_code& error, const auto&) {
+        if (!self->ended_ && error == Errc::kNoNode) self->set_lost();
+    });
 }
 
 void GrantMonitor::handle_node(const error_code& error, const client::NodeData& node) {

@@ -2,6 +2,7 @@
 //
 // Events    One Watch gets the connection's states, and the events of the contender's node: deleted, or data changed,
 //           which may be a request to revoke. Reading the node sets the watch, and sets it again after each event.
+//           It also follows the node's twin, without which kazoo clients would enter.
 // Uncertain While the state is uncertain, the monitor checks every kCheckInterval whether the client's session deadline
 //           has passed, which makes the grant lost, and whether there is a connection, on which it reads the node to
 //           confirm it.

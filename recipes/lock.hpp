@@ -5,8 +5,8 @@
 //     ...
 //     co_await grant.release();
 //
-// Layout    <path>/_c_<uuid>-lock-N: Curator's InterProcessMutex and go-zk's Lock. With Flavor::kKazoo <path>/<32
-//           hex>__lock__N: kazoo's Lock. contest.hpp lists the guarantees.
+// Layout    <path>/_c_<uuid>-lock-N as for Curator's InterProcessMutex and go-zk's Lock, and a twin that kazoo's Lock
+//           respects. contenders.hpp has the other flavors, and contest.hpp the guarantees.
 // Waiting   acquire() ends with the grant, with an error, or when its coroutine is cancelled (Asio's cancellation
 //           slots). After a cancellation the contender leaves the queue in the background.
 // Revoking  Another client calls request_revocation(client, path + '/' + participant.name). The holder gets the request

@@ -4,7 +4,6 @@
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/deferred.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/steady_timer.hpp>
 
@@ -17,18 +16,34 @@ namespace zabd::recipes {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-OwnNode::OwnNode(const client::Handle& client, client::Created created)
-    : created_(std::move(created)), executor_(client.get_executor()) {
-    // A deferred operation is a value. It can be started several times, even after the Client is destroyed.
-    const auto attempt = [remove = client.remove(created_.path, {}, asio::deferred)]() -> asio::awaitable<error_code> {
-        const auto [error] = co_await remove(as_value);
-        co_return error;
-    };
+namespace {
+
+/// Both go in one transaction, because a node without its twin looks unsafe to other contenders. That fails if one of
+/// them is gone already.
+asio::awaitable<error_code> try_remove(client::Handle client, std::string path, std::string twin) {
+    if (!twin.empty()) {
+        client::Multi both;
+        both.remove(path).remove(twin);
+        const auto [failed, results] = co_await client.multi(both, as_value);
+        if (failed != client::Errc::kNoNode) co_return failed;
+        const auto [error] = co_await client.remove(twin, as_value);
+        if (error != client::Errc::kNoNode) co_return error;
+    }
+    const auto [error] = co_await client.remove(path, as_value);
+    co_return error;
+}
+
+}  // namespace
+
+OwnNode::OwnNode(const client::Handle& client, client::Created created, std::string twin)
+    : created_(std::move(created)), twin_(std::move(twin)), executor_(client.get_executor()) {
+    const auto attempt = [client, path = created_.path, twin = twin_] { return try_remove(client, path, twin); };
     removal_ = [attempt] { return retry_in_session(attempt); };
 }
 
 OwnNode::OwnNode(OwnNode&& other) noexcept
     : created_(std::move(other.created_)),
+      twin_(std::move(other.twin_)),
       executor_(std::move(other.executor_)),
       removal_(std::exchange(other.removal_, nullptr)) {}
 
@@ -36,6 +51,7 @@ OwnNode& OwnNode::operator=(OwnNode&& other) noexcept {
     if (this == &other) return *this;
     discard();
     created_ = std::move(other.created_);
+    twin_ = std::move(other.twin_);
     executor_ = std::move(other.executor_);
     removal_ = std::exchange(other.removal_, nullptr);
     return *this;

@@ -21,13 +21,15 @@ namespace zabd::recipes {
 class OwnNode {
 public:
     OwnNode() = default;  // without a node
-    OwnNode(const client::Handle& client, client::Created created);
+    /// `twin`: the path of a second node, which is deleted together with the first.
+    OwnNode(const client::Handle& client, client::Created created, std::string twin = {});
     OwnNode(OwnNode&& other) noexcept;
     OwnNode& operator=(OwnNode&& other) noexcept;
     ~OwnNode() { discard(); }
 
     [[nodiscard]] const std::string& path() const { return created_.path; }
     [[nodiscard]] std::string_view name() const;  // the path's last component
+    [[nodiscard]] const std::string& twin() const { return twin_; }
     [[nodiscard]] Zxid czxid() const { return created_.stat.czxid; }
     /// The session that owns the node.
     [[nodiscard]] SessionId session() const { return SessionId{created_.stat.ephemeral_owner}; }
@@ -41,6 +43,7 @@ private:
     using Removal = std::function<boost::asio::awaitable<void>()>;
 
     client::Created created_;
+    std::string twin_;
     boost::asio::any_io_executor executor_;
     Removal removal_;  // empty once the deletion has started
 };

@@ -3,8 +3,8 @@
 //     ReadWriteLock lock(client, "/table/lock");
 //     auto grant = co_await lock.read().acquire();
 //
-// Layout    <path>/_c_<uuid>-__READ__N and ...-__WRIT__N: Curator's InterProcessReadWriteLock. With Flavor::kKazoo
-//           <path>/<32 hex>__rlock__N and ...__lock__N: kazoo's ReadLock and WriteLock. (The ReadLock of kazoo 2.8 also
+// Layout    <path>/_c_<uuid>-__READ__N and ...-__WRIT__N: Curator's InterProcessReadWriteLock. Their twins, and the
+//           nodes of Flavor::kKazoo, are for kazoo's ReadLock and WriteLock. (The ReadLock of kazoo 2.8 also
 //           waits for writers after it in the queue, which wait for it: a deadlock. Its WriteLock works.)
 // Order     A writer waits for all contenders before it, a reader for the nearest writer before it. So readers that
 //           arrive after a waiting writer wait too, and no contender starves.

@@ -26,6 +26,12 @@ std::string lock_path(const std::string& path, Flavor flavor) {
     return path + (flavor == Flavor::kKazoo ? "-__lock__" : "/locks");
 }
 
+/// kazoo's semaphore has other paths than Curator's, so twins would exclude nobody.
+ContestOptions without_twins(ContestOptions options) {
+    if (options.flavor == Flavor::kBoth) options.flavor = Flavor::kCurator;
+    return options;
+}
+
 }  // namespace
 
 Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t leases_max,
@@ -34,7 +40,7 @@ Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t 
       options_(options),
       leases_max_(leases_max),
       leases_path_(leases_path(path, options.flavor)),
-      lock_(client, lock_path(path, options.flavor), options) {}
+      lock_(client, lock_path(path, options.flavor), without_twins(options)) {}
 
 asio::awaitable<Grant> Semaphore::acquire() {
     if (options_.flavor == Flavor::kKazoo) co_await check_limit();
@@ -63,7 +69,7 @@ bool Semaphore::is_lease(std::string_view name) const {
 asio::awaitable<OwnNode> Semaphore::create_lease() {
     const bool kazoo = options_.flavor == Flavor::kKazoo;
     const auto mode = kazoo ? CreateMode::kEphemeral : CreateMode::kEphemeralSequential;
-    return create_own(client_, leases_path_, kazoo ? std::string() : std::string(kLeaseBase), options_, mode);
+    return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode);
 }
 
 /// Waits until there are at most leases_max_ leases. `lease` exists already, so that other clients count it.

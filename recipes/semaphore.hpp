@@ -5,7 +5,8 @@
 //
 // Layout    <path>/locks is a lock that a client holds while it acquires a lease. The leases are
 //           <path>/leases/_c_<uuid>-lease-N. As for Curator's InterProcessSemaphoreV2. With Flavor::kKazoo the lock is
-//           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore.
+//           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore. No
+//           layout suits both, so Flavor::kBoth means Curator's.
 // Leases    A lease is a Grant. A later lease has a higher token.
 // No herd   Only the contender that holds the lock watches the leases.
 // Limit     All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's

@@ -76,6 +76,7 @@ class UnderGrant : public Command {
     std::string program_;
     std::vector<std::string> arguments_;  // the first one is "--" if it was given
     std::string identifier_;
+    std::string layout_ = "both";
     std::optional<double> wait_seconds_;
     std::optional<Grant> grant_;
     std::exception_ptr failure_;  // of the attempt to get grant_
@@ -87,6 +88,9 @@ class UnderGrant : public Command {
             ->type_name("-- PROGRAM ARGUMENTS...");
         app.add_option("--id", identifier_, "Name that the list shows for this client (default: the host name)")
             ->type_name("TEXT");
+        app.add_option("--layout", layout_, "Whose clients respect this lock (default: both)")
+            ->type_name("{both,curator,kazoo}")
+            ->check(CLI::IsMember({"both", "curator", "kazoo"}).description(""));
         app.add_option("--wait", wait_seconds_, "Give up after this time: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
@@ -96,7 +100,7 @@ class UnderGrant : public Command {
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
-        Contest contest(*client, path_, {.identifier = identifier_});
+        Contest contest(*client, path_, {.identifier = identifier_, .flavor = flavor()});
         const auto words = command_words();
         if (words.empty()) {
             co_await list(contest, context.output);
@@ -108,6 +112,11 @@ class UnderGrant : public Command {
         auto grant = *std::move(grant_);
         context.exit_code = co_await run_under(grant, words, context.output);
         co_await grant.release();
+    }
+
+    [[nodiscard]] recipes::Flavor flavor() const {
+        using enum recipes::Flavor;
+        return layout_ == "both" ? kBoth : layout_ == "curator" ? kCurator : kKazoo;
     }
 
     [[nodiscard]] std::vector<std::string> command_words() const {

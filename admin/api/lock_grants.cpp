@@ -75,7 +75,7 @@ private:
     std::optional<net::HttpResponse> reason_to_give_up(LockClaim::Standing standing) {
         if (standing == LockClaim::Standing::kMixed)
             return error_reply(409, "MixedContenders",
-                               path() + ": kazoo clients use this path, and they ignore the nodes of others");
+                               path() + ": Curator and kazoo clients use this path, and ignore each other");
         if (Clock::now() >= deadline_ || call_.request.hung_up())
             return error_reply(409, "NotGranted",
                                fmt::format("{}: the wait is over, and {} holds it", path(), claim_.holder()));

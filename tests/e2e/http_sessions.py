@@ -14,6 +14,7 @@ from admin import OPERATOR, Answer, WithAdmin
 
 T = TypeVar("T")
 SECONDS = 60
+GUID_BYTES = 40         # of "_c_<uuid>-"
 LONG_MS = 600_000       # a session that no test outlives
 LONG_SESSIONS = {"maxSessionTimeout": LONG_MS}
 
@@ -28,9 +29,11 @@ def eventually(condition: Callable[[], T]) -> T:
 
 
 def children(member: WithAdmin, path: str) -> list[str]:
-    """Their paths in order of creation; none if there is no such node."""
+    """Their paths in order of creation, without the twins of those that are there; none if there is no such node."""
     status, node = member.get(f"/api/v1/tree{path}")
-    return [item["path"] for item in node["children"]["items"]] if status == 200 else []
+    paths = [item["path"] for item in node["children"]["items"]] if status == 200 else []
+    twins = tuple(f"{path}/twin{child.rpartition('/')[2][:GUID_BYTES]}" for child in paths)
+    return [child for child in paths if not child.startswith(twins)]
 
 
 def is_open(member: WithAdmin, session: str) -> bool:

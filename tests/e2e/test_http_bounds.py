@@ -24,8 +24,8 @@ def test_an_address_has_as_many_sessions_as_it_may_have_connections(tmp_path):
 
 
 def test_a_tenants_limit_of_ephemerals_holds_for_locks(tmp_path):
-    with admin_server(tmp_path, {**LONG_SESSIONS, "zabd.limit.jobs": "ephemerals=1 for subtree /jobs"}) as server:
-        Owner(server).done(server, "POST", "locks/jobs/a")
+    with admin_server(tmp_path, {**LONG_SESSIONS, "zabd.limit.jobs": "ephemerals=2 for subtree /jobs"}) as server:
+        Owner(server).done(server, "POST", "locks/jobs/a")      # a node and its twin
         assert refusal(Owner(server).ask(server, "POST", "locks/jobs/b")) == (503, "SystemError")
 
 

@@ -226,10 +226,24 @@ def test_a_request_that_was_repeated_elsewhere_leaves_the_node_to_the_new_one(me
             assert answer_on(new).json()["node"] == node
 
 
-def test_a_lock_that_kazoo_uses_is_refused(members, zk, path):
+def test_kazoo_and_a_holder_over_http_exclude_each_other(members, zk, path):
+    one, lock = members[0], zk.Lock(path)
+    owner = Owner(one)
+    with lock:
+        assert refusal(owner.ask(one, "POST", f"locks{path}", {"wait_ms": 0})) == (409, "NotGranted")
+        assert len(children(one, path)) == 1
+    owner.done(one, "POST", f"locks{path}")
+    assert not lock.acquire(blocking=False)
+    owner.done(one, "DELETE", f"locks{path}")
+    assert lock.acquire(blocking=False)
+    lock.release()
+
+
+def test_a_lock_that_both_kazoo_and_curator_use_is_refused(members, zk, path):
     with zk.Lock(path):
+        zk.create(f"{path}/lock-", ephemeral=True, sequence=True)
         assert refusal(Owner(members[0]).ask(members[0], "POST", f"locks{path}")) == (409, "MixedContenders")
-        assert len(children(members[0], path)) == 1
+        assert len(children(members[0], path)) == 2
 
 
 def contend_with(command, members, zk, path, kind):

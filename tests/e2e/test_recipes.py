@@ -34,7 +34,7 @@ def test_recipes(kind, request, program, tmp_path):
     assert not failures, "\n".join(failures)
 
 
-@pytest.mark.parametrize("flavor, recipe, limit", [("curator", "lock", 1), ("kazoo", "semaphore", 2)])
+@pytest.mark.parametrize("flavor, recipe, limit", [("both", "lock", 1), ("kazoo", "semaphore", 2)])
 def test_exclusion_while_leaders_are_killed(flavor, recipe, limit, only_zabd, tmp_path):
     contender = recipe_servers.program("ZABD_RECIPES_CONTENDER", "tests/recipes/zabd-recipes-contender")
     with recipe_servers.running("zabd-ensemble", tmp_path) as server:

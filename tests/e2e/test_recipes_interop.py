@@ -109,13 +109,14 @@ def check(processes, threads=()):
         assert (thread.turns, thread.crowded) == (TURNS, 0)
 
 
-@pytest.mark.parametrize("recipe", RECIPES)
-def test_with_kazoo(server, contender, connect, base, recipe):
+@pytest.mark.parametrize("recipe, flavor", [*((recipe, "kazoo") for recipe in RECIPES),
+                                            ("lock", "both"), ("read-write-lock", "both")])
+def test_with_kazoo(server, contender, connect, base, recipe, flavor):
     kinds, limit = RECIPES[recipe]
     # kazoo 2.8's ReadLock waits for writers behind it too, and they for it: for ever, even where all are kazoo's.
     theirs = [kind for kind in kinds if kind != "read"]
     threads = [Kazoo(connect(), base, kind, limit) for kind in theirs * 2]
-    check([ours(contender, server, base, "kazoo", kind, limit) for kind in kinds * 2], threads)
+    check([ours(contender, server, base, flavor, kind, limit) for kind in kinds * 2], threads)
 
 
 @pytest.mark.full
@@ -123,4 +124,5 @@ def test_with_kazoo(server, contender, connect, base, recipe):
 def test_with_curator(server, contender, curator, base, recipe):
     kinds, limit = WITH_CURATOR[recipe]
     theirs = [start([*curator, server.address, base, kind, limit, TURNS]) for kind in kinds * 2]
-    check(theirs + [ours(contender, server, base, "curator", kind, limit) for kind in kinds * 2])
+    check(theirs + [ours(contender, server, base, flavor, kind, limit)
+                    for kind in kinds for flavor in ("curator", "both", "both")])

@@ -20,9 +20,10 @@ from kazoo.security import ACL, Id, make_acl
 
 import admin
 import harness
+import releases
 from admin_ensemble import AdminEnsemble
 from test_zabctl import (BAD_VERSION, CANNOT_CONNECT, FAILED, INTERRUPTED, NO_NODE, NODE_EXISTS, NODE_NAMES,
-                         NOT_ALLOWED, OK, USAGE, Answer, Ask, Shell, binary, environment, started)
+                         NOT_ALLOWED, OK, TIMEOUT, USAGE, Answer, Ask, Shell, binary, environment, started)
 
 SECONDS = 60
 MULTI = 14
@@ -184,7 +185,7 @@ def test_lock_says_for_whom_it_waits_and_locks_lists_both(three: AdminEnsemble, 
         session = hex(zk.exists(f"{base}/a/{zk.get_children(base + '/a')[0]}").ephemeralOwner)
         with started(three[2], "lock", base + "/a", "--id", "second", "--", "true") as waiter:
             assert f"waiting for {base}/a, held by 'first' (session {session})" in waiter.stderr.readline().decode()
-            three.eventually(lambda: len(zk.get_children(base + "/a")) == 2, "the second contender")
+            three.eventually(lambda: len(zk.Lock(base + "/a").contenders()) == 2, "the second contender")
             with zk.Lock(base + "/b", "third"):
                 rows = [line.split() for line in ask("locks", base).out.splitlines()[1:]]
                 assert [(row[0], row[2], row[-1]) for row in rows] == [
@@ -194,6 +195,35 @@ def test_lock_says_for_whom_it_waits_and_locks_lists_both(three: AdminEnsemble, 
             holder.stdin.write(b"\n")
             holder.stdin.flush()
             assert waiter.wait(SECONDS) == OK
+
+
+def test_lock_and_kazoo_exclude_each_other(three: AdminEnsemble, zk: KazooClient, ask: Ask, base: str) -> None:
+    lock = zk.Lock(base, "python")
+    with started(three[2], "lock", base, "--", "sh", "-c", "echo held; read line") as holder:
+        assert holder.stdout.readline() == b"held\n"
+        assert not lock.acquire(blocking=False)
+        holder.stdin.write(b"\n")
+        holder.stdin.flush()
+        assert holder.wait(SECONDS) == OK
+    with lock, started(three[2], "lock", base, "--", "true") as waiter:
+        assert "held by 'python'" in waiter.stderr.readline().decode()
+        assert [row.split()[2] for row in ask("locks", base).out.splitlines()[1:]] == ["holds", "waits"]
+        assert "Curator and kazoo" in ask("lock", base, "--layout", "curator", "--", "true", code=FAILED).err
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("command", ["lock", "elect"])
+def test_holders_of_two_releases_exclude_each_other(command: str, three: AdminEnsemble, base: str,
+                                                    tmp_path: pathlib.Path) -> None:
+    programs = [releases.program_of("0.2.0", tmp_path).with_name("zabctl"), binary()]
+    for order in (programs, programs[::-1]):
+        first, second = ([program, "--server", three[1].address, command, base] for program in order)
+        with subprocess.Popen([*first, "--", "sh", "-c", "echo held; read line"], stdin=subprocess.PIPE,
+                              stdout=subprocess.PIPE) as holder:
+            assert holder.stdout.readline() == b"held\n"
+            gave_up = subprocess.run([*second, "--wait", "1", "--", "echo", "too"], capture_output=True, check=False)
+            assert gave_up.stdout == b"" and gave_up.returncode == TIMEOUT, gave_up.stderr
+        assert harness.run(*second, "--", "echo", "now") == "now\n"
 
 
 def test_members_are_listed(three: AdminEnsemble, ask: Ask) -> None:

@@ -72,8 +72,7 @@ std::pair<Change, Change> refusing(std::shared_ptr<State> state) {
         if (greeting || state->refusals_left == 0 || header.op != state->refused_op) return std::string(frame);
         --state->refusals_left;
         refused->insert(header.xid);
-        const auto path = in.get_counted().value_or("");
-        return client::frame_of(header.xid, wire::OpCode::kSync, wire::PathRequest{path});
+        return client::frame_of(header.xid, wire::OpCode::kSync, wire::PathRequest{"/"});
     };
     const Change of_answer = [state, refused](std::string_view frame) {
         wire::Decoder in(frame);

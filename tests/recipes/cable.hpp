@@ -31,7 +31,7 @@ public:
     [[nodiscard]] std::string address() const;
     void cut();
     void mend();
-    /// Answers the next `times` requests of this kind, whose record begins with a path, with the error.
+    /// Answers the next `times` requests of this kind with the error.
     void refuse(wire::OpCode op, wire::ErrorCode error, int times);
     /// How many of these are still to come.
     [[nodiscard]] int refusals_left() const;

@@ -2,8 +2,8 @@
 //
 //     contender SERVERS BASE FLAVOR KIND LIMIT TURNS
 //
-// Contends TURNS times for the recipe at BASE/recipe. KIND is lock, read, write, semaphore or latch; FLAVOR is curator
-// or kazoo. Each turn it puts a node of its own into BASE/inside and counts those that it finds there: with itself at
+// Contends TURNS times for the recipe at BASE/recipe. KIND is lock, read, write, semaphore or latch; FLAVOR is both,
+// curator or kazoo. Each turn it puts a node of its own into BASE/inside and counts those that it finds there: with itself at
 // most LIMIT. Readers bear other readers, and do not count. Broken connections do not end it. Prints `turns=T
 // crowded=C`, C turns being those that found too many.
 #include "client/client.hpp"
@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -83,9 +84,11 @@ int main(int count, char** words) {
         fmt::print(stderr, "usage: contender SERVERS BASE FLAVOR KIND LIMIT TURNS\n");
         return 2;
     }
+    const std::map<std::string, Flavor> flavors{
+        {"both", Flavor::kBoth}, {"curator", Flavor::kCurator}, {"kazoo", Flavor::kKazoo}};
     const Order order{.servers = words[1],
                       .base = words[2],
-                      .flavor = words[3] == std::string("kazoo") ? Flavor::kKazoo : Flavor::kCurator,
+                      .flavor = flavors.at(words[3]),
                       .kind = words[4],
                       .limit = std::stol(words[5]),
                       .turns = std::stoi(words[6])};

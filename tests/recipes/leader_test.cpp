@@ -1,3 +1,4 @@
+#include "recipes/fence.hpp"
 #include "recipes/leader_latch.hpp"
 #include "recipes/leader_selector.hpp"
 #include "tests/recipes/cable.hpp"
@@ -221,6 +222,33 @@ TEST_CASE("what a leader's callback throws ends the selector, after on_stopped",
     });
 }
 
+TEST_CASE("a selector stands again when its node is deleted under a fenced write", "[leader]") {
+    const bool catches_fenced = GENERATE(false, true);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await client.ensure_path("/work");
+        int turns = 0;
+        const auto write_on = [&](const Grant& grant) -> asio::awaitable<void> {
+            ++turns;
+            if (turns % 2 == 0) co_await sleep_for(1ms);  // the grant's watch is set, so the callback is cancelled
+            client.remove(grant.path(), [](boost::system::error_code) {});
+            try {
+                for (;;) co_await fenced_set(client, grant, "/work", "x");
+            } catch (const boost::system::system_error& failure) {
+                if (!catches_fenced || failure.code() != ContestErrc::kFenced) throw;
+            }
+        };
+        LeaderCallbacks callbacks;
+        callbacks.on_started = write_on;
+        LeaderSelector selector(client, "/leader", callbacks);
+        Running running(co_await asio::this_coro::executor, selector);
+        co_await eventually([&] { return turns >= 6 || running.ended(); });
+        CHECK_FALSE(running.ended());
+        co_await running.stop();
+    });
+}
+
 TEST_CASE("a selector goes on when a server refuses it for a while", "[leader]") {
     const auto refusal =
         GENERATE(wire::ErrorCode::kNotReadOnly, wire::ErrorCode::kThrottledOp, wire::ErrorCode::kSessionMoved);
@@ -238,7 +266,7 @@ TEST_CASE("a selector goes on when a server refuses it for a while", "[leader]")
             return sleep_for(1h);
         };
         LeaderSelector selector(client, "/leader", callbacks);
-        cable.refuse(wire::OpCode::kCreate2, refusal, 2);
+        cable.refuse(wire::OpCode::kMulti, refusal, 2);
         Running running(executor, selector);
         co_await eventually([&] { return leads || running.ended(); });
         CHECK_FALSE(running.ended());

@@ -48,7 +48,7 @@ struct Contestant {
 };
 
 asio::awaitable<std::vector<std::unique_ptr<Contestant>>> make_contestants(const Site& site, int count,
-                                                                           Flavor flavor = Flavor::kCurator) {
+                                                                           Flavor flavor = Flavor::kBoth) {
     std::vector<std::unique_ptr<Contestant>> contestants;
     client::Options options;
     options.session_timeout = 30s;  // no pings meanwhile
@@ -59,9 +59,11 @@ asio::awaitable<std::vector<std::unique_ptr<Contestant>>> make_contestants(const
     co_return contestants;
 }
 
+/// A twin whose node is gone counts too.
 asio::awaitable<std::size_t> queue_length(Client& client) {
     const auto [error, children] = co_await client.children("/lock", {}, as_value);
-    co_return error ? 0 : children.names.size();
+    const auto has_twin = [](const Contender& contender) { return !contender.twin.empty(); };
+    co_return children.names.size() - std::ranges::count_if(parse_contenders(children.names), has_twin);
 }
 
 asio::awaitable<void> await_queue_length(Client& client, std::size_t length) {
@@ -74,7 +76,7 @@ asio::awaitable<void> await_queue_length(Client& client, std::size_t length) {
 
 TEST_CASE("a lock is held by one at a time, and everybody gets it", "[lock]") {
     const Site site;
-    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo);
+    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo, Flavor::kBoth);
     CAPTURE(static_cast<int>(flavor));
     run([&]() -> asio::awaitable<void> {
         auto contestants = co_await make_contestants(site, 5, flavor);
@@ -338,11 +340,43 @@ TEST_CASE("once numbers have wrapped, the order is that in which nodes were made
     });
 }
 
+TEST_CASE("a contender with a twin waits for either flavor, and either for it", "[lock]") {
+    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Lock both(client, "/lock");
+        Lock single(client, "/lock", {.flavor = flavor});
+        auto held = co_await both.acquire();
+        co_await expect(got(single.try_acquire()), false);
+        co_await held.release();
+        held = co_await single.acquire();
+        co_await expect(got(both.try_acquire()), false);
+        co_await await_queue_length(client, 1);
+    });
+}
+
+TEST_CASE("a grant is lost with either of its two nodes, and the other one goes", "[lock]") {
+    const bool of_twin = GENERATE(false, true);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Lock lock(client, "/lock");
+        const auto grant = co_await lock.acquire();
+        const auto children = co_await client.children("/lock");
+        const auto contender = parse_contenders(children.names).at(0);
+        const auto deleted = "/lock/" + (of_twin ? contender.twin : contender.name);
+        co_await client.remove(deleted);
+        co_await eventually([&] { return grant.state() == GrantState::kLost; });
+        co_await await_queue_length(client, 0);
+    });
+}
+
 TEST_CASE("a lock that Curator and kazoo would share is refused", "[lock]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
-        Lock curator(client, "/lock");
+        Lock curator(client, "/lock", {.flavor = Flavor::kCurator});
         Lock kazoo(client, "/lock", {.flavor = Flavor::kKazoo});
         auto held = co_await curator.acquire();
         co_await expect(failure_of(kazoo.acquire()), ContestErrc::kMixedContenders);
@@ -353,16 +387,17 @@ TEST_CASE("a lock that Curator and kazoo would share is refused", "[lock]") {
 TEST_CASE("a released lock's node goes, however often the server refuses to delete it at first", "[lock]") {
     const auto refusal =
         GENERATE(wire::ErrorCode::kNotReadOnly, wire::ErrorCode::kThrottledOp, wire::ErrorCode::kSessionMoved);
-    CAPTURE(static_cast<int>(refusal));
+    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kBoth);
+    CAPTURE(static_cast<int>(refusal), static_cast<int>(flavor));
     const Site site;
     run([&]() -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
         Cable cable(executor);
         Client client(executor, site.connection_string_at(cable.address()));
         co_await client.connected();
-        Lock lock(client, "/lock");
+        Lock lock(client, "/lock", {.flavor = flavor});
         auto grant = co_await lock.acquire();
-        cable.refuse(wire::OpCode::kDelete, refusal, 3);
+        cable.refuse(flavor == Flavor::kBoth ? wire::OpCode::kMulti : wire::OpCode::kDelete, refusal, 3);
         co_await grant.release();
         CHECK(cable.refusals_left() == 0);
         const auto contenders = co_await lock.contenders();

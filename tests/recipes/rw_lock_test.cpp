@@ -34,7 +34,7 @@ asio::awaitable<void> stay(Lock& lock, int& count, ReadingRoom& room, int turns)
 
 TEST_CASE("readers share a lock, writers have it alone", "[rw_lock]") {
     const Site site;
-    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo);
+    const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo, Flavor::kBoth);
     CAPTURE(static_cast<int>(flavor));
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();

@@ -163,6 +163,21 @@ TEST_CASE("a path that Curator and kazoo share is unsafe", "[recipes][contenders
     CHECK(mixes_blind_dialects(parse_contenders(c.names)) == c.unsafe);
 }
 
+TEST_CASE("a contender with a twin may share a path with kazoo", "[recipes][contenders]") {
+    const auto own = "_c_" + kUuid + "-lock-0000000002";
+    const auto twin = "twin_c_" + kUuid + "-__lock__0000000003";
+    const auto kazoo = kHex + "__lock__0000000001";
+    const auto queue = parse_contenders({twin, own, kazoo});
+    REQUIRE(queue.size() == 2);
+    CHECK(queue[1].name == own);
+    CHECK(queue[1].twin == twin);
+    CHECK(queue[0].twin.empty());
+    CHECK_FALSE(mixes_blind_dialects(queue));
+    CHECK(mixes_blind_dialects(parse_contenders({twin, own, kazoo, "lock-0000000004"})));
+    for (const auto& name : {own, kazoo, std::string("twin"), "twin_c_" + kUuid + "-", "twin" + own})
+        CHECK_FALSE(is_twin(name));
+}
+
 TEST_CASE("the names that we write are understood by ourselves as what they are", "[recipes][contenders]") {
     const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo);
     const auto purpose = GENERATE(Purpose::kLock, Purpose::kRead, Purpose::kWrite, Purpose::kLatch);
