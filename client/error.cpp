@@ -72,7 +72,7 @@ bool may_have_been_applied(const std::error_code& error) noexcept {
 bool may_pass(const std::error_code& error) noexcept {
     constexpr std::array kPassing{Errc::kConnectionLoss, Errc::kOperationTimeout, Errc::kSessionExpired,
                                   Errc::kNotSent,        Errc::kSessionMoved,     Errc::kNotReadOnly,
-                                  Errc::kThrottled,      Errc::kTooManyRequests};
+                                  Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError};
     return std::ranges::any_of(kPassing, [&](Errc passing) { return error == passing; });
 }
 

@@ -59,7 +59,7 @@ inline std::error_code make_error_code(Errc code) noexcept { return {static_cast
 bool may_have_been_applied(const std::error_code& error) noexcept;
 
 /// True if the same request may succeed later without a change: the cause was the connection, the session, a missing
-/// quorum or the load.
+/// quorum, the load, or a full disk or limit of the server.
 bool may_pass(const std::error_code& error) noexcept;
 
 }  // namespace zabd::client

@@ -1,11 +1,17 @@
 #include "recipes/attempts.hpp"
 
+#include "client/as_value.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
+#include <exception>
+#include <memory>
 #include <utility>
 
 namespace zabd::recipes {
@@ -18,6 +24,18 @@ using client::Millis;
 namespace {
 
 constexpr Millis kRetryPauseMax{1'000};  // short, because other clients may wait for the result
+
+struct Ending {
+    asio::steady_timer timer;  // expires with the work's end
+    bool reached = false;
+    std::exception_ptr failure{};
+};
+
+asio::awaitable<void> await_end(std::shared_ptr<Ending> ending) {
+    co_await ending->timer.async_wait(client::kAsValue);
+    if (!ending->reached) throw boost::system::system_error(asio::error::operation_aborted);
+    if (ending->failure) std::rethrow_exception(ending->failure);
+}
 
 }  // namespace
 
@@ -39,11 +57,22 @@ asio::awaitable<void> retry(std::function<asio::awaitable<error_code>()> attempt
     }
 }
 
-asio::awaitable<void> retry_in_session(std::function<asio::awaitable<error_code>()> attempt) {
-    return retry([attempt = std::move(attempt)]() -> asio::awaitable<error_code> {
+asio::awaitable<void> retry_in_session(std::string path, std::function<asio::awaitable<error_code>()> attempt) {
+    return retry([path = std::move(path), attempt = std::move(attempt)]() -> asio::awaitable<error_code> {
         const auto error = co_await attempt();
+        if (error == Errc::kNoAuth) throw client::failure_at("remove " + path, error);
         co_return error == Errc::kSessionExpired ? error_code{} : error;
     });
+}
+
+asio::awaitable<void> see_through(const asio::any_io_executor& executor, asio::awaitable<void> work) {
+    auto ending = std::make_shared<Ending>(asio::steady_timer(executor, asio::steady_timer::time_point::max()));
+    asio::co_spawn(executor, std::move(work), [ending](const std::exception_ptr& failure) {
+        ending->reached = true;
+        ending->failure = failure;
+        ending->timer.expires_after(Millis{0});
+    });
+    return await_end(std::move(ending));
 }
 
 bool may_pass(const error_code& error) { return client::may_pass(error); }

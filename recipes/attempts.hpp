@@ -3,11 +3,13 @@
 
 #include "client/client.hpp"
 
+#include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 #include <boost/system/error_code.hpp>
 
 #include <functional>
 #include <random>
+#include <string>
 
 namespace zabd::recipes {
 
@@ -17,9 +19,14 @@ boost::asio::awaitable<boost::system::error_code> outcome_of(boost::asio::awaita
 /// Calls `attempt` until it succeeds or fails with an error that is not may_pass(). Pauses grow up to a second.
 boost::asio::awaitable<void> retry(std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
 /// As retry(), but also stops when the session has expired. For the removal of the client's own ephemeral nodes, which
-/// the server then deletes itself.
+/// the server then deletes itself. Throws if an ACL forbids the removal of `path`.
 boost::asio::awaitable<void> retry_in_session(
-    std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
+    std::string path, std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
+
+/// Starts `work` in the background at once. The result waits for its end; cancelling ends that wait, not the work.
+/// An exception of the work goes to the one who waits.
+boost::asio::awaitable<void> see_through(const boost::asio::any_io_executor& executor,
+                                         boost::asio::awaitable<void> work);
 
 /// client::may_pass(): whether a recipe retries after this error.
 [[nodiscard]] bool may_pass(const boost::system::error_code& error);

@@ -56,6 +56,10 @@ void BlockingGrant::release() {
     grant_.run([](Grant& grant) { return grant.release(); });
 }
 
+bool BlockingGrant::release(Millis limit) {
+    return grant_.run([limit](Grant& grant) { return within(limit, grant.release()); });
+}
+
 // --- BlockingLock ----------------------------------------------------------------------------------------------------
 
 BlockingLock::BlockingLock(BlockingClient& client, std::string path, ContestOptions options)

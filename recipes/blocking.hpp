@@ -41,6 +41,8 @@ public:
     [[nodiscard]] bool revocation_requested() const;
     /// Releases the grant, and returns when its node is deleted.
     void release();
+    /// False: the node is not deleted after `limit`. The attempts go on in the background.
+    [[nodiscard]] bool release(client::Millis limit);
 
 private:
     Zxid token_;

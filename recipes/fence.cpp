@@ -3,11 +3,24 @@
 #include "recipes/contest.hpp"
 #include "recipes/waiting.hpp"
 
+#include <string>
 #include <utility>
 
 namespace zabd::recipes {
 
 namespace asio = boost::asio;
+
+namespace {
+
+/// Counts from the first of the caller's writes, which follows the check.
+std::string which_failed(const std::vector<client::MultiResult>& results) {
+    for (std::size_t i = 1; i < results.size(); ++i)
+        if (results[i].error && results[i].error != client::Errc::kRuntimeInconsistency)
+            return ", operation " + std::to_string(i) + " of " + std::to_string(results.size() - 1);
+    return {};
+}
+
+}  // namespace
 
 client::Multi fenced(const Grant& grant) {
     client::Multi multi;
@@ -28,7 +41,7 @@ asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle cl
     auto [error, results] = co_await client.multi(multi, options, as_value);
     const bool fenced_off = !results.empty() && results.front().error == client::Errc::kNoNode;
     if (fenced_off) fail(ContestErrc::kFenced, grant_path);
-    throw_if(error);
+    if (error) fail(error, "write under " + grant_path + which_failed(results));
     results.erase(results.begin());
     co_return std::move(results);
 }

@@ -67,6 +67,7 @@ public:
 
     /// Sets the state to lost and deletes the node. Returns when the node is gone or the session has expired.
     /// Cancelling ends only the wait: the node is deleted in any case. Has no effect on a released or lost grant.
+    /// Throws kNoAuth if the ACL of its path forbids the deletion.
     boost::asio::awaitable<void> release();
 
 private:

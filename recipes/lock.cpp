@@ -13,7 +13,9 @@ Lock::Lock(const client::Handle& client, std::string path, ContestOptions option
 
 asio::awaitable<Grant> Lock::acquire() { return contest_.win(purpose_); }
 
-asio::awaitable<std::optional<Grant>> Lock::acquire_within(client::Millis limit) { return within(limit, acquire()); }
+asio::awaitable<std::optional<Grant>> Lock::acquire_within(client::Millis limit) {
+    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+}
 
 asio::awaitable<std::optional<Grant>> Lock::try_acquire() { return contest_.try_win(purpose_); }
 

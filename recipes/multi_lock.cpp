@@ -57,7 +57,17 @@ asio::awaitable<MultiGrant> MultiLock::acquire() {
 }
 
 asio::awaitable<std::optional<MultiGrant>> MultiLock::acquire_within(client::Millis limit) {
-    return within(limit, acquire());
+    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+}
+
+asio::awaitable<std::optional<MultiGrant>> MultiLock::try_acquire() {
+    std::vector<Grant> grants;
+    for (auto& lock : locks_) {
+        auto grant = co_await lock.try_acquire();
+        if (!grant) co_return std::nullopt;
+        grants.push_back(*std::move(grant));
+    }
+    co_return MultiGrant(std::move(grants));
 }
 
 }  // namespace zabd::recipes

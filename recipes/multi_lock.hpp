@@ -43,8 +43,10 @@ public:
     MultiLock(const client::Handle& client, std::vector<std::string> paths, const ContestOptions& options = {});
 
     boost::asio::awaitable<MultiGrant> acquire();
-    /// nullopt if not all locks were acquired within `limit`.
+    /// nullopt if not all locks were acquired within `limit`. A limit of zero means try_acquire().
     boost::asio::awaitable<std::optional<MultiGrant>> acquire_within(client::Millis limit);
+    /// Acquires the locks only if all are free.
+    boost::asio::awaitable<std::optional<MultiGrant>> try_acquire();
 
 private:
     std::vector<Lock> locks_;

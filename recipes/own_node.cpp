@@ -5,10 +5,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
 
-#include <exception>
-#include <memory>
 #include <utility>
 
 namespace zabd::recipes {
@@ -38,7 +35,7 @@ asio::awaitable<error_code> try_remove(client::Handle client, std::string path, 
 OwnNode::OwnNode(const client::Handle& client, client::Created created, std::string twin)
     : created_(std::move(created)), twin_(std::move(twin)), executor_(client.get_executor()) {
     const auto attempt = [client, path = created_.path, twin = twin_] { return try_remove(client, path, twin); };
-    removal_ = [attempt] { return retry_in_session(attempt); };
+    removal_ = [path = created_.path, attempt] { return retry_in_session(path, attempt); };
 }
 
 OwnNode::OwnNode(OwnNode&& other) noexcept
@@ -69,11 +66,7 @@ void OwnNode::discard() noexcept {  // NOLINT(bugprone-exception-escape)
 
 asio::awaitable<void> OwnNode::remove() {
     const auto removal = std::exchange(removal_, nullptr);
-    if (!removal) co_return;
-    // Spawned, not awaited: the caller may be cancelled, even before the first step, but the node must be deleted.
-    const auto gone = std::make_shared<asio::steady_timer>(executor_, asio::steady_timer::time_point::max());
-    asio::co_spawn(executor_, removal(), [gone](const std::exception_ptr&) { gone->expires_after(client::Millis{0}); });
-    co_await gone->async_wait(as_value);
+    if (removal) co_await see_through(executor_, removal());
 }
 
 }  // namespace zabd::recipes

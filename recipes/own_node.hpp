@@ -36,7 +36,7 @@ public:
 
     /// Deletes the node in the background. A second call has no effect.
     void discard() noexcept;
-    /// Deletes the node, and returns when it is gone. Cancelling ends the wait, not the deletion.
+    /// Deletes the node, and returns when it is gone. Cancelling ends the wait, not the deletion. Errors: kNoAuth.
     boost::asio::awaitable<void> remove();
 
 private:

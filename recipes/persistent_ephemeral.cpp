@@ -55,7 +55,7 @@ private:
     asio::awaitable<void> replace(std::int32_t version);
     asio::awaitable<void> write_data();
     asio::awaitable<void> wait_for_change();
-    asio::awaitable<void> remove();
+    asio::awaitable<void> remove(std::shared_ptr<Keeper> alive);
 
     [[nodiscard]] bool owns(const client::Stat& stat) const {
         return SessionId{stat.ephemeral_owner} == client_.session_id();
@@ -125,14 +125,13 @@ asio::awaitable<void> PersistentEphemeral::Keeper::set_data(std::string data) {
 }
 
 asio::awaitable<void> PersistentEphemeral::Keeper::close() {
-    const auto self = shared_from_this();
     if (stopping_) co_return;
     stop();
-    while (!ended_) co_await changed_.wait();
-    co_await remove();
+    co_await see_through(pause_.get_executor(), remove(shared_from_this()));
 }
 
-asio::awaitable<void> PersistentEphemeral::Keeper::remove() {
+asio::awaitable<void> PersistentEphemeral::Keeper::remove([[maybe_unused]] std::shared_ptr<Keeper> alive) {
+    while (!ended_) co_await changed_.wait();
     Backoff backoff;
     for (;;) {
         const auto [unknown, stat] = co_await client_.exists(path_, {.linearizable = true}, as_value);

@@ -48,7 +48,7 @@ public:
     [[nodiscard]] bool present() const;
     /// Changes the node's data, and waits until they are written. A node that is created again gets these data too.
     boost::asio::awaitable<void> set_data(std::string data);
-    /// Deletes the node, and returns when it is gone. A second call has no effect.
+    /// Deletes the node, and returns when it is gone. Cancelling ends only the wait. A second call has no effect.
     boost::asio::awaitable<void> close();
 
     [[nodiscard]] const std::string& path() const;

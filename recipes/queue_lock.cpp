@@ -8,10 +8,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/deferred.hpp>
 #include <boost/asio/detached.hpp>
-#include <boost/asio/steady_timer.hpp>
 
-#include <exception>
-#include <memory>
 #include <utility>
 
 namespace zabd::recipes {
@@ -23,14 +20,18 @@ using client::Errc;
 
 asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle client, std::string lock_path,
                                                              std::string entry) {
-    auto lock = child_of(lock_path, entry);
-    auto mark = child_of(lock_path, "_c_" + client::random_id());
+    const auto lock = child_of(lock_path, entry);
+    const auto mark = child_of(lock_path, "_c_" + client::random_id());
     client::Multi multi;
     multi.create(lock, {}, {.mode = CreateMode::kEphemeral}).create(mark, {}, {.mode = CreateMode::kEphemeral});
+    QueueLock own(client, lock, mark);  // already now: the nodes may come about although this ends by an exception
     for (;;) {
         const auto [error, results] = co_await client.multi(multi, {}, as_value);
         if (!error) break;
-        if (error == Errc::kNodeExists) co_return std::nullopt;
+        if (error == Errc::kNodeExists) {
+            own.forget();
+            co_return std::nullopt;
+        }
         if (error == Errc::kNoNode) {
             co_await client.ensure_path(lock_path);
             continue;
@@ -42,7 +43,7 @@ asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle clie
         if (co_await retry_in_new_session(client, unknown)) continue;
         throw_if(unknown, mark);
     }
-    co_return QueueLock(client, std::move(lock), std::move(mark));
+    co_return own;
 }
 
 QueueLock::QueueLock(const client::Handle& client, std::string lock, std::string mark)
@@ -71,19 +72,14 @@ QueueLock& QueueLock::operator=(QueueLock&& other) noexcept {
 }
 
 QueueLock::~QueueLock() {  // NOLINT(bugprone-exception-escape): throws only when memory is exhausted
-    if (removal_) asio::co_spawn(executor_, retry_in_session(std::move(removal_)), asio::detached);
+    if (removal_) asio::co_spawn(executor_, retry_in_session(lock_, std::move(removal_)), asio::detached);
 }
 
 void QueueLock::add_removal(client::Multi& multi) const { multi.remove(mark_).remove(lock_); }
 
 asio::awaitable<void> QueueLock::remove() {
     auto removal = std::exchange(removal_, nullptr);
-    if (!removal) co_return;
-    // Spawned, not awaited, so that it continues if the caller is cancelled. Its end makes the timer expire.
-    const auto ended = std::make_shared<asio::steady_timer>(executor_, kNever);
-    const auto expire = [ended](const std::exception_ptr&) { ended->expires_after(client::Millis{0}); };
-    asio::co_spawn(executor_, retry_in_session(std::move(removal)), expire);
-    co_await ended->async_wait(as_value);
+    if (removal) co_await see_through(executor_, retry_in_session(lock_, std::move(removal)));
 }
 
 }  // namespace zabd::recipes

@@ -46,19 +46,32 @@ ReentrantLock::ReentrantLock(const client::Handle& client, std::string path, Con
     : lock_(client, std::move(path), std::move(options)) {}
 
 asio::awaitable<ReentrantLock::Hold> ReentrantLock::acquire(Owner owner) {
-    std::erase_if(held_, [](const auto& entry) { return entry.second.expired(); });
-    if (const auto found = held_.find(owner.id_); found != held_.end()) {
-        auto grant = found->second.lock();
-        if (grant->perhaps_held()) co_return Hold(std::move(grant));
-    }
+    if (auto hold = reenter(owner)) co_return *std::move(hold);
     const Waiting waiting(waiting_, owner.id_);
-    const auto grant = std::make_shared<Grant>(co_await lock_.acquire());
-    held_[owner.id_] = grant;
-    co_return Hold(grant);
+    auto grant = co_await lock_.acquire();
+    co_return keep(owner, std::move(grant));
 }
 
 asio::awaitable<std::optional<ReentrantLock::Hold>> ReentrantLock::acquire_within(Owner owner, client::Millis limit) {
-    return within(limit, acquire(owner));
+    if (auto hold = reenter(owner)) co_return hold;
+    const Waiting waiting(waiting_, owner.id_);
+    auto grant = co_await lock_.acquire_within(limit);
+    if (!grant) co_return std::nullopt;
+    co_return keep(owner, *std::move(grant));
+}
+
+std::optional<ReentrantLock::Hold> ReentrantLock::reenter(Owner owner) {
+    std::erase_if(held_, [](const auto& entry) { return entry.second.expired(); });
+    const auto found = held_.find(owner.id_);
+    if (found == held_.end()) return std::nullopt;
+    auto grant = found->second.lock();
+    return grant->perhaps_held() ? std::optional(Hold(std::move(grant))) : std::nullopt;
+}
+
+ReentrantLock::Hold ReentrantLock::keep(Owner owner, Grant grant) {
+    auto shared = std::make_shared<Grant>(std::move(grant));
+    held_[owner.id_] = shared;
+    return Hold(std::move(shared));
 }
 
 }  // namespace zabd::recipes

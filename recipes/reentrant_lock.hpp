@@ -56,10 +56,13 @@ public:
     ReentrantLock(const client::Handle& client, std::string path, ContestOptions options = {});
 
     boost::asio::awaitable<Hold> acquire(Owner owner);
-    /// nullopt if the lock was not acquired within `limit`.
+    /// nullopt if the lock was not acquired within `limit`. With a limit of zero it is acquired if it is free.
     boost::asio::awaitable<std::optional<Hold>> acquire_within(Owner owner, client::Millis limit);
 
 private:
+    [[nodiscard]] std::optional<Hold> reenter(Owner owner);
+    [[nodiscard]] Hold keep(Owner owner, Grant grant);
+
     Lock lock_;
     std::map<std::uint64_t, std::weak_ptr<Grant>> held_;  // by owner; the next acquire() removes expired ones
     std::set<std::uint64_t> waiting_;

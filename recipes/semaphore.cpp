@@ -51,7 +51,16 @@ asio::awaitable<Grant> Semaphore::acquire() {
 }
 
 asio::awaitable<std::optional<Grant>> Semaphore::acquire_within(client::Millis limit) {
-    return within(limit, acquire());
+    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+}
+
+asio::awaitable<std::optional<Grant>> Semaphore::try_acquire() {
+    if (options_.flavor == Flavor::kKazoo) co_await check_limit();
+    const auto lock = co_await lock_.try_win(Purpose::kLock);
+    if (!lock) co_return std::nullopt;
+    auto lease = co_await create_lease();
+    if (!co_await is_within_limit(lease, nullptr)) co_return std::nullopt;
+    co_return Grant(client_, std::move(lease));
 }
 
 asio::awaitable<std::vector<Participant>> Semaphore::holders() {
@@ -72,17 +81,22 @@ asio::awaitable<OwnNode> Semaphore::create_lease() {
     return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode);
 }
 
-/// Waits until there are at most leases_max_ leases. `lease` exists already, so that other clients count it.
+/// Whether there are at most leases_max_ leases. `lease` exists already, so that other clients count it.
+asio::awaitable<bool> Semaphore::is_within_limit(const OwnNode& lease, client::Watch* watch) {
+    const client::ReadOptions options{.watch = watch};
+    const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
+    if (error != Errc::kNoNode) throw_if(error, leases_path_);
+    if (std::ranges::find(children.names, lease.name()) == children.names.end()) {
+        fail(ContestErrc::kContenderGone, leases_path_);
+    }
+    const auto leases = std::ranges::count_if(children.names, [&](const auto& name) { return is_lease(name); });
+    co_return std::cmp_less_equal(leases, leases_max_);
+}
+
 asio::awaitable<void> Semaphore::wait_for_lease(const OwnNode& lease) {
     for (;;) {
         auto watch = client_.make_watch();
-        const client::ReadOptions options{.watch = &watch};
-        const auto children = co_await client_.children(leases_path_, options);
-        if (std::ranges::find(children.names, lease.name()) == children.names.end()) {
-            fail(ContestErrc::kContenderGone, leases_path_);
-        }
-        const auto leases = std::ranges::count_if(children.names, [&](const auto& name) { return is_lease(name); });
-        if (std::cmp_less_equal(leases, leases_max_)) co_return;
+        if (co_await is_within_limit(lease, &watch)) co_return;
         co_await wait_until_stale(watch, kNever);
     }
 }

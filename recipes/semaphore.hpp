@@ -26,14 +26,18 @@ public:
               const ContestOptions& options = {});
 
     boost::asio::awaitable<Grant> acquire();
-    /// nullopt if there was no lease within `limit`, which includes the time of all requests.
+    /// nullopt if there was no lease within `limit`, which includes the time of all requests. A limit of zero means
+    /// try_acquire().
     boost::asio::awaitable<std::optional<Grant>> acquire_within(client::Millis limit);
+    /// Takes a lease only if one is free and no other client is taking one.
+    boost::asio::awaitable<std::optional<Grant>> try_acquire();
     /// The holders of leases and the contender that waits for the next lease, in no particular order.
     boost::asio::awaitable<std::vector<Participant>> holders();
 
 private:
     [[nodiscard]] bool is_lease(std::string_view name) const;
     boost::asio::awaitable<OwnNode> create_lease();
+    boost::asio::awaitable<bool> is_within_limit(const OwnNode& lease, client::Watch* watch);
     boost::asio::awaitable<void> wait_for_lease(const OwnNode& lease);
     boost::asio::awaitable<void> check_limit();
 

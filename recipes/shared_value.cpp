@@ -38,7 +38,11 @@ asio::awaitable<VersionedValue> SharedValue::get() {
 
 asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const VersionedValue& before, std::string data) {
     Attempt attempt{.version = before.version, .data = data};
-    if (options_.traced) attempt.marker = child_of(path_, "_c_" + client::random_id());
+    OwnNode marker;  // deletes it however this ends
+    if (options_.traced) {
+        attempt.marker = child_of(path_, "_c_" + client::random_id());
+        marker = OwnNode(client_, {.path = attempt.marker, .stat = {}});
+    }
     for (;;) {
         const auto error = co_await write(attempt);
         auto fate = error ? Fate::kConflict : Fate::kApplied;
@@ -64,11 +68,7 @@ asio::awaitable<client::Client::error_code> SharedValue::write(Attempt& attempt)
     }
     client::Multi multi;
     multi.set(path_, attempt.data, attempt.version).create(attempt.marker, {}, {.mode = CreateMode::kEphemeral});
-    auto [error, results] = co_await client_.multi(multi, {}, as_value);
-    if (!error) {
-        client::Created marker{.path = attempt.marker, .stat = results.back().stat};
-        OwnNode(client_, std::move(marker)).discard();
-    }
+    const auto [error, results] = co_await client_.multi(multi, {}, as_value);
     co_return error;
 }
 
@@ -76,11 +76,7 @@ asio::awaitable<SharedValue::Fate> SharedValue::find_fate(const Attempt& attempt
     if (!attempt.marker.empty()) {
         const auto [unknown, marker] = co_await client_.exists(attempt.marker, {.linearizable = true}, as_value);
         if (unknown) co_return Fate::kUnknown;
-        if (marker) {
-            client::Created found{.path = attempt.marker, .stat = *marker};
-            OwnNode(client_, std::move(found)).discard();
-            co_return Fate::kApplied;
-        }
+        if (marker) co_return Fate::kApplied;
         // If the session has expired, the marker is deleted with it. Then a missing marker proves nothing.
         if (client_.session_id() == attempt.session) co_return Fate::kNotApplied;
     }

@@ -39,7 +39,8 @@ net::HttpResponse interrupted_reply(std::string_view path) {
 }
 
 net::HttpResponse queue_failure_reply(const std::error_code& error, std::string_view path) {
-    const bool interrupted = client::may_pass(error) || error == client::Errc::kClosed;
+    const bool refused = error == client::Errc::kSystemError;
+    const bool interrupted = !refused && (client::may_pass(error) || error == client::Errc::kClosed);
     return interrupted ? interrupted_reply(path) : failure_reply(error, path);
 }
 

@@ -1,5 +1,8 @@
 #include "recipes/lock.hpp"
 
+#include "recipes/multi_lock.hpp"
+#include "recipes/reentrant_lock.hpp"
+#include "recipes/semaphore.hpp"
 #include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
@@ -384,9 +387,43 @@ TEST_CASE("a lock that Curator and kazoo would share is refused", "[lock]") {
     });
 }
 
+TEST_CASE("a release that an ACL forbids says so", "[lock]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        const client::AclList no_deletion{{wire::kRead | wire::kCreate | wire::kAdmin, {"world", "anyone"}}};
+        co_await client.create("/lock", "", {.acl = &no_deletion});
+        Lock lock(client, "/lock");
+        auto grant = co_await lock.acquire();
+        co_await expect(failure_of(grant.release()), client::Errc::kNoAuth);
+        const auto open = client::open_acl();
+        co_await client.set_acl("/lock", open);
+    });
+}
+
+TEST_CASE("with a limit of zero, each kind of lock is acquired if it is free", "[lock]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Lock lock(client, "/lock");
+        ReentrantLock reentrant(client, "/reentrant");
+        MultiLock several(client, {"/one", "/two"});
+        Semaphore semaphore(client, "/semaphore", 1);
+        const auto of_lock = co_await lock.acquire_within(0ms);
+        const auto of_reentrant = co_await reentrant.acquire_within({}, 0ms);
+        const auto of_several = co_await several.acquire_within(0ms);
+        const auto of_semaphore = co_await semaphore.acquire_within(0ms);
+        CHECK((of_lock && of_reentrant && of_several && of_semaphore));
+        co_await expect(got(lock.acquire_within(0ms)), false);
+        co_await expect(got(reentrant.acquire_within({}, 0ms)), false);
+        co_await expect(got(several.acquire_within(0ms)), false);
+        co_await expect(got(semaphore.acquire_within(0ms)), false);
+    });
+}
+
 TEST_CASE("a released lock's node goes, however often the server refuses to delete it at first", "[lock]") {
-    const auto refusal =
-        GENERATE(wire::ErrorCode::kNotReadOnly, wire::ErrorCode::kThrottledOp, wire::ErrorCode::kSessionMoved);
+    const auto refusal = GENERATE(wire::ErrorCode::kNotReadOnly, wire::ErrorCode::kThrottledOp,
+                                  wire::ErrorCode::kSessionMoved, wire::ErrorCode::kSystemError);
     const auto flavor = GENERATE(Flavor::kCurator, Flavor::kBoth);
     CAPTURE(static_cast<int>(refusal), static_cast<int>(flavor));
     const Site site;
