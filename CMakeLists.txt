@@ -5,6 +5,8 @@ if(POLICY CMP0167)
     cmake_policy(SET CMP0167 NEW)       # Boost is found by its own CMake files
 endif()
 
+include(simple/library.cmake)
+
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(client/subproject.cmake)        # the libraries for C++ programs alone
     return()
@@ -145,7 +147,7 @@ endfunction()
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
 set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http backup/past wire
-    scaling sasl base session testing)
+    simple scaling sasl base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -155,7 +157,7 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client http net past program recipes sasl scaling server testing tls zabctl)
+    foreach(target admin asio client http net past program recipes sasl scaling server simple testing tls zabctl)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
@@ -184,7 +186,7 @@ endif()
 
 # --- Install ----------------------------------------------------------------------------------------------------------
 
-# The server, zabctl, and for C++ programs the client and the recipes: find_package(zabd), zabd::client, zabd::recipes.
+# The server, zabctl, and for C++ programs the client and the recipes: client/zabdConfig.cmake names their targets.
 
 include(GNUInstallDirs)
 if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
@@ -218,8 +220,17 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
     target_include_directories(zabd_shared INTERFACE
         $<INSTALL_INTERFACE:${include_dir}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
     install(TARGETS zabd_shared EXPORT zabd-targets)
+    # <zabd/zabd.hpp>, with a copy of all that it needs, which it keeps to itself.
+    set_target_properties(zabd_simple PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    add_library(zabd_simple_shared SHARED $<TARGET_OBJECTS:zabd_simple>)
+    set_target_properties(zabd_simple_shared PROPERTIES EXPORT_NAME simple)
+    zabd_simple_library(zabd_simple_shared)
+    target_include_directories(zabd_simple_shared INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+    install(TARGETS zabd_simple_shared EXPORT zabd-targets)
+    install(FILES simple/zabd.hpp DESTINATION ${include_dir})
     install(DIRECTORY base wire client recipes testing DESTINATION ${include_dir} FILES_MATCHING PATTERN "*.hpp")
-    install(CODE "set(headers \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${include_dir}\")\nset(sources \"\${headers}\")")
+    install(CODE "set(headers \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${include_dir}\")\nset(sources \"\${headers}\")
+        set(boost_version ${Boost_VERSION})")
     install(SCRIPT client/name_headers.cmake)
     install(EXPORT zabd-targets NAMESPACE zabd:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/zabd)
 
@@ -229,5 +240,7 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/zabd)
     file(RELATIVE_PATH up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)       # so that an installation may be moved
     configure_file(client/zabd.pc.in zabd.pc @ONLY)
-    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/zabd.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+    configure_file(simple/zabd-simple.pc.in zabd-simple.pc @ONLY)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/zabd.pc ${CMAKE_CURRENT_BINARY_DIR}/zabd-simple.pc
+        DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 endif()

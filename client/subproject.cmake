@@ -1,5 +1,6 @@
 # zabd as a part of another project (add_subdirectory, FetchContent): the libraries for C++ programs, by the names that
-# find_package(zabd) gives them. Needs Boost's headers, and zabd::recipes also those of nlohmann_json.
+# find_package(zabd) gives them. Needs Boost's headers, and zabd::recipes and zabd::simple also those of
+# nlohmann_json.
 # With set(zabd_SECURITY ON) the client has TLS and SASL, and needs OpenSSL, Cyrus SASL and MIT Kerberos.
 #
 # Targets, functions and the cache are shared with the other project, so each name of ours begins with zabd. Only what that
@@ -11,8 +12,11 @@ find_package(nlohmann_json QUIET)
 
 set(sources ${PROJECT_SOURCE_DIR})
 set(headers ${PROJECT_BINARY_DIR}/include/zabd)
+set(boost_version ${Boost_VERSION})
 include(client/name_headers.cmake)
 file(GLOB_RECURSE copied RELATIVE ${headers} ${headers}/*.hpp)
+list(REMOVE_ITEM copied requirements.hpp zabd.hpp)
+configure_file(simple/zabd.hpp ${headers}/zabd.hpp COPYONLY)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${copied})
 
 # zabd_library(<name> <patterns of source files>...)
@@ -47,6 +51,15 @@ target_link_libraries(zabd_testing PUBLIC zabd_client)
 if(nlohmann_json_FOUND)
     zabd_library(recipes recipes/*.cpp)
     target_link_libraries(zabd_recipes PUBLIC zabd_client PRIVATE nlohmann_json::nlohmann_json)
+
+    file(GLOB sources CONFIGURE_DEPENDS simple/*.cpp)
+    add_library(zabd_simple SHARED EXCLUDE_FROM_ALL ${sources})
+    add_library(zabd::simple ALIAS zabd_simple)
+    zabd_simple_library(zabd_simple)
+    set_target_properties(zabd_simple PROPERTIES UNITY_BUILD ON)
+    target_compile_options(zabd_simple PRIVATE -w)
+    target_include_directories(zabd_simple BEFORE PRIVATE ${PROJECT_SOURCE_DIR})
+    target_include_directories(zabd_simple SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/include)
 else()
-    message(STATUS "zabd: no target zabd::recipes, because nlohmann_json was not found")
+    message(STATUS "zabd: no targets zabd::recipes and zabd::simple, because nlohmann_json was not found")
 endif()

@@ -17,7 +17,8 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
     endforeach()
-    set_tests_properties(e2e/recipes PROPERTIES COST 100)
+    zabd_e2e_test(recipe_sweeps test_recipe_sweeps.py e2e 900 --seed 1)
+    set_tests_properties(e2e/recipes e2e/recipe_sweeps PROPERTIES COST 100)
     return()
 endif()
 
@@ -44,7 +45,7 @@ foreach(file ${files})
     endif()
 endforeach()
 set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e2e/migrate e2e/ensemble_rollover
-    PROPERTIES LABELS e2e-long)
+    e2e/recipe_sweeps e2e/simple_fetched PROPERTIES LABELS e2e-long)
 set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)

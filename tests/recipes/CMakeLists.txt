@@ -2,7 +2,7 @@
 
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 list(FILTER sources EXCLUDE REGEX "/contender\\.cpp$")
-zabd_catch_program(zabd-recipes-tests ${sources} LINK zabd_recipes fmt::fmt)
+zabd_catch_program(zabd-recipes-tests ${sources} LINK zabd_simple fmt::fmt)
 
 # One that contends together with programs of other libraries (tests/e2e/test_recipes_interop.py).
 add_executable(zabd-recipes-contender contender.cpp)

@@ -56,6 +56,7 @@ const std::map<std::string, Folder> kFolders{
                       "server/takeover", "storage/disk", "backup", "tls", "sasl", "zab"}}},
     {"client", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
+    {"simple", {.pure = false, .may_include = {"client", "recipes"}}},
     {"scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
     {"testing", {.pure = false, .may_include = {"client"}}},
     {"admin/http", {.pure = false, .may_include = {"base", "net", "tls"}}},

@@ -1,0 +1,58 @@
+// What the sources of this folder share: the hidden parts of the public classes, and the translation of errors.
+#pragma once
+
+#include "client/blocking.hpp"
+#include "recipes/blocking.hpp"
+#include "simple/zabd.hpp"
+
+#include <boost/system/system_error.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace zabd::simple {
+
+/// Millis::max() would overflow the timers, which count nanoseconds.
+inline constexpr Millis kLimitMax = std::chrono::years(100);
+
+inline Millis usable(Millis limit) { return std::clamp(limit, Millis(0), kLimitMax); }
+
+struct Client::Impl : client::BlockingClient {
+    Impl(std::string_view servers, const client::Options& options)
+        : BlockingClient(servers, options), operation_timeout(options.operation_timeout) {}
+
+    Millis operation_timeout;
+};
+
+struct Grant::Impl : recipes::BlockingGrant {
+    Impl(recipes::BlockingGrant grant, Millis timeout) : BlockingGrant(std::move(grant)), release_timeout(timeout) {}
+
+    Millis release_timeout;
+};
+
+struct Access {
+    static auto& inner(const Client& outer) { return *outer.impl_; }
+    static client::Multi inner(const Transaction& transaction);
+    static Grant grant(recipes::BlockingGrant grant, Millis release_timeout) {
+        return Grant(std::make_unique<Grant::Impl>(std::move(grant), release_timeout));
+    }
+    static Lock lock(const Client& client, std::string path, const ContestOptions& options, recipes::Purpose purpose);
+};
+
+[[noreturn]] void rethrow_as_error(const boost::system::system_error& failure);
+
+/// Every call into the library goes through this, because a program cannot catch the types of our Boost.
+template <class Work>
+auto translated(Work work) {
+    try {
+        return work();
+    } catch (const boost::system::system_error& failure) {
+        rethrow_as_error(failure);
+    }
+}
+
+}  // namespace zabd::simple

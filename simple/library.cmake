@@ -1,0 +1,10 @@
+# Makes a shared library of this folder's code into the one that users link: for an installation, and for a parent project.
+function(zabd_simple_library target)
+    set(exports ${PROJECT_SOURCE_DIR}/simple/exports.map)
+    set_target_properties(${target} PROPERTIES OUTPUT_NAME zabd_simple VERSION ${PROJECT_VERSION}
+        SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR} LINK_DEPENDS ${exports}
+        CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON)
+    target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:zabd_recipes>)
+    target_link_options(${target} PRIVATE LINKER:--version-script=${exports})
+    target_compile_features(${target} INTERFACE cxx_std_17)
+endfunction()

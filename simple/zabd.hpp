@@ -1,0 +1,388 @@
+// <zabd/zabd.hpp>: the client and the recipes for programs in C++17 or later, with any Boost or none.
+//
+//     zabd::simple::Client client("127.0.0.1:2181");
+//     zabd::simple::Lock lock(client, "/locks/report");
+//     if (auto grant = lock.acquire(std::chrono::seconds(5))) client.set(*grant, "/report", "done");
+//
+// Meaning   A thin layer over client/blocking.hpp and the recipes of the same names, whose headers have the details.
+// Errors    Everything throws Error. Reads are repeated after a lost connection, and writes never.
+// Threads   Each call waits for its result. Any number of threads may use one object at the same time.
+// Lifetime  Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
+//           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
+//           assigned or destroyed.
+// Linking   zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#pragma GCC visibility push(default)
+
+namespace zabd::simple {
+
+using Millis = std::chrono::milliseconds;
+inline constexpr std::int32_t kAnyVersion = -1;
+
+// --- errors ----------------------------------------------------------------------------------------------------------
+
+/// Numbers from -1 to -999 are ZooKeeper's. Those of client/error.hpp that have no name here can occur too.
+enum class Errc {
+    kSystemError = -1,       // refused, as on a full disk or at a limit of the server
+    kConnectionLoss = -4,    // sent, but the connection broke before the reply
+    kOperationTimeout = -7,  // sent, but no reply in time; or no session in time
+    kBadArguments = -8,      // an invalid path or setting, or a file that cannot be used
+    kNoNode = -101,
+    kNoAuth = -102,
+    kBadVersion = -103,
+    kNoChildrenForEphemerals = -108,
+    kNodeExists = -110,
+    kNotEmpty = -111,
+    kSessionExpired = -112,
+    kInvalidAcl = -114,
+    kAuthFailed = -115,
+    kClosed = -116,
+    kQuotaExceeded = -125,
+    kNotSent = -1001,  // it had no effect
+    kRequestTooLarge = -1002,
+    kMixedContenders = 1,  // clients of both Curator and kazoo use the lock, and ignore each other
+    kContenderGone = 2,    // the session expired during the wait for a grant, or its node was deleted
+    kLimitDiffers = 4,     // other clients give the semaphore another number of leases; seen with Flavor::kKazoo only
+    kFenced = 5,           // the write was refused, because its grant was lost
+};
+
+/// what() names operation, path and cause.
+class Error : public std::runtime_error {
+public:
+    Error(Errc code, const std::string& text) : std::runtime_error(text), code_(code) {}
+
+    [[nodiscard]] Errc code() const noexcept { return code_; }
+    /// The same call may succeed later: the cause was the connection, the session, or the state of the servers.
+    [[nodiscard]] bool may_pass() const noexcept;
+    /// The client cannot know whether the write took effect.
+    [[nodiscard]] bool may_have_been_applied() const noexcept;
+
+private:
+    Errc code_;
+};
+
+// --- settings --------------------------------------------------------------------------------------------------------
+
+/// Files are PEM or PKCS12. They are read again for a new connection if they have changed.
+struct Tls {
+    std::string ca{};           // file of the authorities that servers' certificates come from; empty: the machine's
+    std::string certificate{};  // file of the client's own; empty: none
+    std::string key{};          // file of its private key, unless that is in `certificate`
+    std::string password{};     // of that key
+    std::string ca_password{};  // if `ca` is PKCS12
+    std::string server_name{};  // that servers' certificates must be for; empty: the host in the connection string
+    bool check_server_name = true;
+};
+
+struct Sasl {
+    bool kerberos = false;       // false: DIGEST-MD5
+    std::string user{};          // for Kerberos the principal; empty: that of the keytab or the ticket cache
+    std::string password{};      // for DIGEST-MD5
+    std::string keytab{};        // empty: use the tickets that kinit has got
+    std::string ticket_cache{};  // empty: the user's
+    std::string server_principal = "zookeeper/_HOST";  // _HOST: the host in the connection string
+};
+
+struct Options {
+    Millis session_timeout{10'000};    // the server limits it to its own minimum and maximum
+    Millis operation_timeout{30'000};  // of each request, and of the wait for the first session
+    Millis connect_timeout{2'000};     // after that the client tries the next server
+    std::optional<Tls> tls{};
+    std::optional<Sasl> sasl{};
+    bool follow_members = false;  // use the servers of /zookeeper/config in place of the connection string
+    /// Gets a line for each connection that is established, refused or lost. It must not block, throw or use the client.
+    std::function<void(const std::string& line)> log{};
+};
+
+// --- nodes -----------------------------------------------------------------------------------------------------------
+
+enum class Mode : std::uint8_t { kPersistent, kEphemeral, kPersistentSequential, kEphemeralSequential, kContainer };
+
+struct Acl {
+    std::int32_t permissions = 0;  // the sum of read 1, write 2, create 4, delete 8, admin 16
+    std::string scheme{};
+    std::string id{};
+};
+
+struct Stat {
+    std::uint64_t czxid = 0, mzxid = 0, pzxid = 0;
+    std::int64_t ctime = 0, mtime = 0;  // ms since 1970
+    std::int32_t version = 0, cversion = 0, aversion = 0;
+    std::int64_t ephemeral_owner = 0;
+    std::int32_t data_length = 0, num_children = 0;
+};
+
+struct Node {
+    std::string data;
+    Stat stat;
+};
+
+/// Writes that Client::commit() applies all or not at all.
+class Transaction {
+public:
+    /// An empty `acl` opens the node to everybody.
+    Transaction& create(std::string path, std::string data = {}, Mode mode = Mode::kPersistent,
+                        std::vector<Acl> acl = {});
+    Transaction& set(std::string path, std::string data, std::int32_t version = kAnyVersion);
+    Transaction& remove(std::string path, std::int32_t version = kAnyVersion);
+    Transaction& check(std::string path, std::int32_t version = kAnyVersion);
+
+private:
+    friend struct Access;
+    struct Operation {
+        enum class Kind : std::uint8_t { kCreate, kSet, kRemove, kCheck } kind;
+        std::string path;
+        std::string data{};
+        std::int32_t version = kAnyVersion;
+        Mode mode = Mode::kPersistent;
+        std::vector<Acl> acl{};
+    };
+    std::vector<Operation> operations_;
+};
+
+// --- the client ------------------------------------------------------------------------------------------------------
+
+enum class State : std::uint8_t {
+    kConnected,
+    kSuspended,  // no connection; the session and its ephemeral nodes may or may not still exist
+    kLost,       // they are gone; kConnected follows, with a new session
+    kClosed,     // final, also after a server has refused the credentials
+};
+
+struct Event {
+    enum class Type : std::uint8_t {
+        kCreated,
+        kDeleted,
+        kDataChanged,
+        kChildrenChanged,  // not for a recursive watch, which reports the children themselves
+        kState,            // after kConnected, read the nodes again: changes may have been missed
+        kLagged,           // the callback was 1024 events behind, and these were dropped: read the nodes again
+    };
+    Type type = Type::kState;
+    State state = State::kConnected;
+    std::string path{};  // empty for kState and kLagged
+};
+
+/// Calls its callback until it is destroyed, also in later sessions of the client. Each watch has a thread of its own,
+/// so a callback may take long and use the client. If an exception other than kClosed leaves it, the program ends.
+class Watch {
+public:
+    Watch(Watch&&) noexcept;
+    Watch& operator=(Watch&&) noexcept;
+    /// Waits for a callback that is running, unless it is called from there.
+    ~Watch();
+
+private:
+    friend class Client;
+    struct Impl;
+    explicit Watch(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
+};
+
+class Grant;
+
+class Client {
+public:
+    /// Waits for a session. `servers` reads "a:2181,b:2181", and may end with a chroot such as "/app".
+    explicit Client(std::string_view servers, const Options& options = {});
+
+    /// Ends the session, within a second. Calls that wait in other threads fail with kClosed.
+    void close();
+    [[nodiscard]] State state() const;
+    [[nodiscard]] std::int64_t session_id() const;
+    /// Adds an identity for this and all later connections: ("digest", "user:password").
+    void add_auth(std::string_view scheme, std::string_view auth);
+
+    /// Returns the path, with the number of a sequential node. An empty `acl` opens the node to everybody.
+    std::string create(std::string_view path, std::string_view data = {}, Mode mode = Mode::kPersistent,
+                       const std::vector<Acl>& acl = {});
+    /// Creates the node and its ancestors, as far as they are missing.
+    void ensure_path(std::string_view path);
+    Stat set(std::string_view path, std::string_view data, std::int32_t version = kAnyVersion);
+    void set_acl(std::string_view path, const std::vector<Acl>& acl, std::int32_t aversion = kAnyVersion);
+    void remove(std::string_view path, std::int32_t version = kAnyVersion);
+    /// Returns an entry for each operation: the path that a create has made, else an empty text.
+    std::vector<std::string> commit(const Transaction& transaction);
+
+    /// Fenced writes: applied only if the grant's node still exists at that moment, and else refused with kFenced.
+    Stat set(const Grant& grant, std::string_view path, std::string_view data, std::int32_t version = kAnyVersion);
+    std::vector<std::string> commit(const Grant& grant, const Transaction& transaction);
+
+    Node get(std::string_view path);
+    std::optional<Stat> exists(std::string_view path);
+    /// Names, in no particular order.
+    std::vector<std::string> children(std::string_view path);
+    std::vector<Acl> get_acl(std::string_view path);
+    /// Later reads see every write that any client had a reply to before this call.
+    void sync();
+
+    /// Reports changes of the node, which need not exist; with `recursive` also of all below it. The watch is set when
+    /// the call returns. Needs zabd, or ZooKeeper 3.6 or later.
+    [[nodiscard]] Watch watch(std::string_view path, std::function<void(const Event&)> callback,
+                              bool recursive = false);
+
+private:
+    friend struct Access;
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+// --- grants ----------------------------------------------------------------------------------------------------------
+
+enum class GrantState : std::uint8_t {
+    kHeld,
+    kUncertain,  // the connection is down; held again once a server has confirmed the node
+    kLost,       // final
+};
+
+/// A lock, a lease or leadership. The destructor releases it in the background.
+class Grant {
+public:
+    Grant(Grant&&) noexcept;
+    Grant& operator=(Grant&&) noexcept;
+    ~Grant();
+
+    /// Higher for each later grant of the same path. A process may be paused until its grant is lost, so let a resource
+    /// refuse lower tokens than it has seen.
+    [[nodiscard]] std::uint64_t token() const;
+    /// Of its node.
+    [[nodiscard]] const std::string& path() const;
+    [[nodiscard]] GrantState state() const;
+    [[nodiscard]] bool held() const { return state() == GrantState::kHeld; }
+    /// Waits until the state differs from `seen`, for `limit` at most, and returns the state.
+    [[nodiscard]] GrantState changed(GrantState seen, Millis limit) const;
+    /// Returns when the node is gone. Has no effect on a grant that is lost. After kOperationTimeout, as without a server,
+    /// the client goes on trying in the background.
+    void release();
+
+private:
+    friend struct Access;
+    struct Impl;
+    explicit Grant(std::unique_ptr<Impl> impl);
+    std::unique_ptr<Impl> impl_;
+};
+
+/// Whose clients respect the nodes. A semaphore cannot suit both, and takes kBoth for kCurator.
+enum class Flavor : std::uint8_t { kCurator, kKazoo, kBoth };
+
+struct ContestOptions {
+    std::string identifier{};  // what others see of this contender; empty: the host's name
+    Flavor flavor = Flavor::kBoth;
+};
+
+/// Fair, and not re-entrant: each acquire() is a contender of its own.
+class Lock {
+public:
+    Lock(const Client& client, std::string path, const ContestOptions& options = {});
+
+    [[nodiscard]] Grant acquire();
+    /// nullopt if it was not acquired within `limit`. Zero means try_acquire(), also for the classes below.
+    [[nodiscard]] std::optional<Grant> acquire(Millis limit);
+    /// Only if it is free.
+    [[nodiscard]] std::optional<Grant> try_acquire();
+    /// Identifiers: the holders first, then those that wait, in their order.
+    std::vector<std::string> contenders();
+
+private:
+    friend struct Access;
+    struct Impl;
+    explicit Lock(std::shared_ptr<Impl> impl);
+    std::shared_ptr<Impl> impl_;
+};
+
+/// Readers share it, and a writer has it alone. Both wait in one queue.
+class ReadWriteLock {
+public:
+    ReadWriteLock(const Client& client, const std::string& path, const ContestOptions& options = {});
+
+    Lock& read() { return read_; }
+    Lock& write() { return write_; }
+
+private:
+    Lock read_;
+    Lock write_;
+};
+
+/// The candidate that has waited longest leads, until it releases or loses its grant. Then call lead() again. Its
+/// nodes are those of Curator's LeaderLatch; Curator's LeaderSelector respects a Lock instead.
+class Election {
+public:
+    Election(const Client& client, std::string path, const ContestOptions& options = {});
+
+    [[nodiscard]] Grant lead() { return queue_.acquire(); }
+    /// nullopt if it does not lead within `limit`; it then is no candidate any more.
+    [[nodiscard]] std::optional<Grant> lead(Millis limit) { return queue_.acquire(limit); }
+    /// Identifiers, the leader's first.
+    std::vector<std::string> candidates() { return queue_.contenders(); }
+
+private:
+    Lock queue_;
+};
+
+/// At most `leases_max` grants at a time. All clients of a path must give the same number.
+class Semaphore {
+public:
+    Semaphore(const Client& client, const std::string& path, std::size_t leases_max,
+              const ContestOptions& options = {});
+
+    [[nodiscard]] Grant acquire();
+    [[nodiscard]] std::optional<Grant> acquire(Millis limit);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+// --- barriers --------------------------------------------------------------------------------------------------------
+
+/// While it is set, wait() blocks. It stays when its setter's session ends.
+class Barrier {
+public:
+    Barrier(const Client& client, std::string path);
+
+    /// False: it was set already.
+    bool set();
+    /// False: it was not set.
+    bool remove();
+    void wait();
+    /// False: it was still set after `limit`.
+    [[nodiscard]] bool wait(Millis limit);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+/// Members start together once `members` of them have arrived, and finish together once all have left. One object is
+/// one member: entering twice, leaving from outside, or two calls at a time fail with kBadArguments.
+class DoubleBarrier {
+public:
+    DoubleBarrier(const Client& client, std::string path, std::size_t members);
+
+    void enter();
+    /// False: too few have arrived within `limit`, and this member has withdrawn, which takes a server.
+    [[nodiscard]] bool enter(Millis limit);
+    void leave();
+    /// False: others were still inside after `limit`. This member is outside in any case.
+    [[nodiscard]] bool leave(Millis limit);
+
+private:
+    struct Impl;
+    std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace zabd::simple
+
+#pragma GCC visibility pop

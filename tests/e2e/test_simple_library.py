@@ -1,0 +1,114 @@
+"""The installed <zabd/zabd.hpp> in programs with another Boost or none, and what the other headers say to those."""
+
+import subprocess
+
+import pytest
+
+import harness
+from compiling import build_program, other_boost, pkg_config
+from secured import JAAS, digest_section, secure_port, secure_settings, written
+from simple_programs import PROJECT, ROOT, built_by_cmake, check_exports, check_program
+
+pytestmark = pytest.mark.full
+
+SECURED = """
+#include <zabd/zabd.hpp>
+#include <iostream>
+int main(int, char** argv) {
+    zabd::simple::Options options;
+    options.tls.emplace().ca = argv[2];
+    options.tls->certificate = argv[3];
+    options.sasl.emplace().user = "ann";
+    options.sasl->password = "secret";
+    zabd::simple::Client client(argv[1], options);
+    client.create("/own", "", zabd::simple::Mode::kPersistent, {{31, "auth", ""}});
+    for (const auto& entry : client.get_acl("/own")) std::cout << entry.scheme << '\\n';
+}
+"""
+
+RELEASING = """
+#include <zabd/zabd.hpp>
+#include <iostream>
+int main(int, char** argv) {
+    zabd::simple::Options options;
+    options.operation_timeout = std::chrono::seconds(3);
+    zabd::simple::Client client(argv[1], options);
+    auto grant = zabd::simple::Lock(client, "/lock").acquire();
+    std::cout << "held" << std::endl;
+    std::cin.get();
+    try {
+        grant.release();
+    } catch (const zabd::simple::Error& error) {
+        std::cout << error.what() << std::endl;
+    }
+    std::cin.get();
+    std::cout << zabd::simple::Lock(client, "/lock").acquire(std::chrono::minutes(1)).has_value() << std::endl;
+}
+"""
+
+
+@pytest.fixture
+def server(make_server):
+    return make_server().start()
+
+
+def test_the_library_exports_its_own_names_alone(prefix):
+    check_exports(next(prefix.rglob("libzabd_simple.so")))
+
+
+def test_the_header_includes_no_boost(prefix):
+    included = harness.run("g++", "-std=c++17", "-M", "-x", "c++", prefix / "include/zabd/zabd.hpp")
+    assert "/string" in included and "boost" not in included.replace(str(prefix), "")
+
+
+def test_the_example_runs_each_job_once(build_project, server):
+    command = [build_project(ROOT / "examples/simple") / "scheduler", server.address, "20"]
+    copies = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True) for _ in range(2)]
+    printed = [line for copy in copies for line in copy.communicate(timeout=120)[0].splitlines()]
+    assert sorted(printed) == sorted(f"job {number}" for number in range(1, 21))
+
+
+def test_beside_another_boost_with_cmake_and_gcc(prefix, server, tmp_path):
+    check_program(built_by_cmake(tmp_path / "build", "g++", f"-DCMAKE_PREFIX_PATH={prefix}"), server)
+
+
+def test_beside_another_boost_with_pkg_config_and_clang(prefix, server, tmp_path):
+    build_program(PROJECT / "beside_asio.cpp", tmp_path / "program", prefix, "clang++-19", f"-isystem{other_boost()}")
+    check_program(tmp_path / "program", server)
+
+
+def test_with_tls_and_sasl(prefix, certificates, tmp_path):
+    (tmp_path / "program.cpp").write_text(SECURED)
+    build_program(tmp_path / "program.cpp", tmp_path / "program", prefix)
+    users = written(tmp_path / "jaas", digest_section("Server", user_ann="secret"))
+    with harness.zabd(tmp_path / "server", {**secure_settings(certificates), JAAS: users}) as server:
+        schemes = harness.run(tmp_path / "program", f"localhost:{secure_port(server)}",
+                              certificates.authority.certificate, certificates.app.pem)
+    assert sorted(schemes.split()) == ["sasl", "x509"]
+
+
+def test_a_release_without_a_server_ends_in_time_and_goes_on(prefix, server, tmp_path):
+    (tmp_path / "program.cpp").write_text(RELEASING)
+    build_program(tmp_path / "program.cpp", tmp_path / "program", prefix)
+    with subprocess.Popen([tmp_path / "program", server.address], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          text=True) as program:
+        assert program.stdout.readline() == "held\n"
+        server.kill()
+        print(file=program.stdin, flush=True)
+        assert "not deleted yet" in program.stdout.readline()
+        server.start()
+        assert program.communicate("\n", timeout=120)[0] == "1\n"
+
+
+@pytest.mark.parametrize("compiler", ["g++", "clang++-19"])
+@pytest.mark.parametrize("standard, boost, why", [
+    ("c++17", None, "needs C++20"), ("c++20", 107400, "another Boost"), ("c++23", 119100, "another Boost")])
+def test_the_other_headers_refuse_with_one_message(compiler, standard, boost, why, prefix, tmp_path):
+    if boost:
+        (tmp_path / "boost").mkdir()
+        (tmp_path / "boost/version.hpp").write_text(f"#define BOOST_VERSION {boost}\n")
+    refused = subprocess.run(
+        [compiler, "-fsyntax-only", f"-I{tmp_path}", *pkg_config(prefix, "--cflags"), f"-std={standard}", "-x", "c++",
+         ROOT / "examples/projects/main.cpp"], capture_output=True, text=True, timeout=120, check=False)
+    reason, stop = (line for line in refused.stderr.splitlines() if "error: " in line)
+    assert why in reason and "<zabd/zabd.hpp>" in reason and "zabd stops here" in stop
