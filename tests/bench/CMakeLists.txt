@@ -15,6 +15,9 @@ zabd_bench_program(zabd-bench main.cpp)
 zabd_bench_program(zabd-bench-echo echo.cpp)
 zabd_bench_program(zabd-bench-disk disk.cpp)
 
+add_executable(zabd-bench-locks locks.cpp)
+target_link_libraries(zabd-bench-locks PRIVATE zabd_simple)
+
 add_test(NAME e2e/bench COMMAND ${zabd_pytest} -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(e2e/bench PROPERTIES LABELS e2e-full TIMEOUT 120 ENVIRONMENT

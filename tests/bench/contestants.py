@@ -39,6 +39,7 @@ class Programs:
         self.echo = build / "tests" / "bench" / "zabd-bench-echo"
         self.disk = build / "tests" / "bench" / "zabd-bench-disk"
         self.client = build / "tests" / "bench" / "zabd-bench-client"
+        self.locks = build / "tests" / "bench" / "zabd-bench-locks"
 
     def generate(self, server, workload, **options):
         """One run of the generator on a running server: its JSON as a dict. `in_flight=4` becomes `--in-flight 4`."""

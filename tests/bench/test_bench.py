@@ -9,6 +9,7 @@ import pytest
 import client_library
 import contestants
 import earlier
+import lock_figures
 import neighbour_rows
 import neighbour_stage
 import neighbours
@@ -36,6 +37,11 @@ def test_a_workload_runs_without_errors(programs, zabd, workload):
     assert run["operations"] > 0
     assert 0 < run["p50_us"] <= run["p99_us"] <= run["p999_us"] <= run["max_us"]
     assert run["server_cpu_seconds"] > 0
+
+
+def test_a_lock_is_handed_over_and_a_leader_has_a_successor(programs, zabd):
+    assert lock_figures.hand_overs([programs.locks], zabd, warm_up=0, seconds=3) > 0
+    assert len(lock_figures.successions([programs.locks], zabd, count=1)) == 1
 
 
 def test_an_open_loop_keeps_its_rate(programs, zabd):

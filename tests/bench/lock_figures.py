@@ -1,0 +1,72 @@
+"""Locks and elections: our recipes on zabd, beside Curator on ZooKeeper. scripts/bench clients prints the figures."""
+
+import contextlib
+import pathlib
+import random
+import statistics
+import subprocess
+import time
+
+import contestants
+
+CONTENDERS = 8
+SESSION_MS = 4000       # the shortest that both servers allow by default
+WARM_UP_SECONDS = 20    # of a new JVM
+CRASHES_PER_ROUND = 3
+JARS = "/usr/share/java/curator-recipes.jar:/usr/share/java/slf4j-nop.jar"
+
+
+def curator(directory):
+    """The command of Locks.java."""
+    source = pathlib.Path(__file__).with_name("Locks.java")
+    subprocess.run(["javac", "-proc:none", "-cp", JARS, "-d", directory, source], check=True)
+    return ["java", "-cp", f"{JARS}:{directory}", "Locks"]
+
+
+def hand_overs(command, server, warm_up, seconds):
+    words = [*command, server.address, SESSION_MS, CONTENDERS, warm_up, seconds]
+    return float(subprocess.run(list(map(str, words)), check=True, stdout=subprocess.PIPE).stdout)
+
+
+def successions(command, server, count):
+    """Seconds from the SIGKILL of a leader's process to the moment when its successor knows that it leads."""
+    def stand():
+        candidate = stack.enter_context(subprocess.Popen([*command, server.address, str(SESSION_MS), "lead"],
+                                                         stdout=subprocess.PIPE, text=True))
+        stack.callback(candidate.kill)
+        assert candidate.stdout.readline() == "stands\n"
+        return candidate
+
+    with contextlib.ExitStack() as stack:
+        leader, times = stand(), []
+        assert leader.stdout.readline() == "leads\n"
+        for _ in range(count):
+            successor = stand()
+            time.sleep(random.uniform(0.5, 1.5) * SESSION_MS / 1000)    # any moment between two pings, and two ticks
+            leader.kill()
+            killed = time.monotonic()
+            assert successor.stdout.readline() == "leads\n"
+            times.append(time.monotonic() - killed)
+            leader = successor
+        return times
+
+
+def table(programs, directory, rounds, seconds):
+    sides = {"zabd": ("our recipes on zabd", [programs.locks], 1),
+             "zookeeper": ("Curator on ZooKeeper", curator(directory), WARM_UP_SECONDS)}
+    servers, rates = {}, {kind: [] for kind in sides}
+    lines = ["| | hand-overs / s | from a leader's crash to its successor: median | longest |",
+             "| --- | ---: | ---: | ---: |"]
+    with contextlib.ExitStack() as stack:
+        for kind in sides:
+            servers[kind] = programs.start(kind, directory / f"locks-{kind}")
+            stack.callback(servers[kind].kill)
+        for _ in range(rounds):
+            for kind, (_, command, warm_up) in sides.items():
+                contestants.await_quiet(servers["zookeeper"])
+                rates[kind].append(hand_overs(command, servers[kind], warm_up, seconds))
+        for kind, (name, command, _) in sides.items():
+            times = successions(command, servers[kind], rounds * CRASHES_PER_ROUND)
+            lines.append(f"| {name} | {statistics.median(rates[kind]):,.0f} | {statistics.median(times):.1f} s "
+                         f"| {max(times):.1f} s |")
+    return "\n".join(lines)
