@@ -14,7 +14,7 @@ LABEL = re.compile(r"([A-Z][A-Za-z ]{0,9}?) *$")
 LABEL_WIDTH = 10
 SPECIALIZATION = re.compile(r"template <>\nstruct std::.*;\n")  # Doxygen cannot assign these to a scope
 BEHIND_CODE = re.compile(r"(?m)^(\s*[^\s/].*?\s)// ")
-MARKDOWN_LINK = re.compile(r"\[([^]]+)\]\([\w./-]+\.md[^)]*\)")
+MARKDOWN_LINK = re.compile(r"\[([^]]+)\]\((?:[\w./-]+\.md|#)[^)]*\)")
 
 
 def label_of(line: str) -> str | None:
@@ -62,7 +62,7 @@ def page_of(command: str, comment: list[str]) -> list[str]:
 
 def filtered(path: str, source: str) -> str:
     if path.endswith(".md"):
-        return MARKDOWN_LINK.sub(r"\1", source)  # the linked pages are not in the reference
+        return MARKDOWN_LINK.sub(r"\1", source)  # the reference has neither those pages nor their anchors
     lines = source.splitlines()
     end = next(number for number, line in enumerate(lines) if not line.startswith("//"))
     comment = [line[2:].removeprefix(" ") for line in lines[:end]]
