@@ -6,6 +6,7 @@ import json
 import rows
 
 _DETAILS = ("per_second", "p50_us", "p99_us", "p999_us", "syncs_per_second", "stolen_percent")
+_DETAIL_OF_UNIT = {"us, p50": "p50_us", "us, p99": "p99_us"}
 
 
 def in_short(outcome):
@@ -18,18 +19,18 @@ def in_short(outcome):
 
 
 def table(measured, failures, environment):
-    """What docs/performance.md shows of a run."""
+    """What docs/performance.md shows of a run. It is for users, so goals are left to in_short() and as_json()."""
     lines = [
         f"Measured {environment['measured']} on {environment['processors']} processors, Linux {environment['kernel']}; "
         f"{environment['zabd']}; ZooKeeper {environment['zookeeper']} (Debian).",
         *(["", "**A quick run: for seeing that it works, not for its figures.**"] if environment["quick"] else []),
         "",
-        "| row | unit | zabd | ZooKeeper | times better | ceiling | share of it | goals | reached |",
-        "| --- | --- | ---: | ---: | ---: | ---: | ---: | --- | --- |",
+        "| row | unit | zabd | ZooKeeper | times better | ceiling | share of it |",
+        "| --- | --- | ---: | ---: | ---: | ---: | ---: |",
         *(_row(row, outcome) for row, outcome in measured),
-        *(f"| {row.title} | | | | | | | | failed: {problem.splitlines()[0]} |" for row, problem in failures),
+        *(f"| {row.title} | **failed**: {problem.splitlines()[0]} | | | | | |" for row, problem in failures),
         "",
-        "| row | of | op/s | p50 us | p99 us | p99.9 us | syncs/s | stolen % |",
+        "| row | server | op/s | p50 us | p99 us | p99.9 us | syncs/s | stolen % |",
         "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |",
         *(line for row, outcome in measured for line in _details(row, outcome)),
     ]
@@ -65,22 +66,22 @@ def times(ratio):
 def _row(row, outcome):
     share = "-" if outcome.of_ceiling is None else f"{outcome.of_ceiling:.0%}"
     ceiling = "-" if outcome.ceiling is None else f"{figure(outcome.ceiling)} ({outcome.ceiling_name})"
-    if not outcome.clean:
-        reached = "**run with errors**"
-    elif outcome.reached:
-        reached = "yes" if outcome.goals else "-"
-    else:
-        reached = "**no**: " + "; ".join(missed(outcome))
-    goals = "; ".join(goal.text for goal in outcome.goals)
-    return (f"| {row.title} | {outcome.unit} | {figure(outcome.zabd)} | {figure(outcome.zookeeper)} | "
-            f"{times(outcome.advantage)} | {ceiling} | {share} | {goals} | {reached} |")
+    title = row.title if outcome.clean else f"{row.title} (**run with errors**)"
+    return (f"| {title} | {outcome.unit} | {figure(outcome.zabd)} | {figure(outcome.zookeeper)} | "
+            f"{times(outcome.advantage)} | {ceiling} | {share} |")
 
 
 def _details(row, outcome):
     for kind, runs in outcome.runs.items():
         if all("p50_us" in run for run in runs):
-            figures = (_median(runs, name) for name in _DETAILS)
-            yield f"| {row.title} | {kind} | " + " | ".join(figure(value) for value in figures) + " |"
+            yield f"| {row.title} | {kind} | " + " | ".join(_detail(outcome, runs, name) for name in _DETAILS) + " |"
+
+
+def _detail(outcome, runs, name):
+    """A latency that the first table has is not repeated."""
+    value = _median(runs, name)
+    shown = name == _DETAIL_OF_UNIT.get(outcome.unit) and value in (outcome.zabd, outcome.zookeeper, outcome.ceiling)
+    return "above" if shown else figure(value)
 
 
 def _median(runs, name):

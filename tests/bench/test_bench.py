@@ -13,6 +13,8 @@ import lock_figures
 import neighbour_rows
 import neighbour_stage
 import neighbours
+import results
+import rows
 
 SHORT = {"seconds": 0.3, "warm_up": 0.1, "sessions": 4, "nodes": 100, "parents": 10}
 
@@ -98,6 +100,22 @@ def test_a_row_that_loses_to_an_earlier_run_of_this_machine_is_found(tmp_path):
     assert earlier.losses(file, here, {"get": 20, "set": 10}) == {}
     assert earlier.losses(file, here, {"get": 19, "set": 7, "new": 1}) == {"set": 10}
     assert earlier.losses(file, here, {"set": 7}) == {"set": 10}
+
+
+def test_the_tables_for_the_manual_show_each_figure_once_and_failures_but_no_goals():
+    row, environment = rows.Row("key", "title", None), dict.fromkeys(("measured", "zabd", "quick", *earlier.SAME), "")
+    missed = rows.Outcome("us, p50", 147, 311, lower_is_better=True, goals=[rows.Goal(">= 9 x ZooKeeper", 2, 9)],
+                          runs={"zabd": [{"p50_us": 147, "p99_us": 389}]})
+    refused = rows.Outcome("op / s", 1, runs={"zabd": [{"ok": False}]})
+    lines = results.table([(row, missed), (row, refused)], [(row, "no leader")], environment).splitlines()
+    assert lines[2:7] == ["| row | unit | zabd | ZooKeeper | times better | ceiling | share of it |",
+                          "| --- | --- | ---: | ---: | ---: | ---: | ---: |",
+                          "| title | us, p50 | 147 | 311 | 2.12 x | - | - |",
+                          "| title (**run with errors**) | op / s | 1 | - | - | - | - |",
+                          "| title | **failed**: no leader | | | | | |"]
+    assert lines[-1] == "| title | zabd | - | above | 389 | - | - | - |"
+    assert ">= 9 x ZooKeeper" in results.in_short(missed)
+    assert ">= 9 x ZooKeeper" in results.as_json([(row, missed)], [], environment)
 
 
 def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
