@@ -1,6 +1,6 @@
-"""The form of README and docs/: links lead somewhere, tables are whole, and messages that are explained exist.
+"""The form of README, CONTRIBUTING and docs/: links lead somewhere, tables are whole, and explained messages exist.
 
-What the pages show as commands is run by test_documentation.py.
+What README and docs/ show as commands is run by test_documentation.py.
 """
 
 import pathlib
@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
 PROGRAM_FOLDERS = ("admin", "base", "core", "net", "tls", "sasl", "server", "storage", "wire", "zab", "zabd",
                    "znode", "backup")
 FRAGMENT_MIN = 6
