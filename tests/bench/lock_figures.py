@@ -8,6 +8,9 @@ import subprocess
 import time
 
 import contestants
+import harness
+
+Command = list[str | pathlib.Path]
 
 CONTENDERS = 8
 SESSION_MS = 4000       # the shortest that both servers allow by default
@@ -16,45 +19,50 @@ CRASHES_PER_ROUND = 3
 JARS = "/usr/share/java/curator-recipes.jar:/usr/share/java/slf4j-nop.jar"
 
 
-def curator(directory):
+def curator(directory: pathlib.Path) -> Command:
     """The command of Locks.java."""
     source = pathlib.Path(__file__).with_name("Locks.java")
     subprocess.run(["javac", "-proc:none", "-cp", JARS, "-d", directory, source], check=True)
     return ["java", "-cp", f"{JARS}:{directory}", "Locks"]
 
 
-def hand_overs(command, server, warm_up, seconds):
+def hand_overs(command: Command, server: harness.Server, warm_up: float, seconds: float) -> float:
     words = [*command, server.address, SESSION_MS, CONTENDERS, warm_up, seconds]
     return float(subprocess.run(list(map(str, words)), check=True, stdout=subprocess.PIPE).stdout)
 
 
-def successions(command, server, count):
+def successions(command: Command, server: harness.Server, count: int) -> list[float]:
     """Seconds from the SIGKILL of a leader's process to the moment when its successor knows that it leads."""
-    def stand():
+    def await_line(candidate: subprocess.Popen[str], line: str) -> None:
+        assert candidate.stdout and candidate.stdout.readline() == line
+
+    def stand() -> subprocess.Popen[str]:
         candidate = stack.enter_context(subprocess.Popen([*command, server.address, str(SESSION_MS), "lead"],
                                                          stdout=subprocess.PIPE, text=True))
         stack.callback(candidate.kill)
-        assert candidate.stdout.readline() == "stands\n"
+        await_line(candidate, "stands\n")
         return candidate
 
     with contextlib.ExitStack() as stack:
         leader, times = stand(), []
-        assert leader.stdout.readline() == "leads\n"
+        await_line(leader, "leads\n")
         for _ in range(count):
             successor = stand()
             time.sleep(random.uniform(0.5, 1.5) * SESSION_MS / 1000)    # any moment between two pings, and two ticks
             leader.kill()
             killed = time.monotonic()
-            assert successor.stdout.readline() == "leads\n"
+            await_line(successor, "leads\n")
             times.append(time.monotonic() - killed)
             leader = successor
-        return times
+    return times
 
 
-def table(programs, directory, rounds, seconds):
-    sides = {"zabd": ("our recipes on zabd", [programs.locks], 1),
+def table(programs: contestants.Programs, directory: pathlib.Path, rounds: int, seconds: float) -> str:
+    ours: Command = [programs.locks]
+    sides = {"zabd": ("our recipes on zabd", ours, 1),
              "zookeeper": ("Curator on ZooKeeper", curator(directory), WARM_UP_SECONDS)}
-    servers, rates = {}, {kind: [] for kind in sides}
+    servers = {}
+    rates: dict[str, list[float]] = {kind: [] for kind in sides}
     lines = ["| | hand-overs / s | from a leader's crash to its successor: median | longest |",
              "| --- | ---: | ---: | ---: |"]
     with contextlib.ExitStack() as stack:
