@@ -18,8 +18,8 @@ struct LimitFlag {
     const char* about;
 };
 constexpr std::array<LimitFlag, Quota::kLimits> kFlags{
-    {{"-n,--count", "Soft limit on the number of nodes; ZooKeeper logs a warning above it, zabd does not"},
-     {"-b,--bytes", "Soft limit on the bytes of data; ZooKeeper logs a warning above it, zabd does not"},
+    {{"-n,--count", "Soft limit on the number of nodes; servers log a warning above it"},
+     {"-b,--bytes", "Soft limit on the bytes of data; servers log a warning above it"},
      {"-N,--count-hard", "Hard limit on the number of nodes; enforced by servers with enforceQuota=true"},
      {"-B,--bytes-hard", "Hard limit on the bytes of data; enforced by servers with enforceQuota=true"}}};
 
