@@ -195,7 +195,7 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
         install(FILES ${program}/bash_completion DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions
             RENAME ${program})
     endforeach()
-    install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+    install(FILES README.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
     install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})       # where README links to them
 
     set(libraries base wire asio tls sasl client contenders recipes testing)
