@@ -40,6 +40,7 @@ enum class Topic : std::int32_t {
     kLoad = 5,
     kSlowRequests = 6,
     kAudit = 7,
+    kState = 8,
 };
 
 /// Members without an answer, and why.

@@ -5,6 +5,7 @@
 #include "admin/history.hpp"
 #include "admin/members.hpp"
 #include "admin/reply.hpp"
+#include "admin/reports_over_links.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"
 #include "server/config/server_list.hpp"
@@ -344,7 +345,8 @@ asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
     const auto& config = overview->services.config;
     overview->keep_sampling();
     overview->members.set_others(Overview::others_of(config));
-    const auto reports = co_await overview->members.reports();
+    auto reports = co_await overview->members.reports();
+    if (config.serves_only_tls()) reports = co_await completed_over_links(overview->services.members, reports);
     const auto own = co_await overview->read_state();
     const auto& status = own.status;
     json body{{"self", config.ensemble ? number_of(config.ensemble->self) : json(0)},
@@ -393,6 +395,7 @@ asio::awaitable<net::HttpResponse> step_down(Services& services, Call call) {
 }  // namespace
 
 void add_ensemble_routes(Router& router, Services& services) {
+    serve_own_report(services.members, services.queries);
     const auto overview = std::make_shared<Overview>(services);
     router.add({"GET", "/api/v1/ensemble", Role::kReader,
                 [overview](Call call) { return show_ensemble(overview, std::move(call)); }});

@@ -2,6 +2,7 @@
 
 import contextlib
 import socket
+import subprocess
 import threading
 import time
 
@@ -9,8 +10,11 @@ import pytest
 
 import harness
 import wire
-from admin import READER, admin_server
+from admin import READER, WithAdmin, admin_config, admin_server
 from admin_ensemble import AdminEnsemble
+from ensemble import TIMES
+from http_sessions import eventually
+from secured import secure_settings
 from wire import Err, Mode, Op
 
 API = "/api/v1"
@@ -184,6 +188,29 @@ class WithoutClientPorts(AdminEnsemble):
 
     def _server_line(self, number, *ports):
         return super()._server_line(number, *ports).split(";", maxsplit=1)[0]
+
+
+def test_members_that_have_only_tls_ports_know_each_others_state(certificates, tmp_path):
+    lines = {f"server.{n}": f"{harness.HOST}:{harness.free_port()}:{harness.free_port()}" for n in (1, 2, 3)}
+    with contextlib.ExitStack() as stack:
+        members, processes = {}, {}
+        for number in (1, 2, 3):
+            folder, port = tmp_path / str(number), harness.free_port()
+            folder.mkdir()
+            (folder / "myid").write_text(f"{number}\n")
+            config = {"dataDir": folder, **TIMES, **lines, **admin_config(port), **secure_settings(certificates)}
+            (folder / "zoo.cfg").write_text("".join(f"{key}={value}\n" for key, value in config.items()))
+            process = processes[number] = subprocess.Popen([harness.zabd_binary(), folder / "zoo.cfg"])
+            stack.enter_context(process)
+            stack.callback(process.kill)
+            eventually(lambda: harness.listens(process.pid, port))
+            members[number] = WithAdmin(None, port)
+        for member in members.values():
+            member.await_answer(f"{API}/ensemble", lambda o: o["health"]["text"] == "all 3 servers serve" and sorted(
+                map(str, roles(o).values())) == ["follower", "follower", "leader"], seconds=60)
+        processes[3].kill()
+        for number in (1, 2):
+            members[number].await_answer(f"{API}/ensemble", lambda o: o["health"]["level"] == "warning", seconds=60)
 
 
 def test_a_member_whose_client_port_is_unknown_is_not_mistaken_for_this_server(tmp_path):

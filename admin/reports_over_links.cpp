@@ -1,0 +1,51 @@
+#include "admin/reports_over_links.hpp"
+
+#include "admin/ask.hpp"
+#include "server/four_letter_words.hpp"
+
+#include <string>
+#include <utility>
+
+namespace zabd::server::admin {
+namespace {
+
+struct StateQuestion {
+    static constexpr Topic kTopic = Topic::kState;
+    struct Answer {
+        std::string srvr;
+
+        static void fields(auto& self, auto&& visit) { visit(self.srvr); }
+    };
+
+    static void fields(auto&, auto&& visit) { visit(); }
+};
+
+boost::asio::awaitable<StateQuestion::Answer> answer_state(Queries& queries, ServerId self) {
+    auto query = [self](QueryContext& context) {
+        const auto status = context.core().status();
+        return StateQuestion::Answer{word_answerable("srvr", status) ? srvr_text(status, context.figures(), self)
+                                                                     : not_serving_text()};
+    };
+    co_return co_await ask(queries, std::move(query));
+}
+
+}  // namespace
+
+void serve_own_report(MemberQueries& members, Queries& queries) {
+    members.serve<StateQuestion>(
+        [&queries, self = members.self()](StateQuestion) { return answer_state(queries, self); });
+}
+
+boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
+    MemberQueries& members, std::map<ServerId, MemberReport> reports) {
+    auto silent = members.named("all");
+    std::erase_if(silent,
+                  [&](ServerId id) { return id == members.self() || (reports.contains(id) && reports.at(id).answer); });
+    auto asking = members.ask(std::move(silent), StateQuestion(), Members::kAnswerTimeout);
+    const auto gathered = co_await std::move(asking);
+    for (const auto& [id, answer] : gathered.answers)
+        reports[id] = {.checked = Members::Clock::now(), .answer = parse_srvr(answer.srvr)};
+    co_return reports;
+}
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,22 @@
+// State of other members where they cannot be asked at their client ports: those have only TLS, and this server has no
+// certificate of a client. A member sends the text of srvr over the link between members instead.
+#pragma once
+
+#include "admin/member_queries.hpp"
+#include "admin/members.hpp"
+#include "server/queries.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <map>
+
+namespace zabd::server::admin {
+
+/// Lets this server answer. Both arguments must outlive the questions.
+void serve_own_report(MemberQueries& members, Queries& queries);
+
+/// Asks the other members of which `reports` has no answer, and adds those that answer now.
+[[nodiscard]] boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
+    MemberQueries& members, std::map<ServerId, MemberReport> reports);
+
+}  // namespace zabd::server::admin
