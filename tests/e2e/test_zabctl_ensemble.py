@@ -220,7 +220,7 @@ def test_holders_of_two_releases_exclude_each_other(command: str, three: AdminEn
         first, second = ([program, "--server", three[1].address, command, base] for program in order)
         with subprocess.Popen([*first, "--", "sh", "-c", "echo held; read line"], stdin=subprocess.PIPE,
                               stdout=subprocess.PIPE) as holder:
-            assert holder.stdout.readline() == b"held\n"
+            assert holder.stdout and holder.stdout.readline() == b"held\n"
             gave_up = subprocess.run([*second, "--wait", "1", "--", "echo", "too"], capture_output=True, check=False)
             assert gave_up.stdout == b"" and gave_up.returncode == TIMEOUT, gave_up.stderr
         assert harness.run(*second, "--", "echo", "now") == "now\n"
