@@ -324,7 +324,8 @@ TEST_CASE("S-11 S-22: a page that rots is refused or means nothing, and is never
     std::mt19937 dice(1);
     const auto any_page = [&] { return used_pages[dice() % used_pages.size()]; };
     int refused = 0;
-    for (int round = 0; round < 150; ++round) {
+    // Many pages are free, and their share differs between builds. So go on until enough rounds have hit one that is not.
+    for (int round = 0; round < 150 || (refused <= 20 && round < 600); ++round) {
         auto content = whole;
         const auto kind = dice() % 4;
         const auto page = any_page();
