@@ -324,9 +324,9 @@ private:
     }
 
     Rival& rival_;
-    asio::cancellation_signal signal_;
     std::optional<std::exception_ptr> outcome_;
     asio::io_context context_{1};
+    asio::cancellation_signal signal_;  // its handler keeps the client's strand, which must go before the context
     Client client_;
 };
 
