@@ -146,8 +146,8 @@ function(zabd_group_files target)
 endfunction()
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
-set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http backup/past wire
-    simple scaling sasl base session testing)
+set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http ops/past wire
+    simple ops/scaling ops sasl base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -157,7 +157,7 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client http net past program recipes sasl scaling server simple testing tls zabctl)
+    foreach(target admin asio client http net ops past program recipes sasl scaling server simple testing tls zabctl)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these

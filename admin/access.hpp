@@ -16,7 +16,7 @@
 #include "admin/http/http.hpp"
 #include "admin/router.hpp"
 #include "base/time.hpp"
-#include "core/login_limit.hpp"
+#include "core/clients/login_limit.hpp"
 #include "server/config/config.hpp"
 
 #include <chrono>

@@ -3,7 +3,7 @@
 
 #include "admin/member_queries.hpp"
 #include "admin/sight.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <nlohmann/json_fwd.hpp>

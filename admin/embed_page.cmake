@@ -19,7 +19,7 @@ foreach(name IN LISTS names)
     math(EXPR index "${index} + 1")
 endforeach()
 
-file(WRITE ${OUTPUT} "#include \"admin/page_files.hpp\"
+file(WRITE ${OUTPUT} "#include \"admin/page/page_files.hpp\"
 
 #include <array>
 

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/ids.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "admin/owned_sessions.hpp"
 
 #include "admin/ask.hpp"
-#include "admin/audit_log.hpp"
+#include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/clients.hpp"
 #include "admin/reply.hpp"
@@ -9,7 +9,7 @@
 #include "base/assert.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>

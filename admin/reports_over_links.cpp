@@ -1,7 +1,7 @@
 #include "admin/reports_over_links.hpp"
 
 #include "admin/ask.hpp"
-#include "server/four_letter_words.hpp"
+#include "server/monitor/four_letter_words.hpp"
 
 #include <string>
 #include <utility>

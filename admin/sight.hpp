@@ -5,7 +5,7 @@
 #pragma once
 
 #include "admin/router.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 #include "server/queries.hpp"
 #include "wire/acl.hpp"
 

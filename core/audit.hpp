@@ -1,7 +1,7 @@
 // Reports changes for the audit log, if Options::audit is set: what clients asked for, who they were, and the result.
 #pragma once
 
-#include "core/client_state.hpp"
+#include "core/clients/client_state.hpp"
 #include "core/context.hpp"
 #include "core/outputs.hpp"
 #include "wire/txns.hpp"

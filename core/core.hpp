@@ -15,7 +15,7 @@
 
 #include "base/hard_state.hpp"
 #include "core/inputs.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 #include "core/options.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"

@@ -12,10 +12,10 @@
 //   Impl                  hands it back to the parts above
 #pragma once
 
-#include "core/client_sessions.hpp"
+#include "core/clients/client_sessions.hpp"
 #include "core/core.hpp"
-#include "core/first_in_line.hpp"
-#include "core/member.hpp"
+#include "core/ensemble/member.hpp"
+#include "core/inspect/first_in_line.hpp"
 #include "core/pipeline.hpp"
 #include "core/reaper.hpp"
 

@@ -4,7 +4,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "core/client_image.hpp"
+#include "core/clients/client_image.hpp"
 #include "zab/events.hpp"
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The leader's checks of a reconfig request, in ZooKeeper's order.
-#include "core/member.hpp"
+#include "core/ensemble/member.hpp"
 #include "wire/requests.hpp"
 #include "zab/configuration.hpp"
 

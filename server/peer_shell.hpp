@@ -8,7 +8,7 @@
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/member_messages.hpp"
-#include "server/recurring_log.hpp"
+#include "server/monitor/recurring_log.hpp"
 #include "server/snapshot_reader.hpp"
 #include "server/storage_shell.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "server/config/budgets.hpp"
-#include "server/four_letter_words.hpp"
+#include "server/monitor/four_letter_words.hpp"
 
 namespace zabd::server {
 

@@ -2,12 +2,12 @@
 //
 // Threads   ask() from any. The io thread runs queries one by one, in order, each between two of its turns. Clients
 //           wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each of
-//           which returns where the next one begins (core/inspect.hpp).
+//           which returns where the next one begins (core/inspect/inspect.hpp).
 // End       the server drops queries that it has not run when it stops, with all that they hold.
 #pragma once
 
 #include "core/core.hpp"
-#include "server/four_letter_words.hpp"
+#include "server/monitor/four_letter_words.hpp"
 #include "wire/member_message.hpp"
 
 #include <functional>

@@ -8,8 +8,8 @@
 #include "net/sasl_worker.hpp"
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
-#include "server/four_letter_words.hpp"
-#include "server/recurring_log.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/recurring_log.hpp"
 #include "tls/endpoint.hpp"
 
 #include <memory>

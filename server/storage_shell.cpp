@@ -2,10 +2,10 @@
 
 #include "base/assert.hpp"
 #include "server/config/stored_members.hpp"
-#include "server/damage.hpp"
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "server/space_wait.hpp"
+#include "server/upkeep/damage.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>

@@ -10,9 +10,9 @@
 
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
-#include "server/four_letter_words.hpp"
 #include "server/full_disk.hpp"
 #include "server/log_holds.hpp"
+#include "server/monitor/four_letter_words.hpp"
 #include "server/progress_signal.hpp"
 #include "server/storage_progress.hpp"
 #include "storage/recovery.hpp"

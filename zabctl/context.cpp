@@ -3,7 +3,7 @@
 #include "client/as_value.hpp"
 #include "client/four_letter_word.hpp"
 #include "zabctl/concurrently.hpp"
-#include "zabctl/shell.hpp"
+#include "zabctl/shell/shell.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include "zabctl/ensemble_status.hpp"
 
 #include "client/four_letter_word.hpp"
-#include "zab/ensemble_health.hpp"
+#include "ops/health.hpp"
 #include "zabctl/answer_text.hpp"
 
 #include <boost/asio/experimental/awaitable_operators.hpp>

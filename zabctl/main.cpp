@@ -1,8 +1,8 @@
 #include "zabctl/command_line.hpp"
 #include "zabctl/event_loop.hpp"
 #include "zabctl/runner.hpp"
-#include "zabctl/shell.hpp"
-#include "zabctl/tab_completion.hpp"
+#include "zabctl/shell/shell.hpp"
+#include "zabctl/shell/tab_completion.hpp"
 
 #include <algorithm>
 #include <clocale>

@@ -10,7 +10,7 @@
 //           disk.
 #pragma once
 
-#include "server/stored_state.hpp"
+#include "server/upkeep/stored_state.hpp"
 
 #include <string>
 #include <vector>

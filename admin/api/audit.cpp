@@ -1,7 +1,7 @@
 // GET /api/v1/audit: a search in the audit logs. Each member records its own clients.
 #include "admin/api/audit.hpp"
 
-#include "admin/audit_pages.hpp"
+#include "admin/audit/audit_pages.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/reply.hpp"

@@ -2,15 +2,15 @@
 // this server. POST /api/v1/step-down: makes the leader hand over.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/history.hpp"
+#include "admin/figures/history.hpp"
 #include "admin/members.hpp"
 #include "admin/reply.hpp"
 #include "admin/reports_over_links.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"
+#include "ops/health.hpp"
 #include "server/config/server_list.hpp"
 #include "server/version.hpp"
-#include "zab/ensemble_health.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

@@ -2,7 +2,7 @@
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/history.hpp"
+#include "admin/figures/history.hpp"
 #include "admin/node_follower.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"

@@ -1,5 +1,5 @@
 // GET /api/v1/history: figures of the last hour and month.
-#include "admin/history.hpp"
+#include "admin/figures/history.hpp"
 
 #include "admin/api/moments.hpp"
 #include "admin/body.hpp"

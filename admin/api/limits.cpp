@@ -7,7 +7,7 @@
 #include "base/limit.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 #include "znode/limit_lines.hpp"
 #include "znode/path.hpp"
 

@@ -1,10 +1,10 @@
 // GET /api/v1/load: why it was slow during a span. The stages of writes on each server, and the heaviest clients.
 #include "admin/api/moments.hpp"
-#include "admin/history.hpp"
+#include "admin/figures/history.hpp"
+#include "admin/figures/slowest.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/slowest.hpp"
 #include "core/work.hpp"
 
 #include <nlohmann/json.hpp>

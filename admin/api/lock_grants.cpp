@@ -2,7 +2,7 @@
 // through the caller's shared session (clients.hpp).
 #include "admin/api/writer.hpp"
 #include "admin/body.hpp"
-#include "admin/lock_claim.hpp"
+#include "admin/locks/lock_claim.hpp"
 #include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"

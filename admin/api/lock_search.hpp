@@ -8,7 +8,7 @@
 // Threads   Used on the admin thread only. It asks the core in slices.
 #pragma once
 
-#include "admin/lock_layouts.hpp"
+#include "admin/locks/lock_layouts.hpp"
 #include "admin/router.hpp"
 #include "server/queries.hpp"
 #include "wire/error_codes.hpp"
@@ -41,7 +41,7 @@ struct NodeGlimpse {
     static constexpr std::size_t kBytesMax = 204;
 
     std::optional<std::string> data{};              // its beginning. nullopt: it has none, or may not be read
-    std::optional<WallTime> first_in_line_since{};  // core/first_in_line.hpp
+    std::optional<WallTime> first_in_line_since{};  // core/inspect/first_in_line.hpp
 };
 /// By path; without nodes that do not exist.
 [[nodiscard]] boost::asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(Queries& queries,

@@ -5,9 +5,9 @@
 #include "admin/api/sessions.hpp"
 #include "admin/body.hpp"
 #include "admin/client_facts.hpp"
+#include "admin/locks/wait_rings.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/wait_rings.hpp"
 #include "znode/path.hpp"
 
 #include <nlohmann/json.hpp>

@@ -2,7 +2,7 @@
 #include "admin/api/writer.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
-#include "scaling/carry_out.hpp"
+#include "ops/scaling/carry_out.hpp"
 #include "znode/path.hpp"
 
 #include <limits>

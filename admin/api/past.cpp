@@ -7,9 +7,9 @@
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/node_values.hpp"
-#include "backup/past/undo.hpp"
 #include "base/text.hpp"
 #include "client/error.hpp"
+#include "ops/past/undo.hpp"
 #include "server/data_access.hpp"
 #include "wire/jute.hpp"
 

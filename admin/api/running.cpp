@@ -1,8 +1,8 @@
 // GET /api/v1/storage and /stages: disk usage, and where the time of writes is spent.
 #include "admin/ask.hpp"
+#include "admin/figures/stages.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
-#include "admin/stages.hpp"
 #include "server/process.hpp"
 
 #include <nlohmann/json.hpp>

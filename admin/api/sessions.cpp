@@ -2,7 +2,7 @@
 #include "admin/api/sessions.hpp"
 
 #include "admin/ask.hpp"
-#include "admin/audit_log.hpp"
+#include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/client_facts.hpp"
 #include "admin/clients.hpp"

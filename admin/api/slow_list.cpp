@@ -1,10 +1,10 @@
 // GET /api/v1/slow-requests: the requests that took long, newest first.
 #include "admin/api/moments.hpp"
+#include "admin/figures/slow_requests.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/sight.hpp"
-#include "admin/slow_requests.hpp"
 
 #include <nlohmann/json.hpp>
 

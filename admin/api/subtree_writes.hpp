@@ -8,8 +8,8 @@
 // Effects   none.
 #pragma once
 
-#include "backup/past/export_reader.hpp"
 #include "client/multi.hpp"
+#include "ops/past/export_reader.hpp"
 
 #include <cstddef>
 #include <cstdint>

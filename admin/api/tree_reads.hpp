@@ -7,7 +7,7 @@
 #include "admin/node_values.hpp"
 #include "admin/router.hpp"
 #include "admin/services.hpp"
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 #include "znode/owner.hpp"
 
 #include <boost/asio/awaitable.hpp>

@@ -10,9 +10,9 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
-#include "backup/past/past.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
+#include "ops/past/past.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>

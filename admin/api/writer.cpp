@@ -1,7 +1,7 @@
 #include "admin/api/writer.hpp"
 
 #include "admin/ask.hpp"
-#include "admin/audit_log.hpp"
+#include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"

@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "base/result.hpp"
-#include "core/client_image.hpp"
+#include "core/clients/client_image.hpp"
 #include "net/connection.hpp"
 #include "net/descriptor.hpp"
 #include "wire/quorum.hpp"

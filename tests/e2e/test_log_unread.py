@@ -15,7 +15,7 @@ import pytest
 import harness
 import wire
 
-LINES_WAITING_MAX = 4096  # kLogLinesWaitingMax in server/server_log.hpp
+LINES_WAITING_MAX = 4096  # kLogLinesWaitingMax in server/monitor/server_log.hpp
 PIPE_BYTES = 4096
 F_SETPIPE_SZ = 1031
 

@@ -15,7 +15,7 @@ function(zabd_unit_test name program)
     set_tests_properties(unit/${name} PROPERTIES LABELS unit TIMEOUT 900 ENVIRONMENT "${zabd_sanitizer_environment}")
 endfunction()
 
-foreach(folder storage znode core server admin net zab client wire recipes session base backup sasl program)
+foreach(folder storage znode core server admin net zab client wire recipes session base backup ops sasl program)
     file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
     zabd_catch_program(zabd_unit_${folder} ${sources} LINK zabd_${folder})
     if(NOT folder STREQUAL storage)
@@ -23,7 +23,7 @@ foreach(folder storage znode core server admin net zab client wire recipes sessi
     endif()
 endforeach()
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
-target_link_libraries(zabd_unit_backup PRIVATE zabd_past)
+target_link_libraries(zabd_unit_ops PRIVATE zabd_past)
 
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)

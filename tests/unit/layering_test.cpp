@@ -37,7 +37,6 @@ const std::map<std::string, Folder> kFolders{
      {.pure = false,
       .may_include = {"base", "wire", "zab", "core", "storage", "storage/disk", "storage/checkpoint",
                       "storage/zookeeper"}}},
-    {"backup/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client"}}},
     {"tls", {.pure = false, .may_include = {"base"}}},
     {"sasl", {.pure = false, .may_include = {"base"}}},
     {"net", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
@@ -57,7 +56,9 @@ const std::map<std::string, Folder> kFolders{
     {"client", {.pure = false, .may_include = {"base", "wire", "tls", "sasl"}}},
     {"recipes", {.pure = false, .may_include = {"base", "client"}}},
     {"simple", {.pure = false, .may_include = {"client", "recipes"}}},
-    {"scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
+    {"ops", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
+    {"ops/scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client", "ops"}}},
+    {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client"}}},
     {"testing", {.pure = false, .may_include = {"client"}}},
     {"admin/http", {.pure = false, .may_include = {"base", "net", "tls"}}},
     {"admin",
@@ -67,15 +68,21 @@ const std::map<std::string, Folder> kFolders{
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin",
-                      "backup", "backup/past", "wire", "scaling"}}},
+                      "backup", "wire", "ops", "ops/past", "ops/scaling"}}},
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/takeover",
                       "backup", "admin/http", "admin", "tls", "wire", "zab"}}},
     {"zabctl",
      {.pure = false,
-      .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "backup/past", "wire", "scaling",
+      .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "wire", "ops", "ops/past", "ops/scaling",
                       "znode"}}},
+};
+
+/// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.
+const std::set<std::string> kRooms{
+    "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/upkeep",   "admin/audit",
+    "admin/commands", "admin/figures", "admin/locks",  "admin/page",     "zabctl/commands", "zabctl/shell",
 };
 
 const std::set<std::string> kStandardNotForPure{
@@ -101,7 +108,10 @@ const std::set<std::pair<std::string, std::string>> kExceptions{
 using Sources = std::map<std::string, std::string>;  // path from the root -> text
 using Findings = std::vector<std::string>;
 
-std::string folder_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
+std::string folder_of(const std::string& path) {
+    const auto folder = path.substr(0, path.rfind('/'));
+    return kRooms.contains(folder) ? folder_of(folder) : folder;
+}
 
 /// Calls `see` for each include: kind is '"' for ours and '<' for those of libraries.
 using Seen = std::function<void(std::size_t line_number, char kind, const std::string& header)>;
@@ -236,6 +246,7 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"zab/a.cpp", "#include <sys/socket.h>\n", "zab/a.cpp:1: sys/socket.h is not for a pure folder"},
         {"zab/a.cpp", "auto t = steady_clock::now();\n", "zab/a.cpp:1: steady_clock is not for a pure folder"},
         {"core/a.cpp", "\n\nrand();", "core/a.cpp:3: rand is not for a pure folder"},
+        {"core/clients/a.cpp", "rand();", "core/clients/a.cpp:1: rand is not for a pure folder"},
         {"wire/a.hpp", "#include \"wire/a.hpp\"", "wire/a.hpp:1: wire/a.hpp closes a cycle"},
         {"misc/a.hpp", "", "misc/a.hpp: its folder is not in the table of layers"},
     }));

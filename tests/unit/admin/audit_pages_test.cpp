@@ -1,4 +1,4 @@
-#include "admin/audit_pages.hpp"
+#include "admin/audit/audit_pages.hpp"
 
 #include "tests/catch.hpp"
 

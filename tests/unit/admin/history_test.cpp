@@ -1,4 +1,4 @@
-#include "admin/history.hpp"
+#include "admin/figures/history.hpp"
 
 #include "tests/catch.hpp"
 

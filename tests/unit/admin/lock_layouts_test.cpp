@@ -1,4 +1,4 @@
-#include "admin/lock_layouts.hpp"
+#include "admin/locks/lock_layouts.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "admin/past_figures.hpp"
+#include "admin/figures/past_figures.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,6 +1,6 @@
-#include "admin/recent_loads.hpp"
+#include "admin/figures/recent_loads.hpp"
 
-#include "admin/slowest.hpp"
+#include "admin/figures/slowest.hpp"
 #include "tests/catch.hpp"
 
 namespace zabd::server::admin {

@@ -1,4 +1,4 @@
-#include "admin/stages.hpp"
+#include "admin/figures/stages.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "admin/wait_rings.hpp"
+#include "admin/locks/wait_rings.hpp"
 
 #include "tests/catch.hpp"
 

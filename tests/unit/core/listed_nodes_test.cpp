@@ -1,4 +1,4 @@
-#include "core/inspect.hpp"
+#include "core/inspect/inspect.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/loads.hpp"
+#include "core/inspect/loads.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/core/server.hpp"

@@ -1,4 +1,4 @@
-#include "core/shared_sessions.hpp"
+#include "core/ensemble/shared_sessions.hpp"
 
 #include "tests/catch.hpp"
 

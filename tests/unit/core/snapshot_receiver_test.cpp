@@ -1,4 +1,4 @@
-#include "core/snapshot_receiver.hpp"
+#include "core/ensemble/snapshot_receiver.hpp"
 
 #include "tests/catch.hpp"
 

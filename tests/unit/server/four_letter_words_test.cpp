@@ -1,4 +1,4 @@
-#include "server/four_letter_words.hpp"
+#include "server/monitor/four_letter_words.hpp"
 
 #include "server/version.hpp"
 #include "tests/catch.hpp"

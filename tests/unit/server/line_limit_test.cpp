@@ -1,4 +1,4 @@
-#include "server/line_limit.hpp"
+#include "server/monitor/line_limit.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,4 +1,4 @@
-#include "server/refused_clients.hpp"
+#include "server/monitor/refused_clients.hpp"
 
 #include "tests/catch.hpp"
 

@@ -1,0 +1,64 @@
+#include "admin/audit/audit_pages.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+
+namespace zabd::server::admin {
+namespace {
+
+/// What is left of a member's records.
+struct AuditRest {
+    ServerId server{};
+    const AuditFound* found = nullptr;
+    std::size_t taken = 0;
+
+    [[nodiscard]] bool has_record() const { return taken < found->records.size(); }
+    [[nodiscard]] bool has_more() const { return has_record() || !found->next.empty(); }
+    /// No record that is left is newer. At the same time, a record that is at hand comes first.
+    [[nodiscard]] std::pair<std::string_view, bool> newest() const {
+        if (has_record()) return {found->records[taken].time, true};
+        return {found->next.empty() ? std::string_view() : found->reached, false};
+    }
+    [[nodiscard]] const std::string& place() const { return has_record() ? found->records[taken].place : found->next; }
+};
+
+}  // namespace
+
+std::optional<AuditPlaces> parse_audit_cursor(std::string_view cursor) {
+    AuditPlaces places;
+    while (!cursor.empty()) {
+        const auto entry = cursor.substr(0, cursor.find(','));
+        cursor.remove_prefix(std::min(entry.size() + 1, cursor.size()));
+        std::uint32_t server = 0;
+        const auto* const end = entry.data() + entry.size();
+        const auto [stop, error] = std::from_chars(entry.data(), end, server);
+        if (error != std::errc{} || stop == end || *stop != '@') return std::nullopt;
+        places[ServerId{server}].assign(stop + 1, end);
+    }
+    return places;
+}
+
+AuditPage audit_page(AuditPlaces asked, const std::map<ServerId, AuditFound>& found, std::size_t limit) {
+    std::vector<AuditRest> rests;
+    rests.reserve(found.size());
+    for (const auto& [server, one] : found) rests.push_back({server, &one});
+    AuditPage page;
+    while (!rests.empty() && page.records.size() < limit) {
+        auto& rest = *std::ranges::max_element(rests, {}, &AuditRest::newest);
+        if (!rest.has_record()) break;
+        page.records.emplace_back(rest.server, rest.found->records[rest.taken++]);
+    }
+    if (std::ranges::none_of(rests, &AuditRest::has_more)) return page;
+    for (const auto& rest : rests) {
+        asked[rest.server] = rest.place();
+        if (!rest.has_more()) asked.erase(rest.server);
+    }
+    for (const auto& [server, place] : asked)
+        page.next += fmt::format("{}{}@{}", page.next.empty() ? "" : ",", std::to_underlying(server), place);
+    return page;
+}
+
+}  // namespace zabd::server::admin

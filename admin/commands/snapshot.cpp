@@ -1,0 +1,131 @@
+// The routes of ZooKeeper 3.9's commands snapshot and restore.
+//
+// Access    Only operators, and not everybody with all permissions on the root as in ZooKeeper: in most trees that is
+//           everybody (CVE-2025-58457).
+#include "admin/commands/commands.hpp"
+#include "admin/data_jobs.hpp"
+#include "base/text.hpp"
+#include "server/upkeep/snapshot_commands.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace zabd::server::admin {
+namespace {
+
+constexpr std::size_t kSnapshotPieceBytes = 256 << 10;
+constexpr std::size_t kRestoreBytesMax = std::size_t{8} << 30;
+
+/// Lets one call through in each admin.rateLimiterIntervalInMS. Calls that fail do not count.
+class CommandGate {
+public:
+    CommandGate(std::string name, bool enabled, milliseconds interval)
+        : name_(std::move(name)), enabled_(enabled), interval_(interval) {}
+
+    [[nodiscard]] std::optional<net::HttpResponse> refusal(const Call& call) {
+        if (!enabled_) return reply("this is disabled by admin." + name_ + ".enabled=false", 503);
+        const auto now = std::chrono::steady_clock::now();
+        if (passed_ && now - *passed_ < interval_)
+            return reply("this may be called once in each admin.rateLimiterIntervalInMS", 429);
+        passed_ = now;
+        spdlog::info("user={} address={} calls the command {}", printable(call.caller.user),
+                     call.request.remote_address, name_);
+        return std::nullopt;
+    }
+
+    [[nodiscard]] net::HttpResponse failed(const Error& error) {
+        passed_.reset();
+        return reply(error.where, status_of(error));
+    }
+
+    /// For a call that the server answered before it started again.
+    void count_call_at(std::chrono::steady_clock::time_point time) { passed_ = time; }
+
+private:
+    [[nodiscard]] net::HttpResponse reply(std::string why, unsigned status) const {
+        return command_reply(command_error(std::move(why)), name_, status);
+    }
+
+    std::string name_;
+    bool enabled_;
+    milliseconds interval_;
+    std::optional<std::chrono::steady_clock::time_point> passed_;
+};
+
+struct SnapshotCommands {
+    explicit SnapshotCommands(const Config& config)
+        : snapshot("snapshot", config.backup.snapshot_enabled, config.backup.command_interval),
+          restore("restore", config.backup.restore_enabled, config.backup.command_interval) {
+        if (const auto age = time_since_restore(config)) restore.count_call_at(std::chrono::steady_clock::now() - *age);
+    }
+
+    CommandGate snapshot;
+    CommandGate restore;
+    DataJobs jobs;
+};
+
+boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, TakenSnapshot snapshot, net::HttpStream& out) {
+    for (std::uint64_t at = 0; at < snapshot.bytes; at += kSnapshotPieceBytes) {
+        const auto read = [file = snapshot.file, at] {
+            std::string piece(kSnapshotPieceBytes, '\0');
+            const auto count = file->read_at(at, piece);
+            if (!count) throw std::runtime_error(count.error().where);
+            piece.resize(*count);
+            return piece;
+        };
+        const auto piece = co_await jobs.run(read);
+        co_await out.write(piece);
+    }
+}
+
+boost::asio::awaitable<net::HttpResponse> snapshot_command(Services& services, SnapshotCommands& commands, Call call) {
+    if (auto refusal = commands.snapshot.refusal(call)) co_return std::move(*refusal);
+    const auto take = [&services] { return take_snapshot(services.config, services.data); };
+    const auto taken = co_await commands.jobs.run(take);
+    if (!taken) co_return commands.snapshot.failed(taken.error());
+
+    auto response = command_reply({}, "snapshot", 200);
+    response.headers.emplace_back("last_zxid", hex(taken->zxid));
+    response.headers.emplace_back("snapshot_size", std::to_string(taken->bytes));
+    if (!equal_but_for_case(call.request.parameter("streaming").value_or("true"), "true")) co_return response;
+    response.content_type = "application/octet-stream";
+    response.stream = [&commands, snapshot = *taken](net::HttpStream& out) {
+        return write_snapshot(commands.jobs, snapshot, out);
+    };
+    co_return response;
+}
+
+boost::asio::awaitable<net::HttpResponse> restore_command(Services& services, SnapshotCommands& commands, Call call) {
+    if (auto refusal = commands.restore.refusal(call)) co_return std::move(*refusal);
+    auto restore = [&services, body = std::move(call.request.body)]() mutable {
+        return restore_snapshot(services.config, services.data, std::move(body));
+    };
+    const auto restored = co_await commands.jobs.run(std::move(restore));
+    CommandResult result;
+    result.fields["last_zxid"] = restored.zxid.value_or(Zxid{}).value;
+    auto response = restored.zxid ? command_reply(std::move(result), "restore", 200)
+                                  : commands.restore.failed(restored.zxid.error());
+    response.stream = [body = response.body, pause = restored.pause](net::HttpStream& out) { return out.write(body); };
+    co_return response;
+}
+
+}  // namespace
+
+void add_snapshot_routes(Router& router, Services& services) {
+    const auto& url = services.config.admin.command_url;
+    const auto commands = std::make_shared<SnapshotCommands>(services.config);
+    for (const auto* name : {"/snapshot", "/snap"}) {
+        router.add({"GET", url + name, Role::kOperator, [&services, commands](Call call) {
+                        return snapshot_command(services, *commands, std::move(call));
+                    }});
+    }
+    for (const auto* name : {"/restore", "/rest"}) {
+        router.add({.method = "POST",
+                    .pattern = url + name,
+                    .needs = Role::kOperator,
+                    .handler = [&services,
+                                commands](Call call) { return restore_command(services, *commands, std::move(call)); },
+                    .file_bytes_max = kRestoreBytesMax});
+    }
+}
+
+}  // namespace zabd::server::admin

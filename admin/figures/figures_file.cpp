@@ -1,0 +1,107 @@
+#include "admin/figures/figures_file.hpp"
+
+#include "storage/disk/crc32c.hpp"
+#include "storage/disk/file.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <cstring>
+#include <string>
+#include <system_error>
+#include <utility>
+
+namespace zabd::server::admin {
+namespace {
+
+constexpr std::size_t kPointBytes = sizeof(Point);
+
+std::string_view bytes_of(const Point& point) { return {reinterpret_cast<const char*>(&point), kPointBytes}; }
+
+std::uint32_t checksum_of(Point point) {
+    point.checksum = 0;
+    return storage::crc32c(bytes_of(point));
+}
+
+/// The content of the file. Empty: begin a new one. A file of another form was put aside.
+Result<std::string> read_or_put_aside(storage::FileSystem& files, const std::filesystem::path& path) {
+    std::error_code error;
+    if (!std::filesystem::exists(path, error)) return {};
+    if (const auto file = files.open(path)) {
+        std::string content((PastFigures::kPlaces + 1) * kPointBytes, '\0');
+        const auto size = (*file)->read_at(0, content);
+        content.resize(size.value_or(0));
+        if (content.starts_with(FiguresFile::kBegin)) return content;
+        if (content.find_first_not_of('\0') == content.npos) return {};  // nothing of it reached the disk
+    }
+    const auto aside = path.string() + ".unreadable";
+    if (auto renamed = files.rename(path, aside); !renamed) return std::unexpected(renamed.error());
+    spdlog::warn("past figures: {} is damaged or of another version: renamed to {}", path.string(), aside);
+    return {};
+}
+
+/// Returns the number of damaged points, which are ignored.
+std::size_t restore(PastFigures& figures, std::string_view content) {
+    std::size_t damaged = 0;
+    for (std::size_t place = 0; place < PastFigures::kPlaces; ++place) {
+        const auto bytes = content.substr(std::min((place + 1) * kPointBytes, content.size()), kPointBytes);
+        if (bytes.size() < kPointBytes) break;
+        if (bytes.find_first_not_of('\0') == bytes.npos) continue;
+        Point point;
+        std::memcpy(&point, bytes.data(), kPointBytes);
+        const bool whole = point.checksum == checksum_of(point) && figures.restore({place, point});
+        if (!whole) ++damaged;
+    }
+    return damaged;
+}
+
+Result<std::unique_ptr<storage::File>> create(storage::FileSystem& files, const std::filesystem::path& path) {
+    auto file = files.create(path);
+    if (!file) return file;
+    std::string begin(FiguresFile::kBegin);
+    begin.resize(kPointBytes);
+    if (auto written = (*file)->write_at(0, begin); !written) return std::unexpected(written.error());
+    return file;
+}
+
+}  // namespace
+
+FiguresFile::FiguresFile(std::filesystem::path path, DiskJobs& jobs) : path_(std::move(path)), jobs_(jobs) {}
+FiguresFile::~FiguresFile() = default;
+
+void FiguresFile::open(PastFigures& figures) {
+    auto& files = storage::real_file_system();
+    const auto content = read_or_put_aside(files, path_);
+    auto file = !content           ? std::unexpected(content.error())
+                : content->empty() ? create(files, path_)
+                                   : files.open(path_);
+    usable_ = file || (content && content->empty() && file.error().code == ErrorKind::kNoSpace);
+    if (!file && usable_) return;  // the first write tries again, and warns
+    if (!file) return spdlog::warn("past figures: {}; they will be lost at the end", file.error().where);
+    if (const auto damaged = restore(figures, *content))
+        spdlog::warn("past figures: ignored damaged points count={} in {}", damaged, path_.string());
+    file_ = std::move(*file);
+}
+
+void FiguresFile::write(const PastFigures::Placed& placed) {
+    if (usable_) jobs_.post([this, placed] { write_now(placed); });
+}
+
+Result<void> FiguresFile::write_point(const PastFigures::Placed& placed) {
+    if (!file_) {
+        auto file = create(storage::real_file_system(), path_);
+        if (!file) return std::unexpected(file.error());
+        file_ = std::move(*file);
+    }
+    auto point = placed.point;
+    point.checksum = checksum_of(point);
+    return file_->write_at((placed.place + 1) * kPointBytes, bytes_of(point));
+}
+
+void FiguresFile::write_now(const PastFigures::Placed& placed) {
+    const auto written = write_point(placed);
+    if (!written && !failing_) spdlog::warn("past figures: {}; trying again each second", written.error().where);
+    failing_ = !written;
+}
+
+}  // namespace zabd::server::admin

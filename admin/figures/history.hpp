@@ -1,0 +1,121 @@
+// The past of this server: its figures of the last hour and month (past_figures.hpp), its load (recent_loads.hpp), and
+// the last role changes.
+//
+// Threads   on_event() and roles() may be called from any thread, everything else on the admin thread. The arguments of
+//           the constructor must outlive the object.
+// Restarts  Only the figures survive them.
+// Gaps      There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
+//           suspended.
+#pragma once
+
+#include "admin/figures/figures_file.hpp"
+#include "admin/figures/past_figures.hpp"
+#include "admin/figures/recent_loads.hpp"
+#include "core/core.hpp"
+#include "server/queries.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::server::admin {
+
+/// Figures of one second. Rates and averages cover the second, the rest are values at its end.
+struct Sample {
+    WallTime at{};
+    core::ServerState state = core::ServerState::kStandalone;
+    bool serving = false;
+    std::optional<ServerId> leader;
+    Epoch epoch = 0;
+    Zxid zxid;
+    double ops = 0;                        // requests answered per second
+    double zxid_rate = 0;                  // transactions applied per second
+    double sync_rate = 0;                  // fsyncs of the log per second
+    std::optional<double> latency_avg_ms;  // nullopt: no request was answered
+    std::optional<double> latency_max_ms;  // nullopt: no request was answered
+    std::optional<double> sync_avg_us;     // fsync of the log; nullopt: there was none
+    std::optional<double> sync_max_us;
+    std::uint64_t outstanding = 0;
+    std::uint64_t connections = 0;
+    std::uint64_t nodes = 0;
+    std::uint64_t sessions = 0;
+    std::uint64_t watches = 0;
+};
+
+/// The server's counters, which count from its start or from srst, at one moment. A Sample is made of two readings.
+struct Reading {
+    std::chrono::steady_clock::time_point taken{};
+    WallTime at{};
+    core::Status status;
+    ServerFigures figures;
+    std::array<core::PeriodLoads, 2> loads{};
+};
+[[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);
+[[nodiscard]] Point point_of(const Sample& sample);
+
+/// A role change, parsed from the detail of Event::kRole, for example "leading epoch=3".
+struct RoleChange {
+    WallTime at{};
+    std::string role;  // "looking", "leader", "follower", "observer", "read-only"
+    std::optional<ServerId> leader;
+    Epoch epoch = 0;  // 0: unknown
+    std::string detail;
+};
+[[nodiscard]] RoleChange role_change(std::string_view detail, WallTime at, ServerId self);
+
+class History {
+public:
+    static constexpr std::size_t kRolesMax = 100;
+
+    /// `self` is this server's id, and the leader in the role changes in which it leads.
+    History(boost::asio::io_context& io, Queries& queries, FiguresFile& file, const StageHistograms& stages,
+            ServerId self);
+    ~History();
+    History(const History&) = delete;
+    History& operator=(const History&) = delete;
+
+    /// Reads the figures of earlier runs, and takes a sample every second until stop().
+    void start();
+    void stop();
+
+    /// Keeps role changes; ignores other events.
+    void on_event(const core::Event& event, WallTime time);
+    /// Newest first.
+    [[nodiscard]] std::vector<RoleChange> roles() const;
+
+    /// nullopt: there is no sample yet.
+    [[nodiscard]] const std::optional<Sample>& newest() const { return newest_; }
+    [[nodiscard]] const PastFigures& figures() const { return figures_; }
+    [[nodiscard]] const RecentLoads& loads() const { return loads_; }
+
+private:
+    void wait();
+    void take_reading();
+    void add_reading(Reading now);
+
+    boost::asio::io_context& io_;
+    Queries& queries_;
+    const ServerId self_;
+    boost::asio::steady_timer timer_;
+    bool running_ = false;
+    bool asking_ = false;  // a query for the next reading is queued
+    std::optional<Reading> reading_;
+    std::optional<Sample> newest_;
+    PastFigures figures_;
+    FiguresFile& file_;
+    const StageHistograms& stages_;
+    RecentLoads loads_;
+    std::shared_ptr<History*> alive_;  // points to nullptr after destruction, for answers that arrive later
+    mutable std::mutex roles_mutex_;
+    std::deque<RoleChange> roles_;  // oldest first
+};
+
+}  // namespace zabd::server::admin

@@ -1,0 +1,161 @@
+// How a connection gets its identities: from a certificate, from auth packets, and by SASL.
+#include "base/assert.hpp"
+#include "core/clients/client_sessions.hpp"
+#include "znode/acl_rules.hpp"
+
+#include <openssl/crypto.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+constexpr std::size_t kSaslTokenBytesMax = 64 << 10;  // the largest tickets of Active Directory fit
+
+/// Takes the same time wherever the two differ.
+bool equal_secrets(std::string_view a, std::string_view b) {
+    return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+}
+
+bool is_among(std::string_view name, const std::vector<std::string>& names) {
+    return std::ranges::find(names, name) != names.end();
+}
+
+bool has_scheme(const Client& client, std::string_view scheme) {
+    return std::ranges::find(client.identities, scheme, &wire::Id::scheme) != client.identities.end();
+}
+
+void add_identity(Client& client, wire::Id identity) {
+    if (std::ranges::find(client.identities, identity) == client.identities.end())
+        client.identities.push_back(std::move(identity));
+}
+
+/// Identities travel with each request that is forwarded, so their size has a bound.
+bool has_room_for_identity(const Client& client, std::size_t bytes, const Options& options) {
+    for (const auto& identity : client.identities) bytes += identity.scheme.size() + identity.id.size();
+    return client.identities.size() < options.identities_max && bytes < options.packet_bytes_max / 2;
+}
+
+}  // namespace
+
+bool ClientSessions::has_enforced_identity(const Client& client) const {
+    const auto& schemes = core_.options.enforced_schemes;
+    return schemes.empty() ||
+           std::ranges::any_of(schemes, [&](const auto& scheme) { return has_scheme(client, scheme); });
+}
+
+void ClientSessions::on(const ClientCertificate& certificate, Outputs&) {
+    auto* client = find(certificate.connection);
+    if (client == nullptr) return;
+    const std::string subject(certificate.subject);
+    if (!subject.empty() && subject == core_.options.super_certificate) add_identity(*client, {"super", subject});
+    add_identity(*client, {"x509", subject});
+}
+
+/// Without an answer, so that the client tries again later or elsewhere. AuthFailed would end it for good.
+void ClientSessions::turn_away(Client& client, Event::Kind why, Outputs& out) {
+    out.items.emplace_back(Event{why, client.session, core_.zxid_applied(), client.status.address});
+    close(client, out);
+}
+
+bool ClientSessions::may_log_in(const Client& client) const {
+    return !login_limit_.reached(client.status.address, core_.now.monotonic);
+}
+
+// --- auth packets ----------------------------------------------------------------------------------------------------
+
+/// Answered at once, whatever waits: later requests have the new identity already.
+void ClientSessions::handle_auth(Client& client, const Request& request, Outputs& out) {
+    const auto& options = core_.options;
+    const auto packet = wire::decoded<wire::AuthRequest>(request.body);
+    if (!packet || !has_room_for_identity(client, request.frame.size(), options))
+        return refuse_auth(client, request, out);
+    if (packet->scheme == "digest" && packet->auth && options.digest_auth_enabled) {
+        if (!add_digest(client, *packet->auth)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+    } else if (packet->scheme == "ensemble" && options.ensemble_names) {
+        const auto expected = packet->auth.value_or("");
+        if (!expected.empty() && !options.ensemble_names->empty() && !is_among(expected, *options.ensemble_names))
+            return turn_away(client, Event::Kind::kOtherEnsemble, out);
+    } else if (packet->scheme != "ip" && (packet->scheme != "x509" || !has_scheme(client, "x509"))) {
+        return refuse_auth(client, request, out);
+    }
+    replies_.send_header(client, request, Zxid{}, wire::ErrorCode::kOk, out);
+}
+
+/// Every password makes an identity. Only of the super user's does the server know that it is wrong.
+bool ClientSessions::add_digest(Client& client, std::string_view user_and_password) {
+    const auto& super = core_.options.super_digest;
+    auto id = znode::digest_identity(user_and_password, core_.options.digest_algorithm);
+    if (super.starts_with(id.substr(0, id.find(':') + 1))) {
+        if (!may_log_in(client)) return false;
+        if (equal_secrets(id, super)) {
+            add_identity(client, {"super", ""});
+        } else {
+            login_limit_.failed(client.status.address, core_.now.monotonic);
+        }
+    }
+    add_identity(client, {"digest", std::move(id)});
+    return true;
+}
+
+void ClientSessions::refuse_auth(Client& client, const Request& request, Outputs& out) {
+    replies_.send_header(client, request, Zxid{}, wire::ErrorCode::kAuthFailed, out);
+    ++core_.status.auth_failures;
+    out.items.emplace_back(
+        Event{Event::Kind::kAuthenticationRefused, client.session, core_.zxid_applied(), client.status.address});
+    audit_.refused(client, request.header.op, {}, wire::ErrorCode::kAuthFailed, out);
+    close(client, out);
+}
+
+// --- SASL ------------------------------------------------------------------------------------------------------------
+
+void ClientSessions::handle_sasl(Client& client, const Request& request, Outputs& out) {
+    ZABD_ASSERT(client.login != Client::Login::kChecking);
+    client.login_xid = request.header.xid;
+    if (!core_.options.sasl)
+        return send_sasl_token(client, {}, wire::ErrorCode::kOk, out);  // done, without an identity
+    if (!may_log_in(client)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+    const auto packet = wire::decoded<wire::SaslToken>(request.body);
+    if (!packet || request.body.size() > kSaslTokenBytesMax || !has_room_for_identity(client, 0, core_.options))
+        return refuse_auth(client, request, out);
+    client.login = Client::Login::kChecking;
+    out.items.emplace_back(CheckSaslToken{client.id, client.status.address, std::string(packet->token.value_or(""))});
+}
+
+void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
+    using enum SaslTokenChecked::Login;
+    auto* client = find(checked.connection);
+    if (client == nullptr || client->phase == Client::Phase::kClosing) return;
+    ZABD_ASSERT(client->login == Client::Login::kChecking);
+    client->login = checked.login == kGoesOn ? Client::Login::kChallenged : Client::Login::kNone;
+    // Again, because many guesses may have been under way at once.
+    if (!may_log_in(*client)) return turn_away(*client, Event::Kind::kTooManyLogins, out);
+    if (checked.login == kDone) {
+        add_identity(*client, {"sasl", std::string(checked.id)});
+        if (is_among(checked.id, core_.options.super_users)) add_identity(*client, {"super", ""});
+    }
+    checked.login == kFailed ? fail_login(*client, out)
+                             : send_sasl_token(*client, checked.token, wire::ErrorCode::kOk, out);
+    take_up(*client, out);
+}
+
+void ClientSessions::fail_login(Client& client, Outputs& out) {
+    using enum wire::ErrorCode;
+    ++core_.status.auth_failures;
+    login_limit_.failed(client.status.address, core_.now.monotonic);
+    audit_.refused(client, wire::OpCode::kSasl, {}, kAuthFailed, out);
+    const bool required = is_among("sasl", core_.options.enforced_schemes);
+    if (core_.options.sasl_may_fail && !required) return send_sasl_token(client, {}, kOk, out);
+    send_sasl_token(client, {}, required ? kSessionClosedRequireAuth : kAuthFailed, out);
+    close(client, out);
+}
+
+/// An empty token is sent as null. Unlike other replies, one with an error has its body too.
+void ClientSessions::send_sasl_token(Client& client, std::string_view token, wire::ErrorCode error, Outputs& out) {
+    ReplyWriter writer(out.bytes);
+    wire::encode(writer.encoder(), token.empty() ? wire::SaslToken{} : wire::SaslToken{token});
+    replies_.send_reply(client, writer, {{client.login_xid, Zxid{}, error}, core_.now.monotonic, true}, out);
+}
+
+}  // namespace zabd::core

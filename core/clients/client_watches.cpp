@@ -1,0 +1,60 @@
+#include "core/clients/client_watches.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <tuple>
+
+namespace zabd::core {
+
+bool ClientWatches::add(const Client& client, std::string_view path, znode::WatchKind kind, Outputs& out) {
+    core_.work.add(Work::kWatch);
+    const bool too_many = table_.count_of(client.id) >= core_.options.watches_max;
+    const bool no_memory = table_.memory_bytes() >= bytes_max();
+    if ((too_many || no_memory || tenants_.any()) && !table_.has(path, client.id, wire::WatcherType::kAny)) {
+        if (too_many || no_memory) {
+            const auto limit = too_many ? Limit::kConnectionWatches : Limit::kWatchMemory;
+            return out.items.emplace_back(client.hit(limit, path)), false;
+        }
+        if (!tenants_.admits_watch(client, path, out)) return false;
+    }
+    table_.add({.path = path, .connection = client.id, .kind = kind});
+    return true;
+}
+
+bool ClientWatches::may_set_again(const Client& client, std::size_t count, Outputs& out) {
+    core_.work.add(count * Work::kWatch);
+    if (table_.count_of(client.id) + count > core_.options.watches_max)
+        return out.items.emplace_back(client.hit(Limit::kConnectionWatches)), false;
+    tenants_.count_watches(client, count);
+    return true;
+}
+
+std::uint64_t ClientWatches::bytes_max() const {
+    const auto state_max = core_.options.state_bytes_max;
+    if (state_max == 0) return std::numeric_limits<std::uint64_t>::max() / 2;
+    return core_.options.watch_bytes_reserved + state_max - std::min(core_.pipeline.state_bytes(), state_max);
+}
+
+void ClientWatches::drop(ConnectionId connection) {
+    if (table_.count_of(connection) == 0) return;
+    dropped_.push_back(connection);
+    remove_dropped();
+}
+
+void ClientWatches::remove_dropped() {
+    const auto slice = std::max<std::size_t>(core_.options.work_per_step / Work::kWatch / 16, 1);
+    while (!dropped_.empty() && core_.work.left()) {
+        core_.work.add(Work::kWatch * table_.remove_some(dropped_.front(), slice));
+        if (table_.count_of(dropped_.front()) == 0) dropped_.pop_front();
+    }
+}
+
+/// A sixteenth more is borne, so that a client that is refused a watch does not lose the others too.
+Client* ClientWatches::one_too_many(Clients& clients) const {
+    if (has_dropped() || table_.memory_bytes() <= bytes_max() + bytes_max() / 16) return nullptr;
+    const auto rank = [&](const auto& entry) { return std::tuple(table_.count_of(entry.first), entry.first); };
+    const auto most = std::ranges::max_element(clients, {}, rank);
+    return most == clients.end() ? nullptr : &most->second;
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,53 @@
+// The watches of this server's clients, and their limits.
+//
+// Limits    a connection watches Options::watches_max paths at most, and a tenant what its rule says. All watches
+//           together take Options::watch_bytes_reserved, and what the state leaves of Options::state_bytes_max. A
+//           request for a watch beyond any of these fails.
+// Memory    if the state grows into what the watches have taken, clients must go: this server cannot refuse what is
+//           committed.
+// Dropping  the watches of a connection that has gone are removed in slices. Until then they count, and fire for
+//           nobody.
+#pragma once
+
+#include "core/clients/client_state.hpp"
+#include "core/clients/tenants.hpp"
+#include "core/context.hpp"
+#include "znode/watches.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string_view>
+
+namespace zabd::core {
+
+class ClientWatches {
+public:
+    /// The references outlive this.
+    ClientWatches(const CoreContext& core, znode::Watches& table, Tenants& tenants)
+        : core_(core), table_(table), tenants_(tenants) {}
+
+    [[nodiscard]] znode::Watches& table() { return table_; }
+    /// False: a limit forbids it, and the hit is reported.
+    [[nodiscard]] bool add(const Client& client, std::string_view path, znode::WatchKind kind, Outputs& out);
+    /// Whether a client that has reconnected may set so many watches again. The caller adds
+    /// them to the table. Tenants' limits do not forbid it: clients take no notice of the error, and would miss events.
+    [[nodiscard]] bool may_set_again(const Client& client, std::size_t count, Outputs& out);
+
+    void drop(ConnectionId connection);
+    [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
+    /// While the step has work left.
+    void remove_dropped();
+    /// The client with the most watches, if they take more memory than there is; else nullptr.
+    [[nodiscard]] Client* one_too_many(Clients& clients) const;
+
+private:
+    [[nodiscard]] std::uint64_t bytes_max() const;
+
+    CoreContext core_;
+    znode::Watches& table_;
+    Tenants& tenants_;
+    std::deque<ConnectionId> dropped_;
+};
+
+}  // namespace zabd::core

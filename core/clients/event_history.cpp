@@ -1,0 +1,81 @@
+#include "core/clients/event_history.hpp"
+
+#include "base/assert.hpp"
+#include "wire/jute.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+/// A history has at least so many blocks when it is full, so that dropping one leaves most of it.
+constexpr std::size_t kBlocksMin = 16;
+constexpr std::size_t kBlockBytesMax = 64 << 10;
+
+constexpr std::size_t kPathsBytesMax = (std::size_t{1} << 29) - 1;
+
+}  // namespace
+
+void EventHistory::add(Zxid zxid, const std::vector<znode::Trigger>& triggers, const znode::AclTable& acls) {
+    if (!enabled() || triggers.empty()) return;
+    if (blocks_.empty()) blocks_.emplace_back();
+    if (blocks_.back().bytes > std::min(kBlockBytesMax, bytes_max_ / kBlocksMin)) begin_block();
+    auto& block = blocks_.back();
+    const auto bytes_before = block.bytes;
+    for (const auto& trigger : triggers) {
+        // No history keeps a transaction that is so long.
+        if (block.paths.size() + trigger.path.size() > kPathsBytesMax) return skip_to(zxid);
+        auto& event = block.events.emplace_back();
+        event.zxid = zxid;
+        event.acl = trigger.acl;
+        event.packed = static_cast<std::uint32_t>(block.paths.size() * kTypes + static_cast<std::size_t>(trigger.type));
+        block.paths += trigger.path;
+        block.bytes += sizeof(Event) + trigger.path.size();
+        if (trigger.acl != AclId::kOpen) add_acl(block, trigger.acl, acls);
+        if (trigger.type != wire::EventType::kNodeChildrenChanged) last_changes_.note(zxid, trigger.path);
+    }
+    block.last = zxid;
+    bytes_ += block.bytes - bytes_before;
+    for (; bytes_ > bytes_max_; blocks_.pop_front()) {
+        complete_after_ = blocks_.front().last;
+        bytes_ -= blocks_.front().bytes;
+    }
+}
+
+/// The full block gets a copy without spare capacity. The new one gets its memory, which is in the processor's cache.
+void EventHistory::begin_block() {
+    auto& full = blocks_.back();
+    auto& next = blocks_.emplace_back();
+    if (full.bytes > 2 * kBlockBytesMax) return;  // of a very large transaction
+    next.events = std::exchange(full.events, std::vector(full.events));
+    next.paths = std::exchange(full.paths, std::string(full.paths));
+    next.events.clear();
+    next.paths.clear();
+}
+
+void EventHistory::add_acl(Block& block, AclId id, const znode::AclTable& acls) {
+    const auto [entry, fresh] = block.acls.try_emplace(id);
+    if (!fresh) return;
+    entry->second = acls.list(id);
+    block.bytes += wire::encoded(entry->second).size();
+}
+
+void EventHistory::skip_to(Zxid zxid) {
+    blocks_.clear();
+    bytes_ = 0;
+    complete_after_ = zxid;
+    last_changes_.forget(zxid);
+}
+
+EventHistory::Past EventHistory::Block::at(std::size_t index) const {
+    const auto& event = events[index];
+    const std::size_t end = index + 1 < events.size() ? events[index + 1].path_begin() : paths.size();
+    ZABD_ASSERT(end >= event.path_begin() && end <= paths.size());
+    return {.zxid = event.zxid,
+            .type = event.type(),
+            .path = std::string_view(paths).substr(event.path_begin(), end - event.path_begin()),
+            .acl = event.acl == AclId::kOpen ? nullptr : &acls.at(event.acl)};
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,145 @@
+#include "core/clients/event_queues.hpp"
+
+#include "base/assert.hpp"
+#include "znode/acl_rules.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace zabd::core {
+
+const std::vector<Client*>& EventQueues::add(const Applied& applied) {
+    begun_.clear();
+    if (watches_.empty()) return begun_;
+    if (std::exchange(revision_, watches_.revision()) != watches_.revision()) seal();
+    for (const auto& trigger : core_.pipeline.changes().triggers) {
+        watches_.fire(trigger.type, trigger.path, fired_);
+        if (fired_.once.empty() && fired_.audiences.empty()) continue;
+        add_event(applied, trigger);
+        auto watchers = fired_.once.size();
+        if (watchers != 0) {
+            const auto link = add_link();
+            for (const auto connection : fired_.once) share(connection, link);
+            core_.work.add(watchers * Work::kWatch);
+        }
+        for (const auto audience : fired_.audiences) watchers += tell(audience);
+        core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
+    }
+    return begun_;
+}
+
+void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigger) {
+    if (open_ && open_->frames.size() >= core_.options.send_room_bytes / 16) seal();
+    if (!open_) {
+        open_ = std::make_shared<Fanout>(Fanout{.before = applied.before, .since = core_.now.monotonic});
+        count(sizeof(Fanout));
+    }
+    const wire::AclList* acl = nullptr;
+    if (core_.options.prepare.check_acls && trigger.acl != AclId::kOpen) {
+        const auto [copy, fresh] = open_->acls.try_emplace(trigger.acl, core_.pipeline.state().acls.list(trigger.acl));
+        if (fresh) count(znode::AclTable::memory_bytes_of(copy->second));
+        acl = &copy->second;
+    }
+    FrameWriter writer(open_->frames);
+    const auto size = write_event(trigger.type, trigger.path, applied.header.zxid, writer);
+    open_->events.push_back({writer.begin(), size, acl});
+    count(size + sizeof(Fanout::Event));
+}
+
+/// For the last event.
+std::uint32_t EventQueues::add_link() {
+    open_->links.push_back({.event = static_cast<std::uint32_t>(open_->events.size() - 1)});
+    count(sizeof(Fanout::Link));
+    return static_cast<std::uint32_t>(open_->links.size() - 1);
+}
+
+std::size_t EventQueues::tell(znode::Watches::Audience audience) {
+    const auto link = add_link();
+    const auto [entry, fresh] = lists_.try_emplace(audience);
+    auto& list = entry->second;
+    if (fresh) {
+        watches_.for_each_in(audience, [&](ConnectionId connection) { share(connection, link), ++list.watchers; });
+    } else {
+        open_->links[list.last_link].next = link;
+    }
+    list.last_link = link;
+    return list.watchers;
+}
+
+/// The watches of a connection may outlive it for a moment.
+void EventQueues::share(ConnectionId connection, std::uint32_t first_link) {
+    core_.work.add(2 * Work::kEvent);
+    const auto found = clients_.find(connection);
+    if (found == clients_.end() || found->second.phase == Client::Phase::kClosing) return;
+    auto& client = found->second;
+    if (client.events.empty()) begun_.push_back(&client);
+    client.events.push_back({open_, first_link});
+    ++shares_;
+}
+
+void EventQueues::count(std::size_t bytes) {
+    open_->bytes += bytes;
+    bytes_ += bytes;
+    core_.work.add(Work::of_bytes(bytes));
+}
+
+void EventQueues::seal() {
+    if (!open_) return;
+    if (open_.use_count() == 1) bytes_ -= open_->bytes;
+    open_.reset();
+    if (!lists_.empty()) lists_.clear();
+}
+
+void EventQueues::pop_share(Client& client) {
+    const auto share = client.events.pop_front();
+    if (share.fanout.use_count() == 1) bytes_ -= share.fanout->bytes;
+    --shares_;
+}
+
+void EventQueues::send_some(Client& client, Outputs& out) {
+    ZABD_ASSERT(core_.pipeline.is_whole());
+    const auto* fanout = client.events.front().fanout.get();
+    if (fanout == open_.get()) seal();
+    chosen_.clear();
+    std::size_t lists = 0;
+    for (; lists < client.events.size() && client.events[lists].fanout.get() == fanout; ++lists)
+        for (auto link = client.events[lists].first_link; link != Fanout::kEnd; link = fanout->links[link].next)
+            chosen_.push_back(fanout->links[link].event);
+    if (lists > 1) {
+        std::ranges::sort(chosen_);
+        chosen_.erase(std::ranges::unique(chosen_).begin(), chosen_.end());
+    }
+
+    const auto begin = out.bytes.size();
+    std::size_t frames = 0;
+    const wire::AclList* judged = nullptr;
+    bool may_see = true;
+    for (const auto index : chosen_) {
+        // A client that may not read the node gets no event. Its one-shot watch is used up all the same.
+        const auto& event = fanout->events[index];
+        if (std::exchange(judged, event.acl) != event.acl)
+            may_see = !event.acl || znode::allowed(*event.acl, wire::kRead, client.identities);
+        if (!may_see) continue;
+        out.bytes.append(fanout->frames, event.begin, event.size);
+        ++frames;
+    }
+    core_.work.add(Work::kRecipient + chosen_.size() * Work::kEvent);
+    core_.status.counters.event_bytes += out.bytes.size() - begin;
+    if (frames != 0) replies_.send(client, begin, out.bytes.size() - begin, out, frames);
+    while (lists-- != 0) pop_share(client);
+}
+
+void EventQueues::drop(Client& client) {
+    while (!client.events.empty()) pop_share(client);
+}
+
+Client* EventQueues::furthest_behind() const {
+    const auto age = [](const Client& client) { return std::tuple(client.events.front().fanout->before, client.id); };
+    Client* furthest = nullptr;
+    for (auto& [id, client] : clients_)
+        if (!client.events.empty() && (!furthest || age(client) < age(*furthest))) furthest = &client;
+    return furthest;
+}
+
+}  // namespace zabd::core

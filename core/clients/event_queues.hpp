@@ -1,0 +1,104 @@
+// Watch events on their way from a transaction to the clients.
+//
+// Why       a thousand nodes that go below a thousand recursive watches are a million events. Writing them at once
+//           would stop all clients and take much memory. So applying a transaction only notes who is to hear of what,
+//           and each client is sent its events in its turns, as fast as it reads.
+// Form      a Fanout holds the frames of successive events, each once, and lists of them: one for each audience of
+//           persistent watches, and one for each event that fires standard watches. A client holds the lists that
+//           concern it. So the cost is that of the events plus that of the watchers, not their product.
+// Order     a client gets its events in the order in which they happened, each once. The caller sends all of them
+//           before any reply that could show a later state.
+#pragma once
+
+#include "core/clients/client_state.hpp"
+#include "core/clients/replies.hpp"
+#include "core/context.hpp"
+#include "znode/watches.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace zabd::core {
+
+struct Fanout {
+    static constexpr std::uint32_t kEnd = 0xffffffff;
+    struct Event {
+        std::size_t begin = 0;  // in `frames`
+        std::size_t size = 0;
+        const wire::AclList* acl = nullptr;  // decides who may see it; nullptr: everyone may
+    };
+    struct Link {
+        std::uint32_t event = 0;
+        std::uint32_t next = kEnd;
+    };
+
+    Zxid before;  // the state that does not show any of the events yet
+    Instant since{};
+    std::string frames{};
+    std::vector<Event> events{};
+    std::vector<Link> links{};
+    std::map<AclId, wire::AclList> acls{};  // copies: the node may be gone, and its list with it
+    std::size_t bytes = 0;                  // in memory, roughly
+};
+
+class EventQueues {
+public:
+    /// The references outlive this.
+    EventQueues(const CoreContext& core, Clients& clients, znode::Watches& watches, Replies& replies)
+        : core_(core), clients_(clients), watches_(watches), replies_(replies) {}
+
+    /// Fires the watches of Pipeline::changes(). Returns the clients that had no event waiting and have one now; valid
+    /// until the next call.
+    [[nodiscard]] const std::vector<Client*>& add(const Applied& applied);
+    /// Sends the client's oldest events: those of one Fanout.
+    void send_some(Client& client, Outputs& out);
+    void send_all(Client& client, Outputs& out) {
+        while (!client.events.empty()) send_some(client, out);
+    }
+    void drop(Client& client);
+    /// Later events go into another Fanout.
+    void seal();
+
+    [[nodiscard]] bool empty() const { return shares_ == 0; }
+    [[nodiscard]] std::size_t bytes() const { return bytes_ + shares_ * sizeof(EventShare); }
+    /// The client with the oldest event that waits; nullptr if none does. O(clients).
+    [[nodiscard]] Client* furthest_behind() const;
+
+private:
+    struct List {
+        std::uint32_t last_link = 0;
+        std::size_t watchers = 0;
+    };
+
+    void add_event(const Applied& applied, const znode::Trigger& trigger);
+    [[nodiscard]] std::uint32_t add_link();
+    /// Returns how many watchers the audience has.
+    std::size_t tell(znode::Watches::Audience audience);
+    void share(ConnectionId connection, std::uint32_t first_link);
+    void count(std::size_t bytes);
+    void pop_share(Client& client);
+
+    CoreContext core_;
+    Clients& clients_;
+    znode::Watches& watches_;
+    Replies& replies_;
+
+    std::shared_ptr<Fanout> open_;  // events are still added to it
+    std::uint64_t revision_ = 0;    // of the watches, to which lists_ belong
+    boost::unordered_flat_map<znode::Watches::Audience, List> lists_;
+    std::size_t bytes_ = 0;   // of all fanouts
+    std::size_t shares_ = 0;  // of all clients
+
+    // Scratch.
+    znode::Watches::Fired fired_;
+    std::vector<Client*> begun_;
+    std::vector<std::uint32_t> chosen_;
+};
+
+}  // namespace zabd::core

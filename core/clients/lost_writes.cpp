@@ -1,0 +1,24 @@
+#include "core/clients/lost_writes.hpp"
+
+#include <utility>
+
+namespace zabd::core {
+
+Client* LostWrites::judge(Clients& clients) {
+    if (!std::exchange(suspects_, false)) return nullptr;
+    Client* owner = nullptr;
+    Waiting* first = nullptr;
+    for (auto& [id, client] : clients) {
+        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
+            auto& waiting = client.waiting[i];
+            if (!waiting.lost || waiting.what != Waiting::For::kWrite || waiting.group <= judged_) continue;
+            if (first && first->group < waiting.group) continue;
+            owner = &client;
+            first = &waiting;
+        }
+    }
+    judged_ = sent_;
+    return first && ++first->suspected >= sends_max_ ? owner : nullptr;
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,89 @@
+#include "core/clients/replies.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace zabd::core {
+namespace {
+
+void count_latency(Traffic& traffic, std::uint64_t ms) {
+    traffic.latency_ms_min = traffic.requests == 0 ? ms : std::min(traffic.latency_ms_min, ms);
+    traffic.latency_ms_max = std::max(traffic.latency_ms_max, ms);
+    traffic.latency_ms_sum += ms;
+    ++traffic.requests;
+}
+
+}  // namespace
+
+std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, FrameWriter& writer) {
+    wire::encode(writer.encoder(), wire::ReplyHeader{wire::kXidWatchEvent, zxid, wire::ErrorCode::kOk});
+    wire::encode(writer.encoder(), wire::WatcherEvent{type, wire::kStateSyncConnected, path});
+    return writer.finish();
+}
+
+void Replies::send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out) {
+    FrameWriter writer(out.bytes);
+    const auto size = write_event(type, path, zxid, writer);
+    core_.work.add(Work::kEvent);
+    send(client, writer.begin(), size, out);
+}
+
+void Replies::send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out) {
+    ReplyWriter writer(out.bytes);
+    send_reply(client, writer, {{request.header.xid, zxid, error}, request.since}, out);
+}
+
+void Replies::send_reply(Client& client, ReplyWriter& writer, const Answered& answered, Outputs& out) {
+    const auto size = writer.finish_reply(answered.header, answered.keep_body);
+    send(client, writer.begin(), size, out);
+
+    core_.work.add(Work::kRequest);
+    auto& status = core_.status;
+    const auto bytes = static_cast<std::int64_t>(size - wire::kFramePrefixBytes);
+    status.reply_bytes_last = bytes;
+    status.reply_bytes_min = status.reply_bytes_min < 0 ? bytes : std::min(status.reply_bytes_min, bytes);
+    status.reply_bytes_max = std::max(status.reply_bytes_max, bytes);
+    status.counters.reply_bytes += static_cast<std::uint64_t>(bytes);
+    const auto latency_ms = core_.ms_since(answered.since);
+    count_latency(status.traffic, latency_ms);
+    (is_write(answered.op) ? status.counters.write_latency : status.counters.read_latency).add(latency_ms);
+    latency_ms_max_.add(core_.now.monotonic, latency_ms);
+    count_latency(client.status.traffic, latency_ms);
+    client.status.latency_ms_last = latency_ms;
+    client.status.responded_last = core_.now.monotonic;
+    client.status.zxid_last = answered.header.zxid;
+    const auto slow = static_cast<std::uint64_t>(core_.options.slow_request.count());
+    if (slow != 0 && latency_ms >= slow) report_slow(client, answered, Millis(latency_ms), out);
+}
+
+/// Of a write: where its time went on this server. All other requests only waited for their turn, or for a leader.
+void Replies::report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out) {
+    std::string text = "op=";
+    text += wire::name_of(answered.op);
+    const auto stage = [&](std::string_view name, Millis time) {
+        text.append(" ").append(name).append("_ms=").append(std::to_string(time.count()));
+    };
+    stage("took", took);
+    const auto& times = core_.pipeline.times_of_applied();
+    if (is_write(answered.op) && times.zxid == answered.header.zxid) {
+        stage("queue", times.logged - answered.since);
+        stage("fsync", times.durable - times.logged);
+        stage("quorum", core_.now.monotonic - times.durable);
+        const auto& changes = core_.pipeline.changes();
+        if (!changes.triggers.empty()) text.append(" path=").append(changes.triggers.front().path);
+    }
+    out.items.emplace_back(Event{Event::Kind::kSlowRequest, client.session, answered.header.zxid, std::move(text)});
+}
+
+void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames) {
+    core_.status.traffic.sent += frames;
+    client.status.traffic.sent += frames;
+    client.unsent_bytes += size;
+    core_.work.add(Work::of_bytes(size));
+    auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
+    const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
+    if (continues) return void(last->size += size);
+    out.items.emplace_back(SendToClient{client.id, begin, size});
+}
+
+}  // namespace zabd::core

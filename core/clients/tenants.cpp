@@ -1,0 +1,300 @@
+#include "core/clients/tenants.hpp"
+
+#include "base/assert.hpp"
+#include "core/request_paths.hpp"
+#include "znode/path.hpp"
+#include "znode/prepare.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace zabd::core {
+namespace {
+
+constexpr std::int64_t kSecondNs = 1'000'000'000;
+constexpr std::int64_t kDebtMaxNs = 600 * kSecondNs;
+
+std::int64_t in_ns(Instant time) { return std::chrono::nanoseconds(time.time_since_epoch()).count(); }
+
+bool is_free(wire::OpCode op) {
+    using enum wire::OpCode;
+    return op == kPing || op == kAuth || op == kSasl || op == kCloseSession || op == kSetWatches || op == kSetWatches2;
+}
+
+}  // namespace
+
+// --- rules -----------------------------------------------------------------------------------------------------------
+
+void Tenants::follow_rules(Outputs& out) {
+    if (any()) forget_idle_accounts();
+    if (!core_.pipeline.is_whole()) return;
+    const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);
+    const std::pair source(core_.pipeline.replacements(), node ? node->mzxid() : kZxidUnknown);
+    if (std::exchange(source_, source) == source) return;
+    auto [rules, fault] = znode::parse_limit_rules(node ? node->data.view() : std::string_view());
+    if (fault)
+        out.items.emplace_back(Event{Event::Kind::kWarning, SessionId::kNone, core_.zxid_applied(),
+                                     "a rule in " + std::string(znode::kLimitsPath) + " has no effect: " + *fault});
+    rules.insert(core_.options.limit_rules.begin(), core_.options.limit_rules.end());
+    if (rules != rules_)
+        out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, core_.zxid_applied(),
+                                     "limits of tenants are in force: rules=" + std::to_string(rules.size())});
+    set_rules(std::move(rules));
+}
+
+void Tenants::set_rules(znode::LimitRules rules) {
+    // Clients that wait for the former rates ask again at once.
+    std::set<std::pair<Instant, ConnectionId>> woken;
+    for (const auto& [time, connection] : sleepers_) woken.emplace(Instant{}, connection);
+    sleepers_ = std::move(woken);
+    memberships_.clear();
+    subtrees_.clear();
+    const auto former_accounts = std::exchange(accounts_, {});
+    const auto former_rules = std::exchange(rules_, std::move(rules));  // former_accounts point into them
+
+    znode::SubtreeCounts::Tops with_watches, with_ephemerals;
+    for (const auto& named : rules_) {
+        const auto& [name, rule] = named;
+        if (rule.of != znode::LimitRule::Of::kSubtree) continue;
+        subtrees_.push_back(&accounts_.try_emplace({name, {}}, Account{&named}).first->second);
+        if (rule.watches) with_watches.insert(rule.tenant);
+        if (rule.ephemerals) with_ephemerals.insert(rule.tenant);
+    }
+    watches_.count_in(with_watches);
+    core_.pipeline.count_ephemerals_in(with_ephemerals);
+    if (!any()) return;
+    for (const auto& [id, client] : clients_) {
+        if (client.session == SessionId::kNone || client.phase == Client::Phase::kClosing) continue;
+        count_session(memberships_[id]);
+        join(client);
+    }
+    for (const auto& [key, former] : former_accounts) {
+        const auto named = rules_.find(key.first);
+        if (named == rules_.end() || named->second != former.limits()) continue;
+        auto& account = accounts_.try_emplace(key, Account{&*named}).first->second;
+        account.requests = former.requests;
+        account.bytes = former.bytes;
+    }
+}
+
+/// An account outlives its last member until its rates are paid for: short connections must not get a new one each.
+void Tenants::forget_idle_accounts() {
+    const auto now = core_.now.monotonic;
+    if (now < sweep_at_) return;
+    sweep_at_ = now + std::chrono::seconds(1);
+    std::erase_if(accounts_, [&](const auto& entry) {
+        const auto& account = entry.second;
+        return !account.is_subtree() && account.members.empty() &&
+               std::max(account.requests.used_until_ns, account.bytes.used_until_ns) < in_ns(now) - kSecondNs;
+    });
+}
+
+// --- sessions --------------------------------------------------------------------------------------------------------
+
+void Tenants::enroll(const Client& client) {
+    if (!any()) return;
+    memberships_[client.id].is_new = client.wants_new_session;
+    join(client);
+}
+
+bool Tenants::admits_session(const Client& client, Outputs& out) {
+    if (!any()) return true;
+    join(client);
+    auto& membership = memberships_[client.id];
+    if (membership.judged) return true;
+    for (const auto* account : membership.accounts) {
+        const auto& max = account->limits().sessions;
+        if (membership.is_new && max && account->sessions >= *max)
+            return out.items.emplace_back(client.hit(Limit::kSessions, account->rule->first)), false;
+    }
+    count_session(membership);
+    return true;
+}
+
+void Tenants::count_session(Membership& membership) {
+    membership.judged = true;
+    for (auto* account : membership.accounts) ++account->sessions;
+}
+
+void Tenants::join(const Client& client) {
+    if (memberships_[client.id].identities == client.identities.size()) return;
+    const bool super = std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0;
+    if (super) leave(client.id);
+    auto& membership = memberships_[client.id];
+    membership.identities = client.identities.size();
+    membership.super = super;
+    if (super) return;
+    for (const auto& named : rules_) {
+        for (auto& tenant : znode::tenants_of(named.second, client.identities)) {
+            auto& account = accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second;
+            if (!account.members.insert(client.id).second) continue;
+            membership.accounts.push_back(&account);
+            if (membership.judged) ++account.sessions;
+            account.watches_bound += watches_.count_of(client.id);
+            // A session that reconnects brings its ephemerals, and which one it is may not be known yet.
+            if (!membership.is_new || membership.judged)
+                account.ephemerals_bound = std::max(account.ephemerals_bound, account.limits().ephemerals.value_or(0));
+        }
+    }
+}
+
+void Tenants::leave(ConnectionId connection) {
+    const auto found = memberships_.find(connection);
+    if (found == memberships_.end()) return;
+    auto& membership = found->second;
+    for (auto* account : membership.accounts) {
+        account->members.erase(connection);
+        if (membership.judged) --account->sessions;
+    }
+    while (!membership.in_flight.empty()) {
+        const auto write = membership.in_flight.pop_front();
+        write.account->ephemerals_in_flight -= write.ephemerals;
+    }
+    sleepers_.erase({membership.wakes_at, connection});
+    memberships_.erase(found);
+}
+
+bool Tenants::all_accounts(const Client& client, auto&& visit) {
+    const auto& membership = memberships_[client.id];
+    const auto holds = [&](Account* account) { return visit(*account); };
+    return membership.super ||
+           (std::ranges::all_of(membership.accounts, holds) && std::ranges::all_of(subtrees_, holds));
+}
+
+// --- rates -----------------------------------------------------------------------------------------------------------
+
+Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t per_second) {
+    constexpr std::uint64_t kAmountMax = std::uint64_t{1} << 32;
+    const auto start = std::max(used_until_ns, in_ns(now) - kSecondNs);
+    const auto takes = static_cast<std::int64_t>(std::min(amount, kAmountMax) * kSecondNs / per_second);
+    used_until_ns = std::min(start + takes, in_ns(now) + kDebtMaxNs);
+    return Instant(std::chrono::ceil<Millis>(std::chrono::nanoseconds(start)));
+}
+
+/// A request takes its place in time when it is first looked at. So a tenant's connections are served in order.
+bool Tenants::lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
+    if (is_free(request.header.op)) return true;
+    join(client);
+    const auto now = core_.now.monotonic;
+    auto& membership = memberships_[client.id];
+    const bool overdue = membership.passes_at && client.paused && now >= membership.wakes_at;
+    if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
+    if (now >= *membership.passes_at || overdue) return wave_through(client.id), true;
+    if (now >= membership.wakes_at) {
+        membership.wakes_at = std::min(*membership.passes_at, now + client.timeout / 3);
+        sleepers_.emplace(membership.wakes_at, client.id);
+    }
+    return false;
+}
+
+void Tenants::wave_through(ConnectionId connection) {
+    auto& membership = memberships_[connection];
+    sleepers_.erase({std::exchange(membership.wakes_at, Instant{}), connection});
+    membership.passes_at.reset();
+}
+
+Instant Tenants::charge(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
+    const auto now = core_.now.monotonic;
+    const auto operations = operations_of(request.header.op, request.body);
+    auto passes_at = now;
+    const auto reserve = [&](const Account& account, Limit limit, Rate& rate, auto per_second, std::uint64_t amount) {
+        const auto due = per_second ? rate.reserve(now, amount, *per_second) : now;
+        if (due > now) out.items.emplace_back(client.hit(limit, account.rule->first));
+        passes_at = std::max(passes_at, due);
+    };
+    all_accounts(client, [&](Account& account) {
+        const auto& limits = account.limits();
+        const auto inside = [&](const Operation& one) {
+            return !one.path.empty() && znode::is_at_or_below(one.path, limits.tenant);
+        };
+        const auto count = account.is_subtree() ? static_cast<std::size_t>(std::ranges::count_if(operations, inside))
+                                                : std::max<std::size_t>(operations.size(), 1);
+        if (count == 0) return true;
+        reserve(account, Limit::kRequests, account.requests, limits.requests, count);
+        reserve(account, Limit::kBytes, account.bytes, limits.bytes, request.frame.size() + answer_bytes);
+        return true;
+    });
+    return passes_at;
+}
+
+std::optional<ConnectionId> Tenants::next_woken() {
+    if (sleepers_.empty() || sleepers_.begin()->first > core_.now.monotonic) return std::nullopt;
+    return sleepers_.extract(sleepers_.begin()).value().second;
+}
+
+// --- watches and ephemerals ------------------------------------------------------------------------------------------
+
+bool Tenants::admits_watch(const Client& client, std::string_view path, Outputs& out) {
+    const bool admitted = all_accounts(client, [&](Account& account) {
+        const auto& limits = account.limits();
+        if (!limits.watches || (account.is_subtree() && !znode::is_at_or_below(path, limits.tenant))) return true;
+        if (watches_of(account) < *limits.watches) return true;
+        return out.items.emplace_back(client.hit(Limit::kWatches, account.rule->first)), false;
+    });
+    if (admitted) count_watches(client, 1);
+    return admitted;
+}
+
+void Tenants::count_watches(const Client& client, std::size_t count) {
+    if (!any()) return;
+    for (auto* account : memberships_[client.id].accounts) account->watches_bound += count;
+}
+
+/// Or more, but less than the limit.
+std::uint64_t Tenants::watches_of(Account& account) const {
+    if (account.is_subtree()) return watches_.subtrees().in(account.limits().tenant);
+    if (account.watches_bound < account.limits().watches) return account.watches_bound;
+    core_.work.add(account.members.size() * Work::kEvent);
+    account.watches_bound = 0;
+    for (const auto member : account.members) account.watches_bound += watches_.count_of(member);
+    return account.watches_bound;
+}
+
+bool Tenants::admits_write(const Client& client, const Request& request, Outputs& out) {
+    if (!any()) return true;
+    const auto paths = znode::ephemerals_asked_for(request.header.op, request.body);
+    std::vector<Membership::InFlight> charges;
+    const bool admitted = all_accounts(client, [&](Account& account) {
+        const auto& limits = account.limits();
+        const auto inside = [&](std::string_view path) {
+            return !account.is_subtree() || znode::is_at_or_below(path, limits.tenant);
+        };
+        const auto more = limits.ephemerals ? static_cast<std::uint64_t>(std::ranges::count_if(paths, inside)) : 0;
+        if (more == 0) return true;
+        charges.push_back({request.header.xid, &account, more});
+        if (ephemerals_of(account, more) + more <= *limits.ephemerals) return true;
+        return out.items.emplace_back(client.hit(Limit::kEphemerals, account.rule->first)), false;
+    });
+    if (!admitted) return false;
+    for (const auto& charge : charges) {
+        charge.account->ephemerals_bound += charge.ephemerals;
+        charge.account->ephemerals_in_flight += charge.ephemerals;
+        memberships_[client.id].in_flight.push_back({charge.xid, charge.account, charge.ephemerals});
+    }
+    return true;
+}
+
+/// With those in flight. Or more, but so that `more` are within the limit.
+std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const {
+    const auto& tree = core_.pipeline.state().tree;
+    if (account.is_subtree())
+        return tree.ephemerals().subtrees().in(account.limits().tenant) + account.ephemerals_in_flight;
+    if (account.ephemerals_bound + more <= account.limits().ephemerals) return account.ephemerals_bound;
+    core_.work.add(account.members.size() * 2 * Work::kEvent);
+    account.ephemerals_bound = account.ephemerals_in_flight;
+    for (const auto member : account.members)
+        account.ephemerals_bound += tree.ephemeral_count_of(clients_.at(member).session);
+    return account.ephemerals_bound;
+}
+
+void Tenants::answered(const Client& client, Xid xid) {
+    if (!any()) return;
+    auto& in_flight = memberships_[client.id].in_flight;
+    while (!in_flight.empty() && in_flight.front().xid == xid) {
+        const auto write = in_flight.pop_front();
+        ZABD_ASSERT(write.account->ephemerals_in_flight >= write.ephemerals);
+        write.account->ephemerals_in_flight -= write.ephemerals;
+    }
+}
+
+}  // namespace zabd::core

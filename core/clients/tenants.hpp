@@ -1,0 +1,130 @@
+// The limits of tenants (znode/limit_rules.hpp), as this server enforces them on its own clients.
+//
+// Rules     those of Options::limit_rules and of the node znode::kLimitsPath, which is replicated like any other.
+// Counting  each member counts what is connected to it, so no request waits for another member, and any leader will do.
+//           Only the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
+// Rates     slow a client down: its request waits. A tenant may use a second's worth at once. Each operation of a multi
+//           is a request. Pings, logins, setWatches and the end of a session are free. A client that is paused sends no
+//           pings that we could hear, so one of its requests passes in each third of its timeout, whatever the rate.
+// Counts    refuse: a request for one more watch or ephemeral fails. What is there when a rule comes stays.
+// Sessions  are judged at their first request after any logins, because only then is it known who they are. One that
+//           reconnects is always let in: the loss of a member must not cost sessions.
+// Super     users belong to no tenant, so that an operator can always change the rules.
+// Cost      without rules, callers need only any(). A tenant's watches and ephemerals are added up over its connections
+//           only when an upper bound has reached the limit.
+#pragma once
+
+#include "base/ring.hpp"
+#include "core/clients/client_state.hpp"
+#include "core/context.hpp"
+#include "core/request.hpp"
+#include "znode/limit_rules.hpp"
+#include "znode/watches.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace zabd::core {
+
+class Tenants {
+public:
+    /// The references outlive this.
+    Tenants(const CoreContext& core, const Clients& clients, znode::Watches& watches)
+        : core_(core), clients_(clients), watches_(watches) {}
+
+    [[nodiscard]] bool any() const { return !rules_.empty(); }
+    [[nodiscard]] const znode::LimitRules& rules() const { return rules_; }
+    /// Notices new rules. Call it with each batch, and when their node or the whole tree has changed.
+    void follow_rules(Outputs& out);
+
+    /// At the handshake: the client joins the tenants of the identities that it has.
+    void enroll(const Client& client);
+    /// The same for those that it has got since, before each request other than a login. False: this is the first such
+    /// request of a new session, and one of its tenants has no room for it.
+    [[nodiscard]] bool admits_session(const Client& client, Outputs& out);
+    void leave(ConnectionId connection);
+
+    /// True: the request is charged, and must be executed. False: ask again for the same request after next_woken() has
+    /// returned the connection, or at any other time.
+    [[nodiscard]] bool lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out);
+    /// Its next request is executed, whatever lets_pass() has said.
+    void wave_through(ConnectionId connection);
+    [[nodiscard]] std::optional<ConnectionId> next_woken();
+
+    /// For a path that the connection does not watch yet. True: the watch must be added.
+    [[nodiscard]] bool admits_watch(const Client& client, std::string_view path, Outputs& out);
+    /// For watches that are added without asking.
+    void count_watches(const Client& client, std::size_t count);
+    /// True: answered() must follow, unless the client leaves.
+    [[nodiscard]] bool admits_write(const Client& client, const Request& request, Outputs& out);
+    void answered(const Client& client, Xid xid);
+
+private:
+    /// A token bucket in the form of one time (the generic cell rate algorithm).
+    struct Rate {
+        std::int64_t used_until_ns = 0;
+        /// Returns when `amount` may be used, and counts it as used from then on.
+        Instant reserve(Instant now, std::uint64_t amount, std::uint64_t per_second);
+    };
+    struct Account {
+        const znode::LimitRules::value_type* rule = nullptr;  // with its name
+        std::set<ConnectionId> members{};                     // none for a subtree
+        std::uint64_t sessions = 0;                           // members that are judged
+        Rate requests{};
+        Rate bytes{};
+        std::uint64_t watches_bound = 0;  // the members have no more than these
+        std::uint64_t ephemerals_bound = 0;
+        std::uint64_t ephemerals_in_flight = 0;
+
+        [[nodiscard]] const znode::LimitRule& limits() const { return rule->second; }
+        [[nodiscard]] bool is_subtree() const { return limits().of == znode::LimitRule::Of::kSubtree; }
+    };
+    struct Membership {
+        std::size_t identities = 0;  // of the client, when it last joined accounts
+        bool super = false;
+        std::vector<Account*> accounts;
+        bool is_new = false;  // its connection has asked for a new session
+        bool judged = false;
+        std::optional<Instant> passes_at;  // its next request is charged already, and waits until then
+        Instant wakes_at{};
+        struct InFlight {
+            Xid xid;
+            Account* account;
+            std::uint64_t ephemerals;
+        };
+        Ring<InFlight, 0> in_flight;
+    };
+
+    void set_rules(znode::LimitRules rules);
+    void forget_idle_accounts();
+    void join(const Client& client);
+    static void count_session(Membership& membership);
+    [[nodiscard]] Instant charge(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out);
+    /// Calls visit(Account&) for the client's accounts and for those of all subtrees, until it returns false.
+    bool all_accounts(const Client& client, auto&& visit);
+    [[nodiscard]] std::uint64_t watches_of(Account& account) const;
+    [[nodiscard]] std::uint64_t ephemerals_of(Account& account, std::uint64_t more) const;
+
+    CoreContext core_;
+    const Clients& clients_;
+    znode::Watches& watches_;
+
+    znode::LimitRules rules_;
+    /// What they were read from: Pipeline::replacements(), and the node's mzxid or kZxidUnknown. nullopt: not yet.
+    std::optional<std::pair<std::uint64_t, Zxid>> source_;
+    std::map<std::pair<std::string, std::string>, Account> accounts_;  // by the rule's name and the tenant
+    std::vector<Account*> subtrees_;
+    std::unordered_map<ConnectionId, Membership> memberships_;
+    std::set<std::pair<Instant, ConnectionId>> sleepers_;
+    Instant sweep_at_{};
+};
+
+}  // namespace zabd::core

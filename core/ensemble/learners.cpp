@@ -1,0 +1,57 @@
+#include "core/ensemble/learners.hpp"
+
+#include <algorithm>
+
+namespace zabd::core {
+
+void Learners::remove(LinkId link) {
+    const auto found = learners_.find(link);
+    if (found == learners_.end()) return;
+    ZABD_ASSERT(answers_queued_ >= found->second.answers.size());
+    answers_queued_ -= found->second.answers.size();
+    learners_.erase(found);
+}
+
+void Learners::clear() {
+    learners_.clear();
+    answers_queued_ = 0;
+}
+
+bool Learners::is_zookeeper(LinkId link) const {
+    const auto found = learners_.find(link);
+    return found != learners_.end() && !found->second.zabd;
+}
+
+void Learners::note_committed(LinkId link, Zxid committed) {
+    const auto found = learners_.find(link);
+    if (found != learners_.end()) found->second.committed_sent = std::max(found->second.committed_sent, committed);
+}
+
+void Learners::queue_answer(LinkId link, Answer answer) {
+    const auto found = learners_.find(link);
+    if (found == learners_.end()) return;
+    found->second.answers.push_back(answer);
+    ++answers_queued_;
+}
+
+std::optional<std::pair<LinkId, Learners::Answer>> Learners::next_answer() {
+    if (answers_queued_ == 0) return std::nullopt;
+    for (auto& [link, learner] : learners_) {
+        if (learner.answers.empty() || learner.answers.front().bound > learner.committed_sent) continue;
+        const auto answer = learner.answers.front();
+        learner.answers.pop_front();
+        --answers_queued_;
+        return std::pair(link, answer);
+    }
+    return std::nullopt;
+}
+
+std::size_t Learners::syncs_queued() const {
+    std::size_t count = 0;
+    if (answers_queued_ == 0) return count;
+    for (const auto& [link, learner] : learners_)
+        count += static_cast<std::size_t>(std::ranges::count(learner.answers, SessionId::kNone, &Answer::session));
+    return count;
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,68 @@
+#include "core/ensemble/syncs.hpp"
+
+#include "base/assert.hpp"
+
+#include <utility>
+
+namespace zabd::core {
+
+Syncs::Members& Syncs::next() {
+    if (next_.number == 0) next_.number = ++number_last_;
+    return next_;
+}
+
+Syncs::Group Syncs::join(ConnectionId connection) {
+    auto& group = next();
+    group.connections.push_back(connection);
+    return group.number;
+}
+
+void Syncs::join(LinkId link) { next().links.push_back(link); }
+
+Syncs::Group Syncs::join_confirmed(ConnectionId connection, Zxid bound) {
+    ZABD_ASSERT(asked_.number == 0 && next_.number == 0);
+    if (confirmed_.empty() || confirmed_.back().bound != bound) confirmed_.push_back({++number_last_, bound, {}, {}});
+    confirmed_.back().connections.push_back(connection);
+    return confirmed_.back().number;
+}
+
+ConnectionId Syncs::ask() {
+    ZABD_ASSERT(must_ask());
+    asked_ = std::exchange(next_, {});
+    ZABD_ASSERT(asked_.size() != 0);
+    return asked_.connections.empty() ? ConnectionId::kNone : asked_.connections.front();
+}
+
+std::vector<LinkId> Syncs::confirm(Zxid bound) {
+    ZABD_ASSERT(asking());
+    ZABD_ASSERT(confirmed_.empty() || confirmed_.back().bound <= bound);
+    ZABD_ASSERT(confirmed_.empty() || confirmed_.back().number < asked_.number);
+    auto group = std::exchange(asked_, {});
+    auto links = std::exchange(group.links, {});
+    group.bound = bound;
+    confirmed_.push_back(std::move(group));
+    return links;
+}
+
+std::vector<ConnectionId> Syncs::next_passed(Zxid applied) {
+    ZABD_ASSERT(one_passes(applied));
+    auto group = std::move(confirmed_.front());
+    confirmed_.pop_front();
+    ZABD_ASSERT(group.number > passed_);
+    passed_ = group.number;
+    return std::move(group.connections);
+}
+
+std::size_t Syncs::waiting() const {
+    auto count = next_.size() + asked_.size();
+    for (const auto& group : confirmed_) count += group.size();
+    return count;
+}
+
+void Syncs::clear() {
+    next_ = {};
+    asked_ = {};
+    confirmed_.clear();
+}
+
+}  // namespace zabd::core

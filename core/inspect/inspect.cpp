@@ -1,0 +1,206 @@
+#include "core/inspect/inspect.hpp"
+
+#include "base/assert.hpp"
+#include "core/core_impl.hpp"
+#include "core/inspect/listed_nodes.hpp"
+#include "core/inspect/tree_walk.hpp"
+#include "znode/acl_rules.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+
+namespace zabd::core {
+namespace {
+
+WalkContext walk_context(const Pipeline& pipeline, const Options& options, znode::Identities who) {
+    ZABD_ASSERT(pipeline.is_whole());
+    return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements()};
+}
+
+SessionView view_of(const Pipeline& pipeline, const ClientSessions& clients, SessionId id, Millis timeout) {
+    SessionView view{.id = id, .timeout = timeout};
+    view.ephemerals = pipeline.state().tree.ephemeral_count_of(id);
+    const auto connection = clients.connection_of(id);
+    if (connection == ConnectionId::kNone) return view;
+    view.connection = connection;
+    view.watches = clients.watches().count_of(connection);
+    return view;
+}
+
+ConnectionStatus status_of(const Client& client) {
+    auto status = client.status;
+    status.queued = client.queued();
+    constexpr std::size_t kIdentitiesMax = 16;
+    status.identities = client.identity_names(kIdentitiesMax);
+    return status;
+}
+
+}  // namespace
+
+Inspector Core::inspect() const { return Inspector(*this); }
+
+// --- nodes -----------------------------------------------------------------------------------------------------------
+
+NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
+    const auto& core = *core_.impl_;
+    if (!znode::valid_path(path)) return {.error = wire::ErrorCode::kBadArguments};
+    const auto* node = core.pipeline_.state().tree.find(path);
+    if (!node) return {.error = wire::ErrorCode::kNoNode};
+    NodeAnswer answer{.node = view_of(walk_context(core.pipeline_, core.options_, who), *node, true, true)};
+    if (!answer.node.readable) answer.error = wire::ErrorCode::kNoAuth;
+    return answer;
+}
+
+WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const {
+    return core::walk(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), query);
+}
+
+std::string Inspector::shown_path(std::string_view path, znode::Identities who) const {
+    return core::shown_path(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), path);
+}
+
+NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
+                                                               std::size_t max, znode::Identities who) const {
+    return core::ephemerals_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+}
+
+NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
+                                                    znode::Identities who) const {
+    return core::parents_of_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+}
+
+std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {
+    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto* node = tree.find(path);
+    return node ? core_.impl_->first_in_line_.since(*node, tree) : std::nullopt;
+}
+
+PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().paths(); }
+
+std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.impl_->clients_.loads().periods(); }
+
+std::vector<DigestSample> Inspector::digests() const {
+    const auto& digests = core_.impl_->pipeline_.digests().samples();
+    return {digests.begin(), digests.end()};
+}
+
+// --- sessions --------------------------------------------------------------------------------------------------------
+
+SessionsAnswer Inspector::sessions_page(SessionId from, std::size_t max) const {
+    const auto& core = *core_.impl_;
+    const auto& all = core.pipeline_.sessions().all();
+    SessionsAnswer answer{.total = all.size()};
+    auto session = all.lower_bound(from);
+    for (; session != all.end() && answer.sessions.size() < max; ++session)
+        answer.sessions.push_back(view_of(core.pipeline_, core.clients_, session->first, session->second));
+    if (session != all.end()) answer.next = session->first;
+    return answer;
+}
+
+std::optional<SessionView> Inspector::session(SessionId id) const {
+    const auto& core = *core_.impl_;
+    const auto& all = core.pipeline_.sessions().all();
+    const auto found = all.find(id);
+    if (found == all.end()) return std::nullopt;
+    return view_of(core.pipeline_, core.clients_, id, found->second);
+}
+
+std::vector<std::string> Inspector::ephemerals_of(SessionId id, std::size_t max) const {
+    return core_.impl_->pipeline_.state().tree.ephemerals_of(id, max);
+}
+
+wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->clients_.password_of(id); }
+
+SessionsStatus Inspector::sessions() const {
+    const auto& core = *core_.impl_;
+    SessionsStatus status;
+    for (const auto& [deadline, sessions] : core.member_.sessions().expiry().buckets()) {
+        const auto wall_ms = static_cast<std::int64_t>(core.now_.wall) + (deadline - core.now_.monotonic).count();
+        status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
+    }
+    status.with_ephemerals = core.pipeline_.state().tree.ephemerals().usages().sessions();
+    return status;
+}
+
+std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
+                                                                 SessionPaths& list) const {
+    ZABD_ASSERT(core_.is_whole());
+    const auto& tree = core_.impl_->pipeline_.state().tree;
+    const auto& slots = tree.ephemerals().slots();
+    auto entry = slots.lower_bound(from);
+    for (; entry != slots.end() && max != 0; ++entry, --max)
+        list.emplace_back(entry->first.first, tree.path_of(tree.at(entry->second)));
+    return entry == slots.end() ? std::nullopt : std::optional(entry->first);
+}
+
+znode::LimitRules Inspector::limit_rules() const { return core_.impl_->clients_.limit_rules(); }
+
+// --- connections -----------------------------------------------------------------------------------------------------
+
+std::optional<ClientImage> Inspector::image_of(ConnectionId id) const { return core_.impl_->clients_.image_of(id); }
+
+std::optional<ConnectionStatus> Inspector::connection(ConnectionId id) const {
+    const auto& clients = core_.impl_->clients_.all();
+    const auto found = clients.find(id);
+    return found == clients.end() ? std::nullopt : std::optional(status_of(found->second));
+}
+
+std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std::size_t max) const {
+    const auto& clients = core_.impl_->clients_.all();
+    std::vector<ConnectionId> ids;
+    for (const auto& [id, client] : clients)
+        if (id >= from) ids.push_back(id);
+    const auto wanted = std::min(ids.size(), max);
+    std::ranges::partial_sort(ids, ids.begin() + static_cast<std::ptrdiff_t>(wanted));
+    std::vector<ConnectionStatus> page;
+    page.reserve(wanted);
+    for (std::size_t i = 0; i < wanted; ++i) page.push_back(status_of(clients.at(ids[i])));
+    return page;
+}
+
+std::vector<ConnectionStatus> Inspector::connections() const {
+    return connections_page(ConnectionId::kNone, core_.impl_->clients_.all().size());
+}
+
+std::vector<LearnerView> Inspector::learners() const { return core_.impl_->member_.learners(); }
+
+// --- watches ---------------------------------------------------------------------------------------------------------
+
+WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
+    const auto& clients = core_.impl_->clients_;
+    const auto& watches = clients.watches();
+    WatchesAnswer answer{.total = watches.count()};
+    // The first so many connections that watch at all: each has at least one watch.
+    std::vector<ConnectionId> watching;
+    for (const auto& [id, client] : clients.all())
+        if (id >= from.connection && watches.count_of(id) != 0) watching.push_back(id);
+    const auto wanted = std::min(watching.size(), max + 1);
+    std::ranges::partial_sort(watching, watching.begin() + static_cast<std::ptrdiff_t>(wanted));
+    watching.resize(wanted);
+    for (const auto id : watching) {
+        const auto begin = id == from.connection ? from.offset : 0;
+        const auto room = max - answer.watches.size();
+        if (room == 0) return answer.next = WatchCursor{id, begin}, answer;
+        const auto session = clients.session_of(id);
+        watches.for_each_of(id, begin, room, [&](std::string_view path, const auto& kinds) {
+            answer.watches.push_back({std::string(path), session, id, kinds});
+        });
+        if (begin + room < watches.count_of(id)) return answer.next = WatchCursor{id, begin + room}, answer;
+    }
+    return answer;
+}
+
+std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std::size_t max,
+                                                           SessionPaths& list) const {
+    const auto& clients = core_.impl_->clients_;
+    const auto next =
+        clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
+            if (const auto session = clients.session_of(watcher); session != SessionId::kNone)
+                list.emplace_back(session, path);
+        });
+    return next == 0 ? std::nullopt : std::optional(next);
+}
+
+znode::Watches::DataCounts Inspector::watch_counts() const { return core_.impl_->clients_.watches().data_counts(); }
+
+}  // namespace zabd::core

@@ -1,0 +1,187 @@
+// Read access to what the core holds: nodes, sessions, watches and connections. In slices, so that a large query does
+// not make clients wait.
+//
+// Effects   none. Const functions, called between two steps of the core. Those that look at nodes need
+//           Core::is_whole().
+// Bounds    a slice looks at no more than the caller allows, and says where the next one begins. What changes between
+//           two slices may or may not be seen. What exists during all slices is seen exactly once (a watch: unless
+//           other watches of the same connection are removed meanwhile).
+// ACLs      are checked as for a client with the given identities. Without READ permission on a node they learn only
+//           that it exists, as the list of its parent's children shows.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/clients/client_image.hpp"
+#include "core/inspect/load_figures.hpp"
+#include "core/status.hpp"
+#include "wire/acl.hpp"
+#include "wire/connect.hpp"
+#include "wire/error_codes.hpp"
+#include "wire/stat.hpp"
+#include "znode/acl_rules.hpp"
+#include "znode/ephemerals.hpp"
+#include "znode/limit_rules.hpp"
+#include "znode/owner.hpp"
+#include "znode/watches.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace zabd::core {
+
+struct NodeView {
+    std::string path;
+    /// Whether the identities have READ permission. If not, the fields below are empty, except `acl` if they have
+    /// ADMIN.
+    bool readable = false;
+    wire::Stat stat{};
+    znode::Kind kind = znode::Kind::kPersistent;
+    std::int64_t ttl_ms = 0;
+    Bytes data{};         // if asked for
+    wire::AclList acl{};  // if asked for; without ADMIN permission the hashes of digests are hidden
+};
+
+struct NodeAnswer {
+    wire::ErrorCode error = wire::ErrorCode::kOk;  // kNoNode, kNoAuth, or kBadArguments: invalid path
+    NodeView node{};                               // with data and ACL
+};
+
+struct WalkQuery {
+    std::string below;            // list the nodes below this one
+    bool deep = false;            // true: all levels, parents first; false: its children. Siblings in order of creation
+    std::string cursor{};         // empty: from the start; else WalkAnswer::next of the previous slice
+    std::size_t nodes_max = 256;  // nodes to look at; at least 1
+    std::size_t bytes_max = 256 << 10;  // of paths and data in the answer; a single node may exceed it
+    bool with_data = false;
+    bool with_acl = false;
+};
+struct WalkAnswer {
+    /// kNoNode and kNoAuth: of `below`. kBadArguments: the path or the cursor is invalid, or a leader's snapshot has
+    /// replaced the tree since the cursor was returned.
+    wire::ErrorCode error = wire::ErrorCode::kOk;
+    std::vector<NodeView> nodes{};
+    std::string next{};     // empty: there is no more
+    std::size_t total = 0;  // children of `below` now
+    std::size_t nodes_read = 0;
+};
+
+struct SessionView {
+    SessionId id = SessionId::kNone;
+    Millis timeout{0};
+    std::optional<ConnectionId> connection{};  // if its client is connected to this server
+    std::size_t ephemerals = 0;
+    std::size_t watches = 0;  // paths that it watches on this server
+};
+struct SessionsAnswer {
+    std::vector<SessionView> sessions{};
+    SessionId next = SessionId::kNone;  // kNone: there are no more
+    std::size_t total = 0;
+};
+
+struct WatchView {
+    std::string path;
+    SessionId session = SessionId::kNone;
+    ConnectionId connection = ConnectionId::kNone;
+    std::vector<znode::WatchKind> kinds{};
+};
+struct WatchCursor {
+    ConnectionId connection = ConnectionId::kNone;  // kNone: from the start
+    std::size_t offset = 0;
+};
+struct WatchesAnswer {
+    std::vector<WatchView> watches{};   // in order of connections
+    std::optional<WatchCursor> next{};  // nullopt: there are no more
+    std::size_t total = 0;
+};
+
+/// Pairs of a session and a path, for the four-letter words that list them.
+using SessionPaths = std::vector<std::pair<SessionId, std::string>>;
+
+/// A learner of this leader.
+struct LearnerView {
+    ServerId server{};
+    bool observer = false;
+    bool up_to_date = false;  // synchronised
+    Zxid acked{};             // durable in its log; of an observer: last one sent
+};
+
+/// Ends a path of which an ACL hides the rest.
+inline constexpr std::string_view kHiddenRest = "/…";
+
+/// Where a list of all ephemerals begins. Sessions of servers with an id from 128 on have negative ids.
+inline constexpr znode::Ephemerals::Key kFirstEphemeral{SessionId{INT64_MIN}, NodeId{}};
+
+using NameTest = bool (*)(std::string_view name);
+template <class Place>
+struct NamedNodes {
+    std::vector<NodeView> nodes{};
+    std::optional<Place> next{};  // nullopt: there are no more
+    std::size_t looked_at = 0;
+};
+
+class Core;
+
+/// Valid until the core's next step.
+class Inspector {
+public:
+    explicit Inspector(const Core& core) : core_(core) {}
+
+    [[nodiscard]] NodeAnswer node(std::string_view path, znode::Identities who) const;
+    [[nodiscard]] WalkAnswer walk(const WalkQuery& query, znode::Identities who) const;
+    /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
+    /// what is below a missing node, which may have had an ACL that hid it.
+    [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who) const;
+    /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
+    [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
+                                                                      std::size_t max, znode::Identities who) const;
+    /// Nodes whose children a walk would list, and whose oldest or newest child has such a name and is not ephemeral.
+    /// Looks at `max` of all nodes that have children. One that a compaction moves meanwhile may be missed.
+    [[nodiscard]] NamedNodes<znode::Slot> parents_of_named(NameTest test, znode::Slot from, std::size_t max,
+                                                           znode::Identities who) const;
+    /// See first_in_line.hpp.
+    [[nodiscard]] std::optional<WallTime> first_in_line_since(std::string_view path) const;
+    /// At most `max` sessions in order of their ids, beginning with `from`.
+    [[nodiscard]] SessionsAnswer sessions_page(SessionId from, std::size_t max) const;
+    [[nodiscard]] std::optional<SessionView> session(SessionId id) const;
+    /// Paths of at most `max` ephemerals of the session.
+    [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId id, std::size_t max) const;
+    /// For another process that takes this one's place. nullopt: the client has to connect again.
+    [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId id) const;
+    [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
+    /// At most `max` connections in order of their ids, beginning with `from`.
+    [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;
+    [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max) const;
+    [[nodiscard]] std::vector<LearnerView> learners() const;
+    [[nodiscard]] PathLoads path_loads() const;
+    /// The period before this one, and this one so far.
+    [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
+    /// Secret: a client that knows the password can take over the session.
+    [[nodiscard]] wire::Password password_of(SessionId id) const;
+
+    /// Those in force, from the options and from the tree.
+    [[nodiscard]] znode::LimitRules limit_rules() const;
+
+    // For the four-letter words. The first two append about `max` entries, and return where the next slice begins.
+    /// In order of sessions, and then of creation.
+    std::optional<znode::Ephemerals::Key> list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
+                                                          SessionPaths& list) const;
+    /// Those of the data table. All watchers of a path are in one slice, one after the other. The first slice begins at
+    /// 0.
+    std::optional<std::size_t> list_watches_by_path(std::size_t from, std::size_t max, SessionPaths& list) const;
+    [[nodiscard]] znode::Watches::DataCounts watch_counts() const;
+    [[nodiscard]] std::vector<ConnectionStatus> connections() const;
+    [[nodiscard]] SessionsStatus sessions() const;
+    [[nodiscard]] std::vector<DigestSample> digests() const;
+
+private:
+    const Core& core_;
+};
+
+}  // namespace zabd::core

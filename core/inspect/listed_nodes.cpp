@@ -1,0 +1,76 @@
+#include "core/inspect/listed_nodes.hpp"
+
+#include "znode/owner.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace zabd::core {
+namespace {
+
+/// The highest node that is not readable, of this one and those above it. nullptr: all are.
+const znode::Node* highest_unreadable(const WalkContext& context, const znode::Node& node) {
+    const znode::Node* highest = nullptr;
+    for (const auto* at = &node;; at = &context.state.tree.at(at->parent)) {
+        if (!has_permission(context, *at, wire::kRead)) highest = at;
+        if (at->parent == znode::kNoSlot) return highest;
+    }
+}
+
+std::string hidden_below(std::string_view path) {
+    return std::string(path == znode::kRootPath ? "" : path) + std::string(kHiddenRest);
+}
+
+}  // namespace
+
+std::string shown_path(const WalkContext& context, std::string_view path) {
+    if (!context.check_acls || !path.starts_with('/') || path == znode::kRootPath) return std::string(path);
+    const auto& tree = context.state.tree;
+    std::vector<std::size_t> slashes;  // each ends the path of a node above
+    for (std::size_t at = 0; at != std::string_view::npos; at = path.find('/', at + 1)) slashes.push_back(at);
+    const auto exists = [&](std::size_t end) { return tree.find(path.substr(0, end)) != nullptr; };
+    const auto gone = std::partition_point(slashes.begin() + 1, slashes.end(), exists);
+    const auto& deepest = *tree.find(path.substr(0, *(gone - 1)));
+    if (const auto* closed = highest_unreadable(context, deepest)) return hidden_below(tree.path_of(*closed));
+    return gone != slashes.end() ? hidden_below(path.substr(0, *gone)) : std::string(path);
+}
+
+NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,
+                                                    znode::Ephemerals::Key from, std::size_t max) {
+    const auto& tree = context.state.tree;
+    const auto& slots = tree.ephemerals().slots();
+    NamedNodes<znode::Ephemerals::Key> found;
+    auto entry = slots.lower_bound(from);
+    for (; entry != slots.end() && found.looked_at < max; ++entry, ++found.looked_at) {
+        const auto& node = tree.at(entry->second);
+        if (test(node.name()) && !highest_unreadable(context, tree.at(node.parent)))
+            found.nodes.push_back(view_of(context, node, false, false));
+    }
+    if (entry != slots.end()) found.next = entry->first;
+    return found;
+}
+
+NamedNodes<znode::Slot> parents_of_named(const WalkContext& context, NameTest test, znode::Slot from, std::size_t max) {
+    constexpr std::size_t kSlotsPerNode = 128;  // to pass over so many leaves takes as long as to look at a node
+    const auto& tree = context.state.tree;
+    const auto& store = tree.store();
+    const auto fits = [&](const znode::Node& child) {
+        return test(child.name()) && znode::kind_of(child.owner()) != znode::Kind::kEphemeral;
+    };
+    NamedNodes<znode::Slot> found;
+    const auto end = std::min(store.slot_count(), from + max * kSlotsPerNode);
+    auto slot = from;
+    for (; slot < end && found.looked_at < max; ++slot) {
+        if (store.descendants(slot) == 0 || store.at(slot).id == NodeId::kNone) continue;
+        ++found.looked_at;
+        const auto& node = store.at(slot);
+        const auto& first = tree.at(node.first_child());
+        if ((fits(first) || fits(tree.at(first.previous_sibling))) && !highest_unreadable(context, node))
+            found.nodes.push_back(view_of(context, node, false, false));
+    }
+    if (slot < store.slot_count()) found.next = slot;
+    return found;
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,79 @@
+#include "core/inspect/loads.hpp"
+
+#include "core/clients/reads.hpp"
+#include "core/request_paths.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+/// So many bytes weigh as much as one use of a path.
+constexpr std::size_t kBytesPerUse = 1024;
+constexpr std::size_t kLoadIdentitiesMax = 3;
+
+ClientLoad load_of(const Client& client) {
+    return {client.session, client.status.address, client.identity_names(kLoadIdentitiesMax)};
+}
+
+}  // namespace
+
+void Loads::time_passed() {
+    if (core_.now.monotonic >= second_ends_) {
+        second_ends_ = core_.now.monotonic + std::chrono::seconds(1);
+        exact_left_ = kExactPerSecond;
+    }
+    const WallTime begin{std::to_underlying(core_.now.wall) / kLoadPeriodMs * kLoadPeriodMs};
+    if (begin == begin_) return;
+    before_ = {std::exchange(begin_, begin), clients_.entries(), std::exchange(total_, {})};
+    clients_ = {};
+}
+
+void Loads::count(const Client& client, const Request& request, Answered answered, std::uint64_t times) {
+    const bool write = is_write(request.header.op);
+    const auto operations = operations_of(request.header.op, request.body);
+    exact_left_ -= std::min(exact_left_, std::max<std::size_t>(operations.size(), 1));
+    for (const auto& [op, path, bytes] : operations) {
+        if (write) {
+            count_path(path, true, bytes, times);
+            continue;
+        }
+        // result_bytes() only estimates a listing.
+        const bool lists = request.header.op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2;
+        const auto read = lists ? answered.reply_bytes : result_bytes(op, path, core_.pipeline.state());
+        count_path(path, false, std::min(read, answered.reply_bytes), times);
+    }
+
+    const auto bytes = request.frame.size() + answered.reply_bytes;
+    const auto work =
+        write ? 2 * Work::kTransaction + operations.size() * Work::kNodeChanged + Work::of_bytes(bytes) : answered.work;
+    const auto scaled = [&](std::uint64_t value) { return static_cast<std::int64_t>(value * times); };
+    const Usage usage{.requests = scaled(1), .bytes = scaled(bytes), .cost = scaled(work)};
+    total_ += usage;
+    const auto is_it = [&](const ClientLoad& load) { return load.session == client.session; };
+    clients_.weigh(std::hash<SessionId>{}(client.session), work * times, is_it, [&] { return load_of(client); })
+        .usage += usage;
+}
+
+void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times) {
+    if (path.empty() || path.size() > kPathBytesMax) return;
+    const auto is_it = [&](const PathLoad& load) { return load.path == path; };
+    auto& load = paths_.weigh(std::hash<std::string_view>{}(path), (1 + bytes / kBytesPerUse) * times, is_it,
+                              [&] { return PathLoad{std::string(path)}; });
+    (write ? load.writes : load.reads) += times;
+    load.bytes += bytes * times;
+}
+
+PathLoads Loads::paths() const {
+    PathLoads all{paths_.entries(), !paths_.dropped_some()};
+    std::ranges::sort(all.paths, [](const PathLoad& left, const PathLoad& right) {
+        const auto uses = [](const PathLoad& load) { return load.reads + load.writes; };
+        return uses(left) != uses(right) ? uses(left) > uses(right) : left.path < right.path;
+    });
+    return all;
+}
+
+std::array<PeriodLoads, 2> Loads::periods() const { return {before_, {begin_, clients_.entries(), total_}}; }
+
+}  // namespace zabd::core

@@ -1,0 +1,79 @@
+// Counts which paths are used most and which clients cost most, in limited memory and time.
+//
+// Exact     are the first kExactPerSecond operations of each second, and every large request but a multi.
+// Sample    Of the other requests one in kSampleInterval is counted, and stands for so many. The distances vary by a
+//           fixed sequence, so that a client with a regular rhythm cannot hide.
+// Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
+//           period. The lightest give way (heavy_hitters.hpp).
+#pragma once
+
+#include "core/clients/client_state.hpp"
+#include "core/context.hpp"
+#include "core/inspect/heavy_hitters.hpp"
+#include "core/inspect/load_figures.hpp"
+#include "core/request.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace zabd::core {
+
+class Loads {
+public:
+    static constexpr std::size_t kExactPerSecond = 2000;
+    static constexpr std::size_t kLargeBytes = 16 << 10;
+    static constexpr std::uint32_t kSampleInterval = 64;
+    static constexpr std::size_t kPathsMax = 256;
+    static constexpr std::size_t kPathBytesMax = 1024;
+    static constexpr std::size_t kClientsMax = 128;
+
+    explicit Loads(const CoreContext& core) : core_(core) {}
+
+    /// What a read has taken. A write has nothing of it: its cost is estimated from its operations.
+    struct Answered {
+        std::size_t reply_bytes;
+        std::uint64_t work;
+    };
+    /// Call it once for each read when it is answered, and for each write when it arrives.
+    void note(const Client& client, const Request& request, Answered answered = {}) {
+        const auto op = request.header.op;
+        const bool large = request.frame.size() + answered.reply_bytes >= kLargeBytes;
+        if (exact_left_ != 0 || (large && op != wire::OpCode::kMulti && op != wire::OpCode::kMultiRead)) {
+            count(client, request, answered, 1);
+        } else if (sample_next()) {
+            count(client, request, answered, kSampleInterval);
+        }
+    }
+    void time_passed();
+    void reset_paths() { paths_ = {}; }
+
+    [[nodiscard]] PathLoads paths() const;
+    /// The period before this one, and this one so far.
+    [[nodiscard]] std::array<PeriodLoads, 2> periods() const;
+
+private:
+    [[nodiscard]] bool sample_next() {
+        if (--until_next_ != 0) return false;
+        random_ = random_ * 1664525 + 1013904223;  // Numerical Recipes' generator: the high bits are good enough
+        until_next_ = 1 + (random_ >> 16) % (2 * kSampleInterval - 1);
+        return true;
+    }
+    /// `times`: how many requests it stands for.
+    void count(const Client& client, const Request& request, Answered answered, std::uint64_t times);
+    void count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times);
+
+    CoreContext core_;
+    HeavyHitters<PathLoad, kPathsMax> paths_;
+    HeavyHitters<ClientLoad, kClientsMax> clients_;  // of this period, as the next two
+    Usage total_;
+    WallTime begin_{};
+    PeriodLoads before_;
+    Instant second_ends_{};
+    std::size_t exact_left_ = kExactPerSecond;
+    std::uint32_t until_next_ = kSampleInterval;
+    std::uint32_t random_ = 1;
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,206 @@
+#include "core/inspect/tree_walk.hpp"
+
+#include "znode/node.hpp"
+#include "znode/path.hpp"
+#include "znode/tree.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+using wire::ErrorCode;
+using znode::kNoSlot;
+using znode::Node;
+using znode::Slot;
+using znode::Tree;
+
+/// Text form: "generation skip id/id/id path", with hexadecimal numbers. The ids are those of the nodes on the path,
+/// from below the walk's root down to the node itself.
+struct Cursor {
+    std::uint64_t generation = 0;
+    std::uint64_t skip = 0;  // the node's siblings up to this id have been seen
+    std::vector<std::uint64_t> ids;
+    std::string path;
+};
+
+std::optional<std::uint64_t> parse_number(std::string_view& text, char end) {
+    std::uint64_t number = 0;
+    const auto [stopped, code] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
+    if (code != std::errc() || stopped == text.data() + text.size() || *stopped != end) return std::nullopt;
+    text.remove_prefix(static_cast<std::size_t>(stopped - text.data()) + 1);
+    return number;
+}
+
+std::optional<Cursor> parse(std::string_view text) {
+    Cursor cursor;
+    const auto generation = parse_number(text, ' ');
+    const auto skip = generation ? parse_number(text, ' ') : std::nullopt;
+    if (!skip) return std::nullopt;
+    cursor.generation = *generation;
+    cursor.skip = *skip;
+    while (const auto id = parse_number(text, '/')) cursor.ids.push_back(*id);
+    const auto last = parse_number(text, ' ');
+    if (!last || !text.starts_with('/')) return std::nullopt;
+    cursor.ids.push_back(*last);
+    cursor.path = text;
+    return cursor;
+}
+
+void append_hex(std::string& text, std::uint64_t number, char end) {
+    char digits[16];
+    const auto [stopped, code] = std::to_chars(digits, digits + sizeof digits, number, 16);
+    text.append(digits, stopped).push_back(end);
+}
+
+class Walker {
+public:
+    Walker(const WalkContext& context, const WalkQuery& query, const Node& root)
+        : context_(context), tree_(context.state.tree), query_(query), root_(root) {
+        answer_.total = root.child_count();
+    }
+
+    WalkAnswer run(const std::optional<Cursor>& cursor) {
+        bool there = cursor ? seek_after(*cursor) : descend_into(root_);
+        while (there) {
+            const bool seen = id_of(*node_) <= skip_;
+            if (!seen) add_node();
+            const bool enough = ++answer_.nodes_read >= query_.nodes_max || bytes_ >= query_.bytes_max;
+            if (enough) answer_.next = cursor_text();
+            // A node that is skipped was seen in an earlier slice, and so was everything below it.
+            there = (query_.deep && !seen && descend_into(*node_)) || next_sibling_or_up();
+            if (!there) answer_.next.clear();
+            if (enough) break;
+        }
+        return std::move(answer_);
+    }
+
+private:
+    static std::uint64_t id_of(const Node& node) { return static_cast<std::uint64_t>(node.id); }
+
+    void add_node() {
+        skip_ = 0;
+        answer_.nodes.push_back(view_of(context_, *node_, query_.with_data, query_.with_acl));
+        const auto& view = answer_.nodes.back();
+        bytes_ += view.path.size() + view.data.size();
+    }
+
+    bool descend_into(const Node& node) {
+        if (node.first_child() == kNoSlot || !has_permission(context_, node, wire::kRead)) return false;
+        node_ = &tree_.at(node.first_child());
+        return true;
+    }
+
+    bool next_sibling_or_up() {
+        while (node_ != &root_) {
+            if (node_->next_sibling != kNoSlot) return node_ = &tree_.at(node_->next_sibling), true;
+            skip_ = 0;
+            node_ = &tree_.at(node_->parent);
+        }
+        return false;
+    }
+
+    [[nodiscard]] std::string cursor_text() const {
+        std::string text;
+        append_hex(text, context_.generation, ' ');
+        append_hex(text, skip_, ' ');
+        std::vector<std::uint64_t> ids;
+        for (const auto* node = node_; node != &root_; node = &tree_.at(node->parent)) ids.push_back(id_of(*node));
+        for (auto id = ids.rbegin(); id != ids.rend(); ++id) append_hex(text, *id, id + 1 == ids.rend() ? ' ' : '/');
+        return text + tree_.path_of(*node_);
+    }
+
+    /// Moves to the first node after the cursor's. False: there is none.
+    bool seek_after(const Cursor& cursor) {
+        const auto [depth, node] = deepest_existing(cursor);
+        node_ = node;
+        if (depth == cursor.ids.size()) {
+            skip_ = cursor.skip;
+            if (skip_ != 0) return next_sibling_or_up();
+            return (query_.deep && descend_into(*node_)) || next_sibling_or_up();
+        }
+        // The next node of the cursor is gone, and so is everything below it.
+        skip_ = cursor.ids[depth];
+        if (depth + 1 == cursor.ids.size()) skip_ = std::max(skip_, cursor.skip);
+        return descend_into(*node_) || (skip_ = 0, next_sibling_or_up());
+    }
+
+    /// How many of the cursor's nodes still exist, and the last of them. Where a node exists, so do all above it, which
+    /// allows a binary search.
+    std::pair<std::size_t, const Node*> deepest_existing(const Cursor& cursor) const {
+        std::vector<std::size_t> ends;  // where the path of each id's node ends in cursor.path
+        for (auto slash = query_.below.size() > 1 ? query_.below.size() : 0; slash < cursor.path.size();) {
+            slash = std::min(cursor.path.find('/', slash + 1), cursor.path.size());
+            ends.push_back(slash);
+        }
+        std::size_t low = 0;
+        std::size_t high = std::min(ends.size(), cursor.ids.size());
+        const Node* found = &root_;
+        while (low < high) {
+            const auto middle = (low + high + 1) / 2;
+            const auto* node = tree_.find(std::string_view(cursor.path).substr(0, ends[middle - 1]));
+            if (node && id_of(*node) == cursor.ids[middle - 1]) {
+                low = middle;
+                found = node;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return {low, found};
+    }
+
+    const WalkContext& context_;
+    const Tree& tree_;
+    const WalkQuery& query_;
+    const Node& root_;
+    const Node* node_ = nullptr;
+    std::uint64_t skip_ = 0;
+    std::size_t bytes_ = 0;
+    WalkAnswer answer_;
+};
+
+}  // namespace
+
+bool has_permission(const WalkContext& context, const Node& node, std::int32_t permissions) {
+    if (!context.check_acls || node.acl == AclId::kOpen) return true;
+    return znode::allowed(context.state.acls.list(node.acl), permissions, context.who);
+}
+
+NodeView view_of(const WalkContext& context, const Node& node, bool with_data, bool with_acl) {
+    NodeView view;
+    view.path = context.state.tree.path_of(node);
+    view.readable = has_permission(context, node, wire::kRead);
+    if (with_acl && has_permission(context, node, wire::kRead | wire::kAdmin)) {
+        const auto& list = context.state.acls.list(node.acl);
+        view.acl = has_permission(context, node, wire::kAdmin) ? list : znode::redacted(list);
+    }
+    if (!view.readable) return view;
+    view.stat = znode::stat_of(node);
+    view.kind = znode::kind_of(node.owner());
+    if (view.kind == znode::Kind::kTtl) view.ttl_ms = znode::ttl_of(node.owner());
+    if (with_data) view.data = node.data;
+    return view;
+}
+
+WalkAnswer walk(const WalkContext& context, const WalkQuery& query) {
+    const auto refused = [](ErrorCode error) { return WalkAnswer{.error = error}; };
+    if (!znode::valid_path(query.below)) return refused(ErrorCode::kBadArguments);
+    std::optional<Cursor> cursor;
+    if (!query.cursor.empty()) {
+        cursor = parse(query.cursor);
+        const auto root_size = query.below == znode::kRootPath ? 0 : query.below.size();
+        const bool ours = cursor && cursor->generation == context.generation && cursor->path.size() > root_size + 1 &&
+                          cursor->path.starts_with(query.below) && cursor->path[root_size] == '/';
+        if (!ours) return refused(ErrorCode::kBadArguments);
+    }
+    const auto* root = context.state.tree.find(query.below);
+    if (!root) return refused(ErrorCode::kNoNode);
+    if (!has_permission(context, *root, wire::kRead)) return refused(ErrorCode::kNoAuth);
+    return Walker(context, query, *root).run(cursor);
+}
+
+}  // namespace zabd::core

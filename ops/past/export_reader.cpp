@@ -1,0 +1,197 @@
+#include "ops/past/export_reader.hpp"
+
+#include "base/base64.hpp"
+#include "base/text.hpp"
+#include "znode/path.hpp"
+
+#include <boost/algorithm/hex.hpp>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <iterator>
+#include <stdexcept>
+#include <utility>
+
+namespace zabd::backup {
+namespace {
+
+using nlohmann::json;
+
+/// Does not leave this file.
+struct BadLine : std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
+const json& member_of(const json& object, const char* name, json::value_t type) {
+    const auto found = object.find(name);
+    if (found == object.end() || found->type() != type)
+        throw BadLine(fmt::format("\"{}\" is missing, or is no {}", name, json(type).type_name()));
+    return *found;
+}
+
+const std::string& string_of(const json& object, const char* name) {
+    return member_of(object, name, json::value_t::string).get_ref<const std::string&>();
+}
+
+bool flag_of(const json& object, const char* name) {
+    return object.contains(name) && member_of(object, name, json::value_t::boolean).get<bool>();
+}
+
+std::string decoded(const std::string& value, std::string_view format) {
+    if (format == "text" || format == "json") return value;
+    if (format == "base64") {
+        auto bytes = from_base64(value);
+        if (!bytes) throw BadLine("the data is not base64");
+        return std::move(*bytes);
+    }
+    if (format != "hex") throw BadLine(fmt::format("unknown format of data: '{}'", printable(format)));
+    if (value.size() % 2 != 0 || value.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+        throw BadLine("the data is not hex");
+    return boost::algorithm::unhex(value);
+}
+
+std::int32_t permissions_in(std::string_view letters) {
+    constexpr std::string_view kByBit = "rwcda";
+    std::int32_t permissions = 0;
+    for (const char letter : letters) {
+        if (!kByBit.contains(letter))
+            throw BadLine(fmt::format("'{}' are not permissions of cdrwa", printable(letters)));
+        permissions |= 1 << kByBit.find(letter);
+    }
+    return permissions;
+}
+
+/// "scheme:id:cdrwa". The id may contain colons and commas.
+wire::Acl acl_of_word(const json& entry) {
+    const auto word = entry.is_string() ? entry.get<std::string>() : std::string();
+    const auto first = word.find(':');
+    const auto last = word.rfind(':');
+    if (first == last) throw BadLine("an entry of the ACL is not scheme:id:cdrwa");
+    return {permissions_in(word.substr(last + 1)), {word.substr(0, first), word.substr(first + 1, last - first - 1)}};
+}
+
+wire::Acl acl_of_object(const json& entry) {
+    return {permissions_in(string_of(entry, "perms")), {string_of(entry, "scheme"), string_of(entry, "id")}};
+}
+
+wire::AclList acl_in(const json& line, wire::Acl (*parse)(const json&)) {
+    wire::AclList acl;
+    std::ranges::transform(member_of(line, "acl", json::value_t::array), std::back_inserter(acl), parse);
+    if (acl.empty()) throw BadLine("the ACL is empty");
+    return acl;
+}
+
+void check_path(const std::string& path) {
+    if (!znode::valid_path(path)) throw BadLine(fmt::format("'{}' is not a valid path", printable(path)));
+}
+
+ExportedNode node_of_zabctl(const json& line) {
+    ExportedNode node{
+        .path = string_of(line, "path"), .data = "", .acl = {{wire::kAllPermissions, {"world", "anyone"}}}};
+    if (node.path == "/") node.path.clear();
+    if (!node.path.empty()) check_path(node.path);
+    if (line.contains("data")) node.data = string_of(line, "data");
+    if (line.contains("data_base64")) node.data = decoded(string_of(line, "data_base64"), "base64");
+    if (flag_of(line, "null") && node.data->empty()) node.data.reset();
+    if (line.contains("acl")) node.acl = acl_in(line, acl_of_word);
+    return node;
+}
+
+std::optional<std::string> data_of_http(const json& line) {
+    if (!line.contains("data")) throw BadLine("the export has no data: export with data=true");
+    if (line.at("data").is_null()) return std::nullopt;
+    const auto& data = member_of(line, "data", json::value_t::object);
+    if (flag_of(data, "truncated")) throw BadLine("the data is cut off: export without data_max");
+    return decoded(string_of(data, "value"), string_of(data, "format"));
+}
+
+znode::Kind kind_named(const std::string& name) {
+    if (name == "persistent") return znode::Kind::kPersistent;
+    if (name == "ephemeral") return znode::Kind::kEphemeral;
+    if (name == "container") return znode::Kind::kContainer;
+    if (name == "ttl") return znode::Kind::kTtl;
+    throw BadLine(fmt::format("unknown kind of node: '{}'", printable(name)));
+}
+
+std::optional<ExportedNode> node_of_http(const json& line, const std::string& root) {
+    const auto& path = string_of(line, "path");
+    check_path(path);
+    if (!znode::is_at_or_below(path, root))
+        throw BadLine(fmt::format("{} is not below {}, the first node", printable(path), printable(root)));
+    if (root == "/" && znode::is_at_or_below(path, znode::kSystemPath)) return std::nullopt;
+    if (line.contains("stat") && line.at("stat").is_null())
+        throw BadLine(fmt::format("the export lacks {}, whose ACL did not permit reading", printable(path)));
+    if (!line.contains("acl")) throw BadLine("the export has no ACLs: export with acl=true");
+    ExportedNode node;
+    if (path != root) node.path = path.substr(root == "/" ? 0 : root.size());
+    node.data = data_of_http(line);
+    node.acl = acl_in(line, acl_of_object);
+    node.kind = kind_named(string_of(line, "kind"));
+    if (node.kind == znode::Kind::kTtl) {
+        node.ttl_ms = member_of(line, "ttl_ms", json::value_t::number_unsigned).get<std::int64_t>();
+        if (node.ttl_ms <= 0 || node.ttl_ms > znode::kTtlMsMax) throw BadLine("\"ttl_ms\" is out of range");
+    }
+    return node;
+}
+
+}  // namespace
+
+std::string ExportedNode::path_below(std::string_view root) const {
+    return root == "/" && !path.empty() ? path : std::string(root) + path;
+}
+
+bool hides_digests(const wire::AclList& acl) {
+    return std::ranges::any_of(
+        acl, [](const wire::Acl& entry) { return entry.id.scheme == "digest" && entry.id.id.ends_with(":x"); });
+}
+
+Result<std::optional<ExportedNode>> ExportReader::read_line(std::string_view line) {
+    ++lines_;
+    try {
+        return trimmed(line, " \t\r").empty() ? std::nullopt : node_in(line);
+    } catch (const BadLine& bad) {
+        return failure(ErrorKind::kMalformed, fmt::format("line {}: {}", lines_, bad.what()));
+    }
+}
+
+std::optional<ExportedNode> ExportReader::node_in(std::string_view text) {
+    const auto line = json::parse(text, nullptr, false);
+    if (!line.is_object()) throw BadLine("not a JSON object: the export is cut off, or this is no export");
+    if (ended_) throw BadLine("there is more after the end line");
+    if (http_root_ && flag_of(line, "end")) {
+        const auto count = member_of(line, "nodes", json::value_t::number_unsigned).get<std::size_t>();
+        if (count != nodes_) throw BadLine(fmt::format("the export had {} nodes, but {} are here", count, nodes_));
+        ended_ = true;
+        return std::nullopt;
+    }
+    if (++nodes_ == 1 && line.contains("stat")) http_root_ = string_of(line, "path");
+    if (http_root_) return node_of_http(line, *http_root_);
+    if (line.contains("stat")) throw BadLine("the format is not that of the first node");
+    return node_of_zabctl(line);
+}
+
+Result<void> ExportReader::finish() const {
+    if (nodes_ == 0) return failure(ErrorKind::kMalformed, "the export is empty");
+    if (http_root_ && !ended_) {
+        return failure(ErrorKind::kMalformed,
+                       fmt::format("the export is cut off after line {}: its end line is missing", lines_));
+    }
+    return {};
+}
+
+Result<std::vector<ExportedNode>> read_export(std::string_view text) {
+    ExportReader reader;
+    std::vector<ExportedNode> nodes;
+    while (!text.empty()) {
+        const auto line = text.substr(0, text.find('\n'));
+        text.remove_prefix(std::min(line.size() + 1, text.size()));
+        auto node = reader.read_line(line);
+        if (!node) return std::unexpected(node.error());
+        if (*node) nodes.push_back(std::move(**node));
+    }
+    if (const auto whole = reader.finish(); !whole) return std::unexpected(whole.error());
+    return nodes;
+}
+
+}  // namespace zabd::backup

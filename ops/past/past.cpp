@@ -1,0 +1,248 @@
+#include "ops/past/past.hpp"
+
+#include "backup/replay.hpp"
+#include "backup/time_search.hpp"
+#include "base/text.hpp"
+#include "wire/jute.hpp"
+#include "znode/acl_rules.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+#include <deque>
+
+namespace zabd::backup {
+namespace {
+
+using znode::is_at_or_below;
+
+constexpr std::size_t kPastNodeBytes = 256;  // besides path and data
+
+struct Touch {
+    std::string_view operation;
+    std::string_view path;
+};
+
+/// False: the transaction has failed, and changed nothing.
+bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& touches) {
+    using enum wire::OpCode;
+    const auto add = [&](std::string_view operation) {
+        touches.push_back({operation, wire::decoded<std::string_view>(body).value_or("")});
+        return true;
+    };
+    switch (type) {
+        case kCreate:
+        case kCreate2:
+        case kCreateContainer:
+        case kCreateTtl: return add("create");
+        case kDelete:
+        case kDeleteContainer: return add("delete");
+        case kSetData: return add("setData");
+        case kSetAcl: return add("setACL");
+        case kCloseSession:
+            if (const auto closed = wire::decoded<wire::CloseSessionTxn>(body))
+                for (const auto path : closed->ephemerals) touches.push_back({"delete", path});
+            return true;
+        case kMulti:
+            return std::ranges::all_of(wire::decoded<wire::MultiTxn>(body).value_or(wire::MultiTxn{}).operations,
+                                       [&](const wire::SubTxn& one) {
+                                           return one.type != kMulti && add_touches(one.type, one.body, touches);
+                                       });
+        default: return type != kError;
+    }
+}
+
+class LookBack {
+public:
+    LookBack(const PastQuery& query, Zxid target, Source* server) : query_(query), target_(target), server_(server) {}
+
+    Result<void> read_archive(const Line& archive) {
+        const auto end = archive.names().back().zxid;
+        const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
+        if (auto read = replay_.read_to(archive, zxid); !read) return read;
+        past_.history = archive.history_of(zxid)->lineage.id;
+        if (target_ <= end) keep_moment();
+        return done() ? Result<void>() : replay_.read_on(archive);
+    }
+
+    Result<void> read_server() {
+        const auto present = server_->present();
+        if (!present) return std::unexpected(present.error());
+        if (!passed_) past_.history = present->lineage.id;
+        if (replay_.zxid_seen() < present->log_begin)
+            return passed_ || target_ == replay_.zxid_seen() ? Result<void>() : log_begins_later(present->log_begin);
+        return read_server_log(*server_, replay_.zxid_seen(), present->point.zxid,
+                               [this](const Transaction& transaction) -> Result<bool> {
+                                   if (auto applied = replay_.apply(transaction); !applied)
+                                       return std::unexpected(applied.error());
+                                   return !done();
+                               });
+    }
+
+    Result<Past> finish() {
+        if (!passed_ && target_ > replay_.zxid_seen())
+            return failure(ErrorKind::kBadConfig, "the history ends with " + hex(replay_.zxid_seen()));
+        if (!passed_) keep_moment();
+        past_.zxid_end = query_.with_changes ? replay_.zxid_seen() : past_.zxid;
+        if (query_.with_changes) past_.nodes_end = subtree();
+        past_.changes.assign(changes_.begin(), changes_.end());
+        for (auto& [path, counts] : counters_) {
+            note_counter(path);
+            if (counts.highest > counts.then) past_.counters.push_back({path, counts.highest});
+        }
+        return std::move(past_);
+    }
+
+private:
+    [[nodiscard]] bool done() const { return passed_ && !query_.with_changes; }
+
+    [[nodiscard]] bool is_asked(std::string_view path) const {
+        return is_at_or_below(path, query_.path) &&
+               (!query_.shallow || path == query_.path || znode::parent_path(path) == query_.path);
+    }
+    [[nodiscard]] bool is_needed(std::string_view path) const {
+        return path.starts_with('/') &&
+               (is_asked(path) || is_at_or_below(query_.path, path) || is_at_or_below(path, znode::kSystemPath));
+    }
+
+    /// Also notices that the server stops.
+    Result<void> check_size(std::size_t bytes) {
+        constexpr std::size_t kStopCheckInterval = 4096;
+        if (bytes > query_.bytes_max)
+            return failure(ErrorKind::kBadConfig,
+                           printable(query_.path) +
+                               ": this subtree is too large for the server to rebuild. Use zabctl with --archive");
+        return server_ != nullptr && ++checks_ % kStopCheckInterval == 0 ? server_->pace(0) : Result<void>();
+    }
+
+    Result<bool> wants(const wire::SnapshotNode& node) {
+        const bool needed = is_needed(node.path);
+        if (needed) base_bytes_ += kPastNodeBytes + node.path.size() + node.data.size();
+        if (auto fits = check_size(base_bytes_); !fits) return std::unexpected(fits.error());
+        return needed;
+    }
+
+    Result<bool> wants(const Transaction& transaction) {
+        const auto& header = transaction.header;
+        const auto& tree = replay_.state().state().tree;
+        if (auto fits = check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()); !fits)
+            return std::unexpected(fits.error());
+        if (!passed_ && header.zxid > target_) keep_moment();
+        std::vector<Touch> touches;
+        if (done() || !add_touches(header.type, transaction.body, touches)) return false;
+        const bool unlisted = header.type == wire::OpCode::kCloseSession && transaction.body.empty();
+        const auto ephemerals = unlisted ? tree.ephemerals_of(header.session) : std::vector<std::string>();
+        for (const auto& path : ephemerals) touches.push_back({"delete", path});
+        std::erase_if(touches, [this](const Touch& touch) { return !is_needed(touch.path); });
+        for (const auto& [operation, path] : touches) {
+            if (operation == "delete") note_counter(path);
+            if (!passed_ || !is_asked(path)) continue;
+            ++past_.changes_total;
+            changes_.push_back(
+                {header.zxid, header.time_ms, header.session, std::string(operation), std::string(path)});
+            if (changes_.size() > kPastChangesMax) changes_.pop_front();
+        }
+        return !touches.empty() || header.type == wire::OpCode::kCloseSession;
+    }
+
+    void keep_moment() {
+        passed_ = true;
+        past_.zxid = replay_.zxid_seen();
+        past_.nodes = subtree();
+        for (std::string_view path = query_.path; path != "/" && !past_.nodes.empty();) {
+            path = znode::parent_path(path);
+            past_.ancestors.insert(past_.ancestors.begin(), copy_of(*replay_.state().state().tree.find(path)));
+        }
+        if (!query_.with_changes) return;
+        for (const auto* nodes : {&past_.ancestors, &past_.nodes})
+            for (const auto& node : *nodes) counters_[node.path].then = creations_of(node.stat);
+    }
+
+    void note_counter(std::string_view path) {
+        const auto counts = counters_.find(path);
+        const auto* node = counts == counters_.end() ? nullptr : replay_.state().state().tree.find(path);
+        if (node != nullptr)
+            counts->second.highest = std::max(counts->second.highest, creations_of(znode::stat_of(*node)));
+    }
+
+    [[nodiscard]] std::vector<PastNode> subtree() const {
+        const auto& tree = replay_.state().state().tree;
+        std::vector<PastNode> nodes;
+        if (const auto* top = tree.find(query_.path)) {
+            tree.for_each_in_subtree(*top, [&](const znode::Node& node) {
+                if (is_asked(tree.path_of(node))) nodes.push_back(copy_of(node));
+            });
+        }
+        return nodes;
+    }
+
+    [[nodiscard]] PastNode copy_of(const znode::Node& node) const {
+        const auto& state = replay_.state().state();
+        return {state.tree.path_of(node), std::string(node.data.view()), state.acls.list(node.acl),
+                znode::stat_of(node), node.owner()};
+    }
+
+    const PastQuery& query_;
+    const Zxid target_;
+    Source* server_;
+    Replay replay_{{.node = [this](const wire::SnapshotNode& node) { return wants(node); },
+                    .transaction = [this](const Transaction& transaction) { return wants(transaction); }}};
+    bool passed_ = false;  // the moment
+    std::size_t base_bytes_ = 0;
+    std::size_t checks_ = 0;
+    std::deque<Change> changes_;
+    struct Counts {
+        std::int64_t then = 0;
+        std::int64_t highest = 0;
+    };
+    std::map<std::string, Counts, std::less<>> counters_;  // of the nodes at the moment
+    Past past_;
+};
+
+}  // namespace
+
+std::int64_t creations_of(const wire::Stat& stat) { return (std::int64_t{stat.cversion} + stat.num_children) / 2; }
+
+std::optional<Past> Past::parse(std::string bytes) {
+    if (auto past = wire::decoded<Past>(bytes)) return past;
+    const auto rest = wire::encoded(HistoryId::kNone) + wire::encoded(std::vector<PastCounter>());
+    bytes += rest;
+    auto past = wire::decoded<Past>(bytes);
+    return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
+}
+
+Result<Past> look_back(const PastQuery& query, const Line* archive, Source* server) {
+    if (!znode::valid_path(query.path))
+        return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
+    const auto& [zxid, time_ms] = query.target;
+    const auto target = zxid ? *zxid : zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
+    if (!target) return std::unexpected(target.error());
+    LookBack look(query, *target, server);
+    auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
+    if (read && server != nullptr) read = look.read_server();
+    if (!read) return std::unexpected(read.error());
+    return look.finish();
+}
+
+std::string_view Difference::what() const {
+    if (then == nullptr) return "created";
+    if (now == nullptr) return "deleted";
+    if (!acl) return "data";
+    return data ? "data, acl" : "acl";
+}
+
+std::vector<Difference> differences(const std::vector<PastNode>& then, const std::vector<PastNode>& now) {
+    std::map<std::string_view, Difference> by_path;
+    for (const auto& node : then) by_path[node.path].then = &node;
+    for (const auto& node : now) by_path[node.path].now = &node;
+    std::vector<Difference> found;
+    for (auto& [path, one] : by_path) {
+        const bool both = one.then != nullptr && one.now != nullptr;
+        one.data = both && one.then->data != one.now->data;
+        // A client that may not change an ACL reads it without its digests.
+        one.acl = both && one.then->acl != one.now->acl && znode::redacted(one.then->acl) != one.now->acl;
+        if (!both || one.data || one.acl) found.push_back(one);
+    }
+    return found;
+}
+
+}  // namespace zabd::backup

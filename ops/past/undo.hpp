@@ -1,0 +1,37 @@
+// Brings a subtree back through a client's session, with that session's permissions.
+//
+// Whole     All steps are one multi, with the versions that prepare_undo() read. A multi cannot set an ACL: so ACLs of
+//           existing nodes are set before it, and set back if it fails.
+// Errors    UndoFailure. The references must outlive the coroutines.
+#pragma once
+
+#include "ops/past/undo_plan.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <expected>
+#include <system_error>
+
+namespace zabd::client {
+class Client;
+}
+
+namespace zabd::backup {
+
+struct UndoFailure {
+    std::error_code error;  // of the client
+    std::string path{};     // empty: the whole transaction
+    std::string effect = "nothing was changed";
+};
+
+/// Reads the subtree as it is now. Refuses /zookeeper and what is below it.
+boost::asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Client& client, std::string path,
+                                                                          const Past& past);
+
+enum class UndoMode : std::uint8_t { kWhole, kInParts };  // the second for more than fits into one request
+
+/// nullopt: done.
+boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,
+                                                              UndoMode mode);
+
+}  // namespace zabd::backup

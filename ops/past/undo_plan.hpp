@@ -1,0 +1,45 @@
+// The writes that make a subtree what it was.
+//
+// Left out  Ephemerals belong to their sessions: none is created, changed or deleted, and the parents of living ones stay.
+//           Nothing below /zookeeper is touched.
+// Counters  A node that is created again counts its children from 0, so it would give out sequence numbers a second
+//           time. Only creating a child advances the counter. So the plan creates and deletes one until the counter is
+//           the highest that the node is known to have had.
+// Effects   none.
+#pragma once
+
+#include "ops/past/past.hpp"
+
+namespace zabd::backup {
+
+struct UndoStep {
+    enum class Action : std::uint8_t { kSetAcl, kDelete, kCreate, kAdvance, kSetData };  // in this order
+
+    Action action = Action::kCreate;
+    PastNode then;            // only the path for kDelete and kAdvance
+    PastNode now{};           // empty for kCreate and kAdvance
+    std::size_t padding = 0;  // kAdvance: how often to create and delete a child
+
+    /// "create", "delete", "setData", "setACL" or "advance".
+    [[nodiscard]] std::string_view operation() const;
+};
+
+struct UndoPlan {
+    std::vector<UndoStep> steps;
+    std::vector<std::string> notes;  // what does not become as it was
+
+    /// Leaves out the steps that advance counters.
+    void reset_counters();
+    /// The path of the first step that `shown` lacks, or has for a node that was written since. nullopt: there is none.
+    [[nodiscard]] std::optional<std::string> first_not_in(const UndoPlan& shown) const;
+};
+
+/// The first node that the plan creates although `past` has not seen it go, and that has had sequential children. Its
+/// counter may have risen further than anybody knows. nullopt: there is none.
+[[nodiscard]] std::optional<std::string> first_with_unknown_counter(const UndoPlan& plan, const Past& past);
+
+/// `then`: the subtree, and those of its ancestors that no longer exist.
+[[nodiscard]] UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
+                                 const std::vector<PastCounter>& counters);
+
+}  // namespace zabd::backup

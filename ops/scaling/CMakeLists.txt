@@ -1,0 +1,1 @@
+zabd_folder(zabd_scaling LINK zabd_ops)

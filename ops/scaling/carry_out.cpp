@@ -1,0 +1,254 @@
+#include "ops/scaling/carry_out.hpp"
+
+#include "base/text.hpp"
+#include "client/as_value.hpp"
+#include "client/failure.hpp"
+#include "client/four_letter_word.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <chrono>
+#include <limits>
+#include <set>
+#include <utility>
+
+namespace zabd::scaling {
+namespace {
+
+namespace asio = boost::asio;
+using client::kAsValue;
+using client::Millis;
+using wire::server_key;
+using Clock = std::chrono::steady_clock;
+
+constexpr const char* kConfigPath = "/zookeeper/config";
+constexpr int kAttemptsMax = 3;  // of one step, if the connection is lost
+constexpr Millis kAnswerMax{2000};
+constexpr Millis kPoll{100};
+constexpr Millis kReportEvery{5000};
+constexpr Millis kRejoinMax{10'000};
+constexpr Millis kSettleMax{3000};  // for members that are just changing their leader
+
+client::Host host_of(const wire::EnsembleServer& server) {
+    auto [name, port] = server.for_clients().value();
+    return {std::move(name), port};
+}
+
+/// A server's answer to srvr.
+struct Probe {
+    std::string error;  // empty: it has answered
+    std::string mode;   // empty: it does not serve
+    std::optional<ServerId> id;
+    Zxid zxid;
+
+    [[nodiscard]] bool serves() const { return mode == "follower" || mode == "observer" || mode == "leader"; }
+};
+
+asio::awaitable<Probe> probe(wire::EnsembleServer server) {
+    auto question = client::ask_word(host_of(server), "srvr", kAnswerMax);
+    const auto answer = co_await std::move(question);
+    auto fields = client::fields_of(answer.text, ": ");
+    Probe found;
+    if (answer.error) found.error = answer.message();
+    found.mode = fields["Mode"];
+    found.id = wire::parse_server_number(fields["Server id"]);
+    found.zxid = wire::parse_version(fields["Zxid"].erase(0, 2)).value_or(Zxid{});
+    co_return found;
+}
+
+asio::awaitable<void> pause_a_little() {
+    const auto executor = co_await asio::this_coro::executor;
+    asio::steady_timer timer(executor, kPoll);
+    co_await timer.async_wait(asio::use_awaitable);
+}
+
+asio::awaitable<zab::Configuration> read_members(client::Client& session) {
+    const client::CallOptions call;
+    const client::ReadOptions read;
+    co_await session.sync(kConfigPath, call, asio::use_awaitable);
+    const auto node = co_await session.get(kConfigPath, read, asio::use_awaitable);
+    if (wire::version_in(node.data) == Zxid{})
+        throw Obstacle(
+            "the members are fixed: all servers need reconfigEnabled=true, a single one also standaloneEnabled=false");
+    auto members = zab::Configuration::parse(node.data);
+    if (!members) throw Obstacle(std::string(kConfigPath) + ": " + members.error().where);
+    co_return std::move(*members);
+}
+
+/// A reconfig needs WRITE permission on the node. ACL and identities do not tell whether the session has it, because of
+/// skipACL and the super user. Servers check it before the version, so a write that cannot succeed does.
+asio::awaitable<void> check_permission(client::Client& session) {
+    const client::VersionOptions impossible{.version = std::numeric_limits<std::int32_t>::min()};
+    const auto [error, stat] = co_await session.set(kConfigPath, "", impossible, kAsValue);
+    if (error == client::Errc::kNoAuth) throw client::failure_at(kConfigPath, error);
+}
+
+/// A server that lets no client read without credentials passes.
+asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::EnsembleLines& ours) {
+    const auto executor = co_await asio::this_coro::executor;
+    client::Client session(executor, text_of(host_of(newcomer.server)), {.operation_timeout = kAnswerMax});
+    const client::CallOptions call;
+    const client::ReadOptions read;
+    co_await session.sync(kConfigPath, call, kAsValue);
+    const auto [error, node] = co_await session.get(kConfigPath, read, kAsValue);
+    co_await session.close();
+    co_return !error && wire::parse_server_lines(node.data) != ours;
+}
+
+asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::EnsembleLines& members,
+                                     const Options& options) {
+    const auto name = server_key(newcomer.id) + " at " + text_of(host_of(newcomer.server));
+    const auto found = co_await probe(newcomer.server);
+    if (!found.error.empty()) throw Obstacle(name + " does not answer: " + found.error + ". Start it first");
+    if (found.id.value_or(newcomer.id) != newcomer.id)
+        throw Obstacle(name + " is " + server_key(*found.id) + ": check myid in its data directory");
+    if (found.mode.empty() || found.mode == "read-only") {
+        options.report(name +
+                       " answers, but has not synchronised yet. It never will if it has another ensemble's data");
+        co_return;
+    }
+    const bool other = co_await has_other_members(newcomer, members);
+    if (other || !found.serves())
+        throw Obstacle(name +
+                       " serves another ensemble. Start it with an empty data directory, with the server lines "
+                       "of this ensemble and with reconfigEnabled=true");
+    options.report(name + " answers, and has this ensemble's data");
+}
+
+/// The voters that do not serve. One without a client port cannot be asked, and is left to the leader's own check.
+asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& members) {
+    std::set<ServerId> away;
+    for (const auto& entry : members.servers) {
+        if (entry.second.observer || !entry.second.client) continue;
+        const auto found = co_await probe(entry.second);
+        if (!found.serves() || found.id.value_or(entry.first) != entry.first) away.insert(entry.first);
+    }
+    co_return away;
+}
+
+struct QuorumCheck {
+    bool holds = true;
+    std::vector<std::string> lines;
+
+    void add(const std::string& when, const zab::Membership& members, const std::set<ServerId>& away) {
+        if (!holds) return;
+        auto serving = members.voters();
+        std::string names;
+        for (const auto server : away)
+            if (serving.erase(server) != 0) names += (names.empty() ? "; not " : ", ") + server_key(server);
+        holds = members.has_quorum(serving);
+        lines.push_back((holds ? "a quorum " : "no quorum ") + when + ": " + std::to_string(serving.size()) + " of " +
+                        std::to_string(members.voters().size()) + " participants serve" + names);
+    }
+};
+
+asio::awaitable<void> check_quorums(const zab::Configuration& members, const std::vector<Step>& steps,
+                                    const Change& change, const Options& options) {
+    const auto end = Clock::now() + kSettleMax;
+    for (;;) {
+        auto away = co_await voters_away(members.lines);
+        QuorumCheck check;
+        check.add("now", members.membership, away);
+        if (change.add) away.erase(change.add->id);
+        for (std::size_t n = 0; n < steps.size(); ++n)
+            check.add("after step " + std::to_string(n + 1), steps[n].after.membership, away);
+        if (check.holds) {
+            for (const auto& line : check.lines) options.report(line);
+            co_return;
+        }
+        if (Clock::now() >= end) throw Obstacle(check.lines.back());
+        co_await pause_a_little();
+    }
+}
+
+asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid version, const Options& options) {
+    const auto name = server_key(newcomer.id);
+    const auto began = Clock::now();
+    for (auto report_at = began + kReportEvery;;) {
+        const auto found = co_await probe(newcomer.server);
+        if (found.serves() && found.zxid >= version) co_return options.report(name + " has synchronised");
+        if (Clock::now() - began >= options.patience)
+            throw Obstacle(name +
+                           " has not synchronised, and stays an observer. Its log says why. Ask for the same "
+                           "change again to go on, or remove it");
+        if (Clock::now() >= report_at) {
+            report_at += kReportEvery;
+            options.report("waiting for " + name +
+                           (found.serves() ? ", which is at " + hex(found.zxid) : ", which does not serve yet"));
+        }
+        co_await pause_a_little();
+    }
+}
+
+/// Returns the new version. nullopt: the leader has found no quorum of the new members.
+/// Servers drop their clients when a step changes their role, so it may be the step before that costs the connection. To
+/// ask again is safe: the request holds for one version only.
+asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client::Client& session) {
+    const client::Reconfig request{
+        .joining = step.joining, .leaving = step.leaving, .version = static_cast<std::int64_t>(version.value)};
+    const client::CallOptions call;
+    for (int attempt = 1;; ++attempt) {
+        const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
+        if (!error) co_return wire::version_in(node.data);
+        if (error == client::Errc::kNewConfigNoQuorum) co_return std::nullopt;
+        if (error == client::Errc::kBadVersion) throw Obstacle("somebody else has changed the members meanwhile");
+        if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
+            throw Obstacle("a single participant needs standaloneEnabled=false");
+        if (client::may_have_been_applied(error)) {
+            const auto members = co_await read_members(session);
+            if (members.lines.servers == step.after.lines.servers) co_return members.version();
+        }
+        if (error != client::Errc::kConnectionLoss || attempt == kAttemptsMax)
+            throw client::failure_at(kConfigPath, error);
+    }
+}
+
+/// Where a ZooKeeper server takes part, an observer does not count for the new quorum, but a server that follows
+/// without being a member does.
+asio::awaitable<std::optional<Zxid>> take_by_detour(const Step& step, const Newcomer& newcomer, Zxid version,
+                                                    client::Client& session, const Options& options) {
+    const auto members = co_await read_members(session);
+    if (!members.membership.observers().contains(newcomer.id)) co_return std::nullopt;
+    options.report("the leader does not count an observer: " + server_key(newcomer.id) +
+                   " leaves, and joins again with a vote");
+    const auto removal = plan(members.lines, {.add = std::nullopt, .remove = newcomer.id}).value().front();
+    const auto left = co_await take(removal, version, session);
+    for (const auto end = Clock::now() + kRejoinMax; left && Clock::now() < end;) {
+        co_await pause_a_little();
+        const auto joined = co_await take(step, *left, session);
+        if (joined) co_return joined;
+    }
+    co_return std::nullopt;
+}
+
+}  // namespace
+
+asio::awaitable<std::string> carry_out(client::Client& session, Change change, Options options) {
+    const auto members = co_await read_members(session);
+    const auto steps = plan(members.lines, change);
+    if (!steps) throw Obstacle(steps.error().where);
+    if (steps->empty()) {
+        options.report("nothing to do: these are the members already");
+        co_return lines_text_of(members.lines);
+    }
+    co_await check_permission(session);
+    if (change.add) co_await check_newcomer(*change.add, members.lines, options);
+    co_await check_quorums(members, *steps, change, options);
+    auto version = members.version();
+    std::size_t number = 0;
+    for (const auto& step : *steps) {
+        if (step.needs_newcomer && !options.dry_run) co_await wait_until_synchronised(*change.add, version, options);
+        options.report("step " + std::to_string(++number) + (options.dry_run ? " would " : ": ") + step.text);
+        if (options.dry_run) continue;
+        auto next = co_await take(step, version, session);
+        if (!next && step.needs_newcomer && !step.joining.empty())
+            next = co_await take_by_detour(step, *change.add, version, session, options);
+        if (!next) throw Obstacle("the leader finds no quorum of the new members. Its log names those that lag");
+        version = *next;
+    }
+    co_return lines_text_of(steps->back().after.lines);
+}
+
+}  // namespace zabd::scaling

@@ -1,0 +1,77 @@
+#include "ops/scaling/plan.hpp"
+
+#include "base/text.hpp"
+#include "wire/requests.hpp"
+
+#include <utility>
+
+namespace zabd::scaling {
+namespace {
+
+constexpr std::string_view kServerPrefix = "server.";
+
+std::string_view without_prefix(std::string_view text) {
+    return text.substr(text.starts_with(kServerPrefix) ? kServerPrefix.size() : 0);
+}
+
+wire::EnsembleServer as_observer(wire::EnsembleServer server) {
+    server.observer = true;
+    return server;
+}
+
+}  // namespace
+
+Result<Change> Change::parse(std::string_view add, std::string_view remove) {
+    if (add.empty() && remove.empty()) return failure(ErrorKind::kMalformed, "name a server to add or to remove");
+    Change change{.add = std::nullopt, .remove = wire::parse_server_number(without_prefix(remove))};
+    if (!remove.empty() && !change.remove)
+        return failure(ErrorKind::kMalformed, printable(remove) + " is not the number of a server");
+    if (add.empty()) return change;
+    const auto lines = wire::parse_server_lines(std::string(kServerPrefix).append(without_prefix(add)));
+    if (!lines && add.contains('=')) return std::unexpected(lines.error());
+    if (!lines || wire::list_items(add).size() != 1 || !lines->servers.begin()->second.client)
+        return failure(ErrorKind::kMalformed,
+                       printable(add) + " is not one server with a client port, such as 'server.4=zk4:2888:3888;2181'");
+    change.add = {.id = lines->servers.begin()->first, .server = lines->servers.begin()->second};
+    return change;
+}
+
+Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change) {
+    const auto& [add, remove] = change;
+    const auto known = add ? members.servers.find(add->id) : members.servers.end();
+    const bool is_there = known != members.servers.end() && as_observer(known->second) == as_observer(add->server);
+    if (remove && !members.servers.contains(*remove) && !(is_there && known->second == add->server))
+        return failure(ErrorKind::kBadConfig, wire::server_key(*remove) + " is not a member");
+    if (known != members.servers.end() && (!is_there || remove == add->id))
+        return failure(ErrorKind::kBadConfig,
+                       wire::server_line(add->id, known->second) +
+                           " is a member already. Choose another number, or remove it before you start the new server");
+    std::vector<Step> steps;
+    auto lines = members;
+    const auto append = [&](std::string text, std::string joining, std::string leaving,
+                            bool needs_newcomer) -> Result<void> {
+        auto after = zab::changed(lines, {.joining = joining, .leaving = leaving, .new_members = {}}, members.version);
+        if (!after) return std::unexpected(after.error());
+        if (std::exchange(lines, after->lines) != after->lines)
+            steps.push_back(
+                {std::move(text), std::move(joining), std::move(leaving), needs_newcomer, std::move(*after)});
+        return {};
+    };
+    if (add && !is_there) {
+        const auto line = wire::server_line(add->id, as_observer(add->server));
+        if (auto added = append("add " + line, line, "", false); !added) return std::unexpected(added.error());
+    }
+    std::string text, joining, leaving;
+    if (add && lines.servers.at(add->id) != add->server) {
+        text = "make " + wire::server_key(add->id) + (add->server.observer ? " an observer" : " a participant");
+        joining = wire::server_line(add->id, add->server);
+    }
+    if (remove) {
+        text += (text.empty() ? "remove " : " and remove ") + wire::server_key(*remove);
+        leaving = without_prefix(wire::server_key(*remove));
+    }
+    if (auto last = append(text, joining, leaving, add.has_value()); !last) return std::unexpected(last.error());
+    return steps;
+}
+
+}  // namespace zabd::scaling

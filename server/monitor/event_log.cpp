@@ -1,0 +1,72 @@
+#include "server/monitor/event_log.hpp"
+
+#include "base/text.hpp"
+#include "server/config/derived_options.hpp"
+#include "server/monitor/refused_clients.hpp"
+
+#include <spdlog/spdlog.h>
+
+namespace zabd::server {
+namespace {
+
+constexpr unsigned kSlowRequestsPerSecond = 10;
+
+void log_event(const core::Event& event) {
+    using enum core::Event::Kind;
+    const auto detail = printable(event.detail);
+    switch (event.kind) {
+        case kSessionExpired: return spdlog::info("session expired session={}", hex(event.session));
+        case kSessionRefused: return spdlog::debug("session refused session={} {}", hex(event.session), detail);
+        case kPasswordRefused:
+        case kClientAhead:
+        case kTooManyLogins:
+        case kOtherEnsemble:
+        case kReconfigRefused:
+        case kPeerRefused:
+        case kAuthenticationRefused: return;  // at a limited rate
+        case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
+        case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
+        case kCompacted: return spdlog::info("the tree has shrunk, and its free memory goes back to the system");
+        case kSlowRequest:
+            return spdlog::warn("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
+        case kRole:
+        case kPeer: return spdlog::info("{}", detail);
+        case kWarning: return spdlog::warn("{}", detail);
+        case kAlarm: return spdlog::error("{}", detail);
+        case kUnserved: return spdlog::warn("clients are not served: {}", event.detail);  // no text from outside
+    }
+}
+
+}  // namespace
+
+void EventLog::write(const core::Event& event, Zxid applied) {
+    if (event.kind != core::Event::Kind::kSlowRequest || may_log_slow_request()) log_event(event);
+    if (event.kind == core::Event::Kind::kReconfigRefused)
+        recurring_.warn(Recurring::kReconfigRefused, event.detail,
+                        [&] { return "refused a reconfig of session=" + hex(event.session) + ": " + event.detail; });
+    if (event.kind == core::Event::Kind::kPeerRefused)
+        recurring_.warn(Recurring::kPeerRefused, event.detail, [&] { return event.detail; });
+    if (const auto refusal = refusal_of(event))
+        recurring_.warn(*refusal, event.detail, [&] { return refusal_text(event, applied, member_); });
+}
+
+void EventLog::write(const core::LimitHit& hit) {
+    ++limit_hits_.at(static_cast<std::size_t>(hit.limit));
+    // Without a detail, watch_memory closes the connection. That is no repeat of a refused watch.
+    const auto key = std::string(name_of(hit.limit)) + (hit.detail.empty() ? " " : " of ") + hit.address;
+    recurring_.warn(Recurring::kClientLimit, key, [&] { return text_of(hit); });
+}
+
+void EventLog::write(const net::Refusal& refusal, const Config& config) {
+    if (refusal.reason == net::Refusal::Reason::kNotReading)
+        ++limit_hits_.at(static_cast<std::size_t>(Limit::kNotReading));
+    recurring_.warn(kind_of(refusal), refusal.address, [&] { return text_of(refusal, net_options(config)); });
+}
+
+bool EventLog::may_log_slow_request() {
+    const auto now = std::chrono::steady_clock::now();
+    if (now - second_began_ >= std::chrono::seconds{1}) second_began_ = now, slow_requests_ = 0;
+    return slow_requests_++ < kSlowRequestsPerSecond;
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,38 @@
+// Turns the core's events into log lines, and counts how often clients run into each limit.
+//
+// Threads   the io thread only.
+// Bounds    Slow requests are logged ten times a second at most: a hanging disk makes every request slow. Clients that
+//           are refused again and again are counted instead (recurring_log.hpp).
+#pragma once
+
+#include "core/core.hpp"
+#include "net/connection.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/recurring_log.hpp"
+
+#include <chrono>
+
+namespace zabd::server {
+
+class EventLog {
+public:
+    /// `member`: of an ensemble. `recurring` outlives this.
+    EventLog(RecurringLog& recurring, bool member) : recurring_(recurring), member_(member) {}
+
+    /// `applied`: the last transaction in this server's tree.
+    void write(const core::Event& event, Zxid applied);
+    void write(const core::LimitHit& hit);
+    void write(const net::Refusal& refusal, const Config& config);
+    [[nodiscard]] const LimitHits& limit_hits() const { return limit_hits_; }
+
+private:
+    [[nodiscard]] bool may_log_slow_request();
+
+    RecurringLog& recurring_;
+    bool member_;
+    LimitHits limit_hits_{};
+    std::chrono::steady_clock::time_point second_began_{};
+    unsigned slow_requests_ = 0;  // logged since then
+};
+
+}  // namespace zabd::server

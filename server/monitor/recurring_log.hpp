@@ -1,0 +1,33 @@
+// Logs warnings that may come in floods, at the rate that LineLimit allows.
+//
+// Threads   the io thread only.
+#pragma once
+
+#include "base/time.hpp"
+#include "server/monitor/line_limit.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace zabd::server {
+
+class RecurringLog {
+public:
+    /// `text` must return text from outside already escaped (printable() in base/text.hpp).
+    void warn(Recurring kind, std::string_view subject, const std::function<std::string()>& text) {
+        if (const auto line = limit_.add(kind, subject, instant_of(std::chrono::steady_clock::now()), text))
+            spdlog::warn("{}", *line);
+    }
+    /// Logs the counts that are due. Call it about every tick.
+    void log_counts() {
+        for (const auto& line : limit_.due(instant_of(std::chrono::steady_clock::now()))) spdlog::warn("{}", line);
+    }
+
+private:
+    LineLimit limit_;
+};
+
+}  // namespace zabd::server

@@ -1,0 +1,116 @@
+#include "server/monitor/refused_clients.hpp"
+
+#include "base/text.hpp"
+
+#include <fmt/format.h>
+
+namespace zabd::server {
+namespace {
+
+std::string reason_text(const net::Refusal& refusal, const net::ServerOptions& limits) {
+    switch (refusal.reason) {
+        using enum net::Refusal::Reason;
+        case kAddressFull:
+            return fmt::format("it has {} connections, as many as maxClientCnxns allows",
+                               limits.connections_per_address_max);
+        case kFull: return "all connections are in use: raise maxCnxns or ulimit -n";
+        case kTooLong:
+            return fmt::format("its request has {} bytes, but jute.maxbuffer is {}", refusal.frame_bytes,
+                               limits.frame_bytes_max);
+        case kTls: return "it speaks TLS, but the client port does not: see secureClientPort";
+        case kHandshake: return "TLS: " + printable(refusal.detail);
+        case kHttp: return "it speaks HTTP, but this is the client port: see admin.serverPort";
+        case kSlowFrame: return fmt::format("its request of {} bytes arrives too slowly", refusal.frame_bytes);
+        case kNotReading: return fmt::format("it does not read, and {} bytes wait for it", refusal.frame_bytes);
+        case kNoFrame: break;
+    }
+    return "it sent a negative frame length, which no ZooKeeper client does";
+}
+
+std::string reason_text(const core::Event& event, Zxid applied, bool member) {
+    if (event.kind == core::Event::Kind::kPasswordRefused)
+        return fmt::format("wrong password for session={}", hex(event.session));
+    if (event.kind == core::Event::Kind::kAuthenticationRefused)
+        return "its authentication failed: the scheme is unknown or disabled, or the client sent too many identities";
+    if (event.kind == core::Event::Kind::kTooManyLogins)
+        return "too many of its logins have failed (zabd.failedLoginsMax): it may try again within a minute";
+    if (event.kind == core::Event::Kind::kOtherEnsemble)
+        return "it expects an ensemble that ensembleAuthName does not name";
+    return fmt::format("it has seen zxid={}, but this server has only {}. {}", hex(event.zxid), hex(applied),
+                       member ? "The client has to connect to a member that is up to date"
+                              : "If this server has lost data or runs on an old backup, restart the client");
+}
+
+/// `detail` is escaped already.
+std::string consequence_of(Limit limit, const std::string& detail) {
+    switch (limit) {
+        using enum Limit;
+        case kRequests:
+        case kBytes: return fmt::format("it is slowed down by the rule {} (zabctl limits)", detail);
+        case kSessions: return fmt::format("its new session is ended by the rule {} (zabctl limits)", detail);
+        case kWatches:
+        case kEphemerals: return fmt::format("its request is refused by the rule {} (zabctl limits)", detail);
+        case kSoftQuota: return fmt::format("its write to {} exceeds a quota, and is allowed", detail);
+        case kHardQuota: return fmt::format("its write to {} exceeds a hard quota, and is refused", detail);
+        case kConnectionWatches: return "it watches as many paths as a connection may, and is refused another";
+        case kEphemeralPaths:
+            return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
+        case kMultiReadBytes: return "the answer to its multiRead would be too long, and is refused";
+        case kTransactionBytes:
+            return "its write is refused, because it exceeds jute.maxbuffer.extrasize, or the flag -Djute.maxbuffer "
+                   "while a ZooKeeper server is a member";
+        case kNotReading: return "it reads its watch events too slowly, and its connection is closed";
+        case kMemory:
+            return fmt::format(
+                "its write to {} is refused, because the tree fills the memory of the smallest voter. "
+                "Delete nodes, or raise zabd.memoryMaxMiB",
+                detail);
+        case kWatchMemory:
+            return detail.empty() ? "it has the most watches, and its connection is closed, because memory is short"
+                                  : fmt::format("its watch on {} is refused, because memory is short", detail);
+        case kDisk: return "it is refused, because the disk is full";
+        case kInFlight: break;
+    }
+    return "its new session is refused for now, because too many writes are in flight (globalOutstandingLimit)";
+}
+
+}  // namespace
+
+std::string text_of(const core::LimitHit& hit) {
+    return fmt::format("client at limit={} address={} session={}: {}", name_of(hit.limit), printable(hit.address),
+                       hex(hit.session), consequence_of(hit.limit, printable(hit.detail)));
+}
+
+Recurring kind_of(const net::Refusal& refusal) {
+    switch (refusal.reason) {
+        using enum net::Refusal::Reason;
+        case kAddressFull:
+        case kFull: return Recurring::kClientOverLimit;
+        case kNotReading: return Recurring::kClientNotReading;
+        case kTooLong: return Recurring::kClientRequestTooLong;
+        default: return Recurring::kClientProtocol;
+    }
+}
+
+std::string text_of(const net::Refusal& refusal, const net::ServerOptions& limits) {
+    const auto* did = refusal.reason == net::Refusal::Reason::kNotReading ? "closed" : "refused";
+    return fmt::format("{} client address={}: {}", did, printable(refusal.address), reason_text(refusal, limits));
+}
+
+std::optional<Recurring> refusal_of(const core::Event& event) {
+    switch (event.kind) {
+        using enum core::Event::Kind;
+        case kPasswordRefused: return Recurring::kClientPassword;
+        case kClientAhead: return Recurring::kClientAhead;
+        case kTooManyLogins: return Recurring::kClientLoginLimit;
+        case kOtherEnsemble:
+        case kAuthenticationRefused: return Recurring::kClientAuthentication;
+        default: return std::nullopt;
+    }
+}
+
+std::string refusal_text(const core::Event& event, Zxid applied, bool member) {
+    return fmt::format("refused client address={}: {}", printable(event.detail), reason_text(event, applied, member));
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,83 @@
+#include "server/monitor/stage_sampler.hpp"
+
+#include "core/request.hpp"
+#include "wire/jute.hpp"
+#include "wire/txns.hpp"
+
+#include <utility>
+#include <variant>
+
+namespace zabd::server {
+
+void StageSampler::on_batch_begin() {
+    batch_began_ = Clock::now();
+    if (forwarded_ && batch_began_ > frame_began_ + kForwardedMax) cancel();
+}
+
+void StageSampler::before_frame(const core::Outputs& outputs) {
+    items_before_ = outputs.items.size();
+    bytes_before_ = outputs.bytes.size();
+    frame_began_ = Clock::now();
+}
+
+void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core) {
+    for (auto i = items_before_; i < outputs.items.size(); ++i) {
+        if (const auto* append = std::get_if<core::AppendToLog>(&outputs.items[i])) {
+            begin();
+            return prepared(append->zxid);
+        }
+    }
+    // A packet for the leader may have been added to the output before it.
+    if (outputs.bytes.size() == bytes_before_ || !std::holds_alternative<core::SendToPeer>(outputs.items.back()))
+        return;
+    const auto request = core::parse_request(frame.frame, {});
+    const auto connection = core.inspect().connection(frame.connection);
+    if (!request || !core::is_write(request->header.op) || !connection) return;
+    begin();
+    forwarded_ = {connection->session, request->header.xid};
+}
+
+void StageSampler::on_append(const core::AppendToLog& append) {
+    const auto header = forwarded_ ? wire::decoded<wire::TxnHeader>(append.txn.view()) : std::nullopt;
+    if (header && forwarded_ == std::pair(header->session, header->xid)) prepared(append.zxid);
+}
+
+void StageSampler::begin() {
+    measuring_ = true;
+    durable_ = applied_ = false;
+    times_ = {};
+    times_.queue = between(batch_began_, frame_began_);
+}
+
+void StageSampler::prepared(Zxid zxid) {
+    forwarded_.reset();
+    zxid_ = zxid;
+    prepared_at_ = Clock::now();
+    times_.prepare = between(frame_began_, prepared_at_);
+}
+
+void StageSampler::before_step(const core::Input& input) {
+    const auto* durable = std::get_if<core::LogDurable>(&input);
+    if (!std::holds_alternative<core::ClientFrame>(input)) step_began_ = Clock::now();  // no frame commits
+    if (forwarded_ || durable_ || !durable || durable->up_to < zxid_) return;
+    durable_ = true;
+    durable_at_ = step_began_;
+    times_.fsync = between(prepared_at_, durable_at_);
+}
+
+void StageSampler::after_step(Zxid applied) {
+    if (applied_ || !durable_ || applied < zxid_) return;
+    applied_ = true;
+    applied_at_ = Clock::now();
+    times_.quorum = between(durable_at_, step_began_);
+    times_.apply = between(step_began_, applied_at_);
+}
+
+std::optional<StageTimes> StageSampler::after_outputs() {
+    if (!measuring_ || !applied_) return std::nullopt;
+    measuring_ = false;
+    times_.reply = between(applied_at_, Clock::now());
+    return times_;
+}
+
+}  // namespace zabd::server

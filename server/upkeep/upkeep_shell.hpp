@@ -1,0 +1,44 @@
+// What looks after a server's data while it serves: the archive, the scrubber, and a member's repair of itself.
+#pragma once
+
+#include "server/data_access.hpp"
+#include "server/upkeep/archive_thread.hpp"
+#include "server/upkeep/scrubber.hpp"
+#include "server/upkeep/self_repair.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <memory>
+#include <optional>
+
+namespace zabd::server {
+
+class UpkeepShell {
+public:
+    static constexpr std::chrono::seconds kArchiveAtStopMax{5};
+
+    /// Starts the threads. Before the storage starts, so that it keeps the log that the archive needs.
+    UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
+                std::shared_ptr<LastRepair> last_repair);
+
+    [[nodiscard]] bool found_damage() const { return scrubber_ && !scrubber_->damage().empty(); }
+    [[nodiscard]] DataAccess::Work repair(const core::DistrustData& verdict) {
+        return server::repair(verdict, config_, *last_repair_);
+    }
+    void add_figures(ServerFigures& figures) const;
+    /// For a server that has closed its clients: archives all up to `applied`, or logs what is missing. Then calls
+    /// `done`, after kArchiveAtStopMax at the latest.
+    void finish_archive(Zxid applied, std::function<void()> done);
+    /// Ends the threads. One that hangs in the archive is left to the destructor.
+    void stop();
+
+private:
+    const Config& config_;
+    std::shared_ptr<LastRepair> last_repair_;
+    boost::asio::steady_timer archive_deadline_;
+    std::optional<ArchiveThread> archive_;
+    std::optional<Scrubber> scrubber_;
+};
+
+}  // namespace zabd::server

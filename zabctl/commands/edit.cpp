@@ -1,0 +1,126 @@
+// `edit`: changes a node's data in the user's editor. It writes only over the data that the editor was given, and
+// deletes the editor's file only if that holds nothing that the node lacks.
+#include "base/utf8.hpp"
+#include "zabctl/command.hpp"
+#include "zabctl/commands/child_process.hpp"
+#include "zabctl/commands/operations.hpp"
+#include "zabctl/runner.hpp"
+
+#include <boost/asio/this_coro.hpp>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <exception>
+#include <filesystem>
+#include <fstream>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+
+/// A new file that only the user may read. Returns its name.
+std::string draft_with(const std::string& data) {
+    auto name = (std::filesystem::temp_directory_path() / "zabctl-edit-XXXXXX").string();
+    const int file = ::mkstemp(name.data());
+    if (file < 0) throw Failure(kFailed, fmt::format("cannot create {}: {}", name, std::strerror(errno)));
+    ::close(file);
+    if (std::ofstream out(name, std::ios::binary); !(out << data << std::flush)) {
+        const auto why = fmt::format("cannot write {}: {}", name, std::strerror(errno));
+        ::unlink(name.c_str());
+        throw Failure(kFailed, why);
+    }
+    return name;
+}
+
+/// The event loop goes on meanwhile, so that the session lives.
+asio::awaitable<void> run_editor(const Context& context, std::string file) {
+    ChildProcess editor(context.executor(),
+                        {"/bin/sh", "-c", R"(eval "exec ${VISUAL:-${EDITOR:-vi}}" '"$1"')", "sh", file});
+    std::exception_ptr interruption;
+    try {
+        const int code = co_await editor.exited();
+        if (code == 0) co_return;
+        throw Failure(kFailed, fmt::format("the editor ended with code {}, so nothing was written", code));
+    } catch (const boost::system::system_error&) {
+        interruption = std::current_exception();
+    }
+    // The editor may still save, and it has the terminal.
+    co_await asio::this_coro::reset_cancellation_state();
+    editor.send(SIGTERM);
+    co_await editor.exited();
+    std::rethrow_exception(interruption);
+}
+
+class Edit : public Command {
+    std::string path_;
+    std::string original_;
+    std::string file_;
+
+    void declare(CLI::App& app) override { path_argument(app, path_); }
+
+    asio::awaitable<void> run(Context& context) override {
+        original_ = (co_await read(context)).data;
+        if (!is_utf8(original_) || original_.contains('\0'))
+            throw Failure(kFailed, fmt::format("the data of {} is not text; use `get --raw` and `set -f`", path_));
+        file_ = draft_with(original_);
+        try {
+            co_await run_editor(context, file_);
+            co_await write(context);
+        } catch (...) {
+            const auto cause = failure_of(std::current_exception());
+            if (!std::filesystem::exists(file_) || edited() == original_) {
+                ::unlink(file_.c_str());
+                throw;
+            }
+            throw Failure(cause.code(), fmt::format("{}; your text is in {}", cause.what(), file_));
+        }
+        ::unlink(file_.c_str());
+    }
+
+    asio::awaitable<client::NodeData> read(Context& context) const {
+        auto* client = co_await context.client();
+        const client::ReadOptions latest{.linearizable = true};
+        co_return co_await at(path_, client->get(path_, latest));
+    }
+
+    /// Editors end the last line, which would turn "5" into "5\n".
+    [[nodiscard]] std::string edited() const {
+        auto text = read_file(file_);
+        if (text.ends_with('\n') && !original_.ends_with('\n')) text.pop_back();
+        return text;
+    }
+
+    asio::awaitable<void> write(Context& context) const {
+        const auto text = edited();
+        if (text == original_) {
+            context.output.show({{"path", path_}, {"changed", false}}, "Not changed");
+            co_return;
+        }
+        // Compare the data: the version would not show a node that was deleted and created again.
+        const auto now = co_await read(context);
+        auto* client = co_await context.client();
+        const client::VersionOptions options{.version = now.stat.version};
+        try {
+            if (now.data == original_) {
+                const auto stat = co_await at(path_, client->set(path_, text, options));
+                context.output.show({{"path", path_}, {"changed", true}, {"stat", json_of(stat)}}, "Set " + path_);
+                co_return;
+            }
+        } catch (const Failure& failure) {
+            if (failure.code() != kBadVersion) throw;
+        }
+        throw Failure(kBadVersion,
+                      fmt::format("somebody else has changed {} meanwhile, so nothing was written", path_));
+    }
+};
+
+}  // namespace
+
+CommandEntry edit_command() { return entry<Edit>("edit", "Changes a node's data in $VISUAL or $EDITOR"); }
+
+}  // namespace zabd::zabctl

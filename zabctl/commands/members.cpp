@@ -1,0 +1,91 @@
+#include "ops/scaling/carry_out.hpp"
+#include "zabctl/command.hpp"
+#include "zabctl/ensemble_configuration.hpp"
+#include "zabctl/http_lists.hpp"
+#include "znode/path.hpp"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace zabd::zabctl {
+namespace {
+
+class MembersCommand : public Command {
+    std::string action_;
+    std::vector<std::string> servers_;
+    bool dry_run_ = false;
+    std::int64_t wait_ms_ = 600'000;
+
+    void declare(CLI::App& app) override {
+        app.add_option("action", action_, "list, add SERVER, remove ID, or replace ID SERVER")
+            ->type_name("{list,add,remove,replace}")
+            ->required();
+        app.add_option("servers", servers_,
+                       "SERVER is a line such as 'server.4=zk4:2888:3888;2181', ID a member's number");
+        app.add_flag("--dry-run", dry_run_, "Check, and print the steps without taking them");
+        app.add_option("--wait", wait_ms_, "How long the new server may take to synchronise (default: 10m)")
+            ->transform(time_in_ms().description(""))
+            ->type_name(kTimeType);
+    }
+
+    [[nodiscard]] Result<scaling::Change> change() const {
+        if (action_ == "add" && servers_.size() == 1) return scaling::Change::parse(servers_[0], "");
+        if (action_ == "remove" && servers_.size() == 1) return scaling::Change::parse("", servers_[0]);
+        if (action_ == "replace" && servers_.size() == 2 && !servers_[0].empty() && !servers_[1].empty())
+            return scaling::Change::parse(servers_[1], servers_[0]);
+        throw Failure(kUsage,
+                      "write members list, members add SERVER, members remove ID, or members replace ID SERVER");
+    }
+
+    boost::asio::awaitable<void> run(Context& context) override {
+        return action_ == "list" && servers_.empty() ? list(context) : make_change(context);
+    }
+
+    static boost::asio::awaitable<void> list(Context& context) {
+        auto* client = co_await context.root_client();
+        const std::string path(znode::kConfigPath);
+        const auto node = co_await at(path, client->get(path));
+        auto members = Json::array();
+        for (const auto& [id, member] : parse_configuration(node.data).members) {
+            members.push_back({{"id", static_cast<std::uint32_t>(id)},
+                               {"role", member.observer ? "observer" : "participant"},
+                               {"addresses", member.addresses},
+                               {"client", member.client ? Json(text_of(*member.client)) : Json()}});
+        }
+        const auto table = json_table(
+            members, {{"id", "ID"}, {"role", "ROLE"}, {"addresses", "FOR MEMBERS"}, {"client", "FOR CLIENTS"}});
+        context.output.show(members, members.empty() ? "no members: the server is standalone" : table);
+    }
+
+    boost::asio::awaitable<void> make_change(Context& context) const {
+        const auto wished = change();
+        if (!wished) throw Failure(kUsage, wished.error().where);
+        auto* client = co_await context.root_client();
+        auto steps = Json::array();
+        const auto report = [&](const std::string& line) {
+            steps.push_back(line);
+            if (!context.output.json()) context.output.show({}, line);
+        };
+        const std::string path = "/zookeeper/config";
+        auto work =
+            carry_out(*client, *wished, {.dry_run = dry_run_, .patience = client::Millis(wait_ms_), .report = report});
+        try {
+            auto members = co_await at(path, std::move(work));
+            members.pop_back();
+            context.output.show({{"steps", steps}, {"members", members}},
+                                (dry_run_ ? "the members would be:\n" : "the members are:\n") + members);
+        } catch (const scaling::Obstacle& obstacle) {
+            throw Failure(kFailed, obstacle.what());
+        }
+    }
+};
+
+}  // namespace
+
+CommandEntry members_command() {
+    return entry<MembersCommand>("members",
+                                 "Lists the members, or adds, removes or replaces one, with checks and in safe steps");
+}
+
+}  // namespace zabd::zabctl

@@ -1,0 +1,281 @@
+// `at` and `undo`: look at a subtree as it was, and bring it back (docs/backup.md). Paths are shown with the chroot.
+#include "base/text.hpp"
+#include "ops/past/undo.hpp"
+#include "zabctl/command.hpp"
+#include "zabctl/context.hpp"
+#include "zabctl/http_get.hpp"
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+
+constexpr const char* kMomentHelp = "15:00, 2026-11-23T15:00:30, 10m for ten minutes ago, or a zxid";
+constexpr client::Millis kReplayTimeMax = std::chrono::minutes(10);  // the server may have hours of logs to read
+
+template <class T>
+T or_throw(Result<T> result) {
+    if (!result) throw Failure(kFailed, result.error().where);
+    return std::move(*result);
+}
+
+/// The arguments that both commands have.
+struct PastArguments {
+    std::string moment, path, archive, history, http;
+
+    void declare_source(CLI::App& app) {
+        auto* server = http_option(app, http);
+        auto* files =
+            app.add_option("--archive", archive, "Read the past from this archive or backup, not from the server")
+                ->type_name("DIR")
+                ->excludes(server);
+        app.add_option("--history", history, "The history to read, if that archive has several")
+            ->type_name("ID")
+            ->check([](const std::string& text) { return parse_history(text) ? "" : "an id has 16 hex digits"; })
+            ->needs(files);
+    }
+
+    [[nodiscard]] backup::PastQuery query(const Context& context) const {
+        const auto target = backup::parse_target(moment, backup::wall_clock());
+        if (!target) throw Failure(kUsage, target.error().where);
+        if (!path.starts_with('/')) throw Failure(kUsage, "a path begins with /");
+        const auto chroot = context.chroot();
+        return {.path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target};
+    }
+
+    asio::awaitable<backup::Past> read(Context& context, const backup::PastQuery& query) const {
+        if (query.target.time_ms) context.output.message("zabctl: the moment is " + query.target.text_with_zone());
+        backup::Past past;
+        if (archive.empty()) past = co_await ask_server(context, query);
+        if (!archive.empty()) past = read_archive(context, query);
+        const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
+        context.output.message("zabctl: the state is that at zxid=" + hex(past.zxid) + of);
+        co_return past;
+    }
+
+    /// The server that has told the past must know our session. It may lag a little behind the one that opened it.
+    asio::awaitable<void> check_same_ensemble(Context& context, SessionId session) const {
+        const auto endpoint = co_await http_endpoint(context, http);
+        constexpr int kTries = 20;
+        asio::steady_timer pause(context.executor());
+        for (int tries = 0; tries < kTries; ++tries) {
+            try {
+                auto asking = http_get(endpoint, "/api/v1/sessions/" + hex(session));
+                co_await std::move(asking);
+                co_return;
+            } catch (const Failure& failure) {
+                if (failure.code() != kFailed) throw;
+            }
+            pause.expires_after(client::Millis(100));
+            co_await pause.async_wait(asio::use_awaitable);
+        }
+        throw Failure(kFailed,
+                      "the HTTP endpoint does not know this session, so its past is that of another ensemble. Set "
+                      "--http to a member of this one; nothing was changed");
+    }
+
+private:
+    [[nodiscard]] backup::Past read_archive(const Context& context, const backup::PastQuery& query) const {
+        const auto catalog = or_throw(backup::Catalog::open(storage::real_file_system(), archive));
+        const auto line = or_throw(backup::Line::choose(catalog, parse_history(history), query.target));
+        if (const auto end = line.names().back().time_ms; query.target.time_ms > end)
+            context.output.message("zabctl: the archive ends at " + backup::time_text(end));
+        return or_throw(backup::look_back(query, &line, nullptr));
+    }
+
+    asio::awaitable<backup::Past> ask_server(Context& context, const backup::PastQuery& query) const {
+        auto endpoint = co_await http_endpoint(context, http);
+        endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
+        const auto target =
+            fmt::format("/api/v1/past{}?binary=true&at={}&shallow={}&no_changes={}", url_escaped(query.path),
+                        url_escaped(query.target.text()), query.shallow, !query.with_changes);
+        std::string bytes;
+        auto reading = http_read(endpoint, target, [&bytes](std::string_view piece) { bytes += piece; });
+        co_await std::move(reading);
+        auto past = backup::Past::parse(std::move(bytes));
+        if (!past) throw Failure(kFailed, "the server's answer is incomplete");
+        co_return std::move(*past);
+    }
+};
+
+/// The beginning, on one line.
+std::string data_excerpt(const std::string& data) {
+    constexpr std::size_t kShown = 40;
+    return "'" + printable(data.substr(0, kShown)) + (data.size() > kShown ? "'..." : "'");
+}
+
+std::string data_change(const backup::PastNode& from, const backup::PastNode& to) {
+    return data_excerpt(from.data) + " -> " + data_excerpt(to.data);
+}
+
+class At : public Command {
+    PastArguments arguments_;
+    std::string view_;
+
+    void declare(CLI::App& app) override {
+        app.add_option("time", arguments_.moment, kMomentHelp)->type_name("MOMENT")->required();
+        app.add_option("view", view_, "ls, get or tree; or diff for what has changed since, and who changed it")
+            ->check(CLI::IsMember({"ls", "get", "tree", "diff"}).description(""))
+            ->type_name("VIEW")
+            ->required();
+        path_argument(app, arguments_.path);
+        arguments_.declare_source(app);
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        auto query = arguments_.query(context);
+        query.shallow = view_ == "ls" || view_ == "get";
+        query.with_changes = view_ == "diff";
+        const auto past = co_await arguments_.read(context, query);
+        if (view_ == "diff") co_return show_differences(past, context.output);
+        if (past.nodes.empty())
+            throw Failure(kNoNode, fmt::format("{}: did not exist at {}", query.path, hex(past.zxid)));
+        if (view_ == "get") co_return show_node(past.nodes.front(), context.output);
+        std::vector<std::string> paths;
+        for (const auto& node : std::span(past.nodes).subspan(query.shallow ? 1 : 0))
+            paths.push_back(node.path.substr(query.shallow ? node.path.rfind('/') + 1 : 0));
+        std::ranges::sort(paths);
+        context.output.show(paths, query.shallow ? text_of(paths) : fmt::format("{}", fmt::join(paths, "\n")));
+    }
+
+    static void show_node(const backup::PastNode& node, const Output& output) {
+        Json value{{"path", node.path}, {"stat", json_of(node.stat)}, {"acl", json_of(node.acl)}};
+        put_data(value, node.data);
+        output.show(value, node.data);
+    }
+
+    static void show_differences(const backup::Past& past, const Output& output) {
+        Json value{{"zxid", hex(past.zxid)},
+                   {"zxid_end", hex(past.zxid_end)},
+                   {"differences", Json::array()},
+                   {"changes", Json::array()},
+                   {"changes_total", past.changes_total}};
+        auto text = fmt::format("from {} to {}: {} changes", hex(past.zxid), hex(past.zxid_end), past.changes_total);
+        for (const auto& one : backup::differences(past.nodes, past.nodes_end)) {
+            value["differences"].push_back({{"path", one.path()}, {"what", one.what()}});
+            text += fmt::format("\n{:10}{}{}", one.what(), one.path(),
+                                one.data ? "  " + data_change(*one.then, *one.now) : "");
+        }
+        std::vector<std::vector<std::string>> rows{{"TIME", "ZXID", "SESSION", "USER", "OPERATION", "PATH"}};
+        for (const auto& [zxid, time_ms, session, operation, path, user] : past.changes) {
+            value["changes"].push_back({{"zxid", hex(zxid)},
+                                        {"time_ms", time_ms},
+                                        {"session", hex(session)},
+                                        {"user", user.empty() ? Json() : Json(user)},
+                                        {"operation", operation},
+                                        {"path", path}});
+            rows.push_back({backup::time_text(time_ms), hex(zxid), hex(session), user.empty() ? "-" : printable(user),
+                            operation, path});
+        }
+        if (std::ssize(past.changes) < past.changes_total) text += fmt::format("\n\nthe last {}:", past.changes.size());
+        output.show(value, past.changes.empty() ? text : text + "\n\n" + table_text(rows));
+    }
+};
+
+class Undo : public Command {
+    PastArguments arguments_;
+    bool confirmed_ = false;
+    bool in_parts_ = false;
+    bool resets_counters_ = false;
+
+    void declare(CLI::App& app) override {
+        path_argument(app, arguments_.path);
+        app.add_option("--to", arguments_.moment, kMomentHelp)->type_name("MOMENT")->required();
+        app.add_flag("-y,--yes", confirmed_, "Do not ask");
+        app.add_flag("--in-parts", in_parts_,
+                     "Use several transactions, if one cannot hold it all; clients see the parts");
+        app.add_flag("--reset-counters", resets_counters_,
+                     "Let nodes that come back number their sequential children anew");
+        arguments_.declare_source(app);
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        const auto query = arguments_.query(context);
+        const auto past = co_await arguments_.read(context, query);
+        auto* client = co_await context.root_client();
+        auto plan = co_await backup::prepare_undo(*client, query.path, past);
+        if (!plan) throw failure(plan.error());
+        if (arguments_.archive.empty()) co_await arguments_.check_same_ensemble(context, client->session_id());
+        if (!arguments_.archive.empty()) check_counters(*plan, past);
+        if (resets_counters_) plan->reset_counters();
+        const auto steps = show(*plan, context.output);
+        if (!confirmed_ && !plan->steps.empty()) {
+            co_await ask(context);
+            // Versions do not show a node that was deleted and created again meanwhile.
+            const auto again = co_await backup::prepare_undo(*client, query.path, past);
+            if (!again) throw failure(again.error());
+            if (const auto path = again->first_not_in(*plan).value_or(plan->first_not_in(*again).value_or(""));
+                !path.empty())
+                throw failure(backup::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
+        }
+        const auto failed = co_await backup::write_undo(
+            *client, *plan, in_parts_ ? backup::UndoMode::kInParts : backup::UndoMode::kWhole);
+        if (failed) throw failure(*failed);
+        context.output.show(
+            {{"zxid", hex(past.zxid)}, {"steps", steps}, {"notes", plan->notes}},
+            fmt::format("{} is as it was at {}, after {} writes", query.path, hex(past.zxid), steps.size()));
+    }
+
+    /// For a past that may end before the present.
+    void check_counters(backup::UndoPlan& plan, const backup::Past& past) const {
+        const auto doubt = "sequence numbers that were given out after zxid=" + hex(past.zxid_end) + " may come again";
+        if (const auto path = backup::first_with_unknown_counter(plan, past); path && !resets_counters_)
+            throw Failure(kFailed, fmt::format("{} was deleted after the archive's end, so {}. Use a newer archive or "
+                                               "the server's past, or add --reset-counters; nothing was changed",
+                                               printable(*path), doubt));
+        const auto creates = [](const auto& step) { return step.action == backup::UndoStep::Action::kCreate; };
+        if (std::ranges::any_of(plan.steps, creates)) plan.notes.push_back(doubt);
+    }
+
+    static Json show(const backup::UndoPlan& plan, const Output& output) {
+        auto steps = Json::array();
+        for (const auto& step : plan.steps) {
+            steps.push_back({{"operation", step.operation()}, {"path", step.then.path}});
+            auto data =
+                step.action == backup::UndoStep::Action::kSetData ? "  " + data_change(step.now, step.then) : "";
+            if (step.padding != 0)
+                data = fmt::format("  its counter by {}, with a child that is deleted at once", step.padding);
+            output.message(fmt::format("{:9}{}{}", step.operation(), step.then.path, data));
+        }
+        for (const auto& note : plan.notes) output.message("note: " + note);
+        return steps;
+    }
+
+    /// The event loop goes on meanwhile, so that the session lives.
+    static asio::awaitable<void> ask(const Context& context) {
+        if (::isatty(STDIN_FILENO) == 0) throw Failure(kFailed, "nothing was changed: add --yes to write this");
+        context.output.message("Type yes to write this:");
+        asio::posix::stream_descriptor terminal(context.executor(), ::dup(STDIN_FILENO));
+        co_await terminal.async_wait(asio::posix::descriptor_base::wait_read, asio::use_awaitable);
+        terminal.native_non_blocking(false);
+        if (std::string answer; !std::getline(std::cin, answer) || trimmed(answer) != "yes")
+            throw Failure(kFailed, "nothing was changed");
+    }
+
+    static Failure failure(const backup::UndoFailure& failed) {
+        if (failed.error == client::Errc::kRequestTooLarge)
+            return {kFailed,
+                    "this is too much for one transaction: add --in-parts, or leave out advances of counters, if there "
+                    "are any, with --reset-counters; " +
+                        failed.effect};
+        const auto cause = failure_of(failed.error, failed.path);
+        return {cause.code(), fmt::format("{}; {}", cause.what(), failed.effect)};
+    }
+};
+
+}  // namespace
+
+CommandEntry at_command() { return entry<At>("at", "Shows a subtree as it was, or what has changed in it since"); }
+CommandEntry undo_command() {
+    return entry<Undo>("undo", "Shows how a subtree differs from what it was, and writes that back");
+}
+
+}  // namespace zabd::zabctl

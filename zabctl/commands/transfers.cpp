@@ -1,0 +1,273 @@
+// `export` and `import`: subtrees as JSON lines, one node per line, parents before their children:
+//
+//     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
+//
+// Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
+// empty, with "null": true. Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
+// `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
+#include "client/as_value.hpp"
+#include "ops/past/export_reader.hpp"
+#include "zabctl/command.hpp"
+#include "zabctl/commands/atomic_file.hpp"
+#include "zabctl/commands/progress.hpp"
+#include "zabctl/concurrently.hpp"
+#include "zabctl/subtree.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <sstream>
+
+namespace zabd::zabctl {
+namespace {
+
+namespace asio = boost::asio;
+using client::kAsValue;
+
+// --- export ---
+
+Json exported_line(const WholeNode& node, const std::string& relative) {
+    Json line{{"path", relative}};
+    put_data(line, node.data.value_or(""));
+    if (!node.data) line["null"] = true;
+    if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
+    return line;
+}
+
+class Export : public Command {
+    std::string path_;
+    std::string file_;
+    bool strict_ = false;
+    bool to_terminal_ = false;
+    std::size_t nodes_ = 0;
+    std::size_t acls_hidden_ = 0;
+    SkippedNodes skipped_;
+
+    void declare(CLI::App& app) override {
+        path_argument(app, path_);
+        app.add_option(
+               "-o,--output", file_,
+               "Write to a file instead of standard output; it is created or replaced only when the export is complete")
+            ->type_name("FILE");
+        app.add_flag("--strict", strict_, "Write nothing if an ACL forbids reading any node");
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        auto* client = co_await context.client();
+        std::optional<AtomicFile> file;
+        if (!file_.empty()) {
+            file.emplace(file_);
+        } else if (strict_) {
+            file.emplace();
+        }
+        to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
+        co_await write(*client, file ? file->stream() : std::cout, context.output);
+        if (file) file->commit();
+        if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
+        context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
+        if (acls_hidden_ != 0) {
+            context.output.message(
+                fmt::format("zabctl: warning: the server hid the password digests in the ACLs of {} nodes, because "
+                            "this session may not change these ACLs; after an import, no user matches such an entry",
+                            acls_hidden_));
+        }
+        skipped_.report();
+    }
+
+    asio::awaitable<void> write(client::Client& client, std::ostream& out, const Output& output) {
+        Walk walk(client, path_, strict_ ? Unreadable::kFail : Unreadable::kSkip);
+        Progress progress(output, "nodes exported");
+        while (const auto written = co_await write_batch(client, walk, out)) {
+            if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
+            nodes_ += *written;
+            progress.add(*written);
+        }
+    }
+
+    /// Returns the number of lines written; nullopt at the end of the walk.
+    asio::awaitable<std::optional<std::size_t>> write_batch(client::Client& client, Walk& walk, std::ostream& out) {
+        std::vector<asio::awaitable<WholeNode>> batch;
+        while (batch.size() < kConcurrent) {
+            const auto visit = co_await walk.next();
+            if (!visit) break;
+            if (of_the_server(visit->path)) continue;
+            batch.push_back(read_whole_node(client, visit->path));
+        }
+        if (batch.empty()) co_return std::nullopt;
+        std::size_t written = 0;
+        for (const auto& node : co_await all(std::move(batch))) {
+            if (node.error == client::Errc::kNoAuth) skip(node.path);
+            if (node.error || node.stat.ephemeral_owner != 0) continue;
+            const auto line = exported_line(node, relative(node.path)).dump();
+            out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
+            acls_hidden_ += backup::hides_digests(node.acl) ? 1 : 0;
+            ++written;
+        }
+        co_return written;
+    }
+
+    void skip(const std::string& path) {
+        if (strict_ || path == path_) throw failure_of(make_error_code(client::Errc::kNoAuth), path);
+        skipped_.add(path);
+    }
+
+    /// When "/" is exported, skip /zookeeper, which every server creates itself.
+    [[nodiscard]] bool of_the_server(const std::string& path) const {
+        return path_ == "/" && (path == "/zookeeper" || path.starts_with("/zookeeper/"));
+    }
+
+    [[nodiscard]] std::string relative(const std::string& path) const {
+        return path.substr(path_ == "/" ? (path == "/" ? 1 : 0) : path_.size());
+    }
+};
+
+// --- import ---
+
+enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
+
+/// Returns whether the node was written; false if it was skipped.
+asio::awaitable<bool> import_node(client::Client& client, std::string path, backup::ExportedNode node,
+                                  Existing existing) {
+    client::CreateOptions options{.ttl = client::Millis(node.ttl_ms), .acl = &node.acl, .null_data = !node.data};
+    if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
+    if (node.kind == znode::Kind::kTtl) options.mode = client::CreateMode::kPersistentTtl;
+    const auto data = node.data.value_or("");
+    const auto [error, created] = co_await client.create(path, data, options, kAsValue);
+    if (!error) co_return true;
+    const bool may_exist = existing != Existing::kFail || path == "/";
+    if (error != client::Errc::kNodeExists || !may_exist) throw failure_of(error, path);
+    if (existing != Existing::kOverwrite) co_return false;
+    const client::VersionOptions any_version{.null_data = !node.data};
+    co_await at(path, client.set(path, data, any_version));
+    co_await at(path, client.set_acl(path, node.acl));
+    co_return true;
+}
+
+/// The nodes of an export that has been checked to its end.
+class CheckedExport {
+public:
+    /// "-": standard input. What cannot be read twice, such as a pipe, is kept in memory.
+    explicit CheckedExport(const std::string& name) {
+        if (name != "-") file_.open(name, std::ios::binary);
+        if (!file_) throw Failure(kFailed, fmt::format("cannot read {}: {}", name, std::strerror(errno)));
+        in_ = name == "-" ? &std::cin : &file_;
+        if (in_->tellg() < 0) {
+            copy_ << in_->rdbuf();
+            copy_.clear();
+            in_ = &copy_;
+        }
+        const auto start = in_->tellg();
+        while (next()) continue;
+        in_->clear();
+        in_->seekg(start);
+        reader_ = {};
+        checked_ = true;
+    }
+
+    /// nullopt: the end.
+    std::optional<backup::ExportedNode> next() {
+        for (std::string line; std::getline(*in_, line);) {
+            auto node = reader_.read_line(line);
+            if (!node) refuse(node.error().where);
+            if (*node) return std::move(*node);
+        }
+        if (in_->bad()) refuse(fmt::format("cannot read the export: {}", std::strerror(errno)));
+        if (const auto whole = reader_.finish(); !whole) refuse(whole.error().where);
+        return std::nullopt;
+    }
+
+private:
+    [[noreturn]] void refuse(const std::string& why) const {
+        throw Failure(kFailed,
+                      why + (checked_ ? "; the file has changed during the import" : "; nothing was imported"));
+    }
+
+    std::ifstream file_;
+    std::stringstream copy_;
+    std::istream* in_ = nullptr;
+    backup::ExportReader reader_;
+    bool checked_ = false;
+};
+
+class Import : public Command {
+    std::string path_;
+    std::string file_ = "-";
+    Existing existing_ = Existing::kFail;
+    std::size_t ephemerals_ = 0;
+    std::size_t acls_hidden_ = 0;
+
+    void declare(CLI::App& app) override {
+        static const std::map<std::string, Existing> kExisting{
+            {"fail", Existing::kFail}, {"skip", Existing::kSkip}, {"overwrite", Existing::kOverwrite}};
+        path_argument(app, path_);
+        app.add_option("-f,--file", file_, "File written by `export`, the page or the HTTP API; - means standard input")
+            ->type_name("FILE")
+            ->capture_default_str();
+        app.add_option("--existing", existing_,
+                       "What to do with nodes that already exist: fail, skip or overwrite (default: fail)")
+            ->transform(CLI::CheckedTransformer(kExisting).description(""))
+            ->type_name("WHAT");
+    }
+
+    asio::awaitable<void> run(Context& context) override {
+        CheckedExport in(file_);
+        auto* client = co_await context.client();
+        const auto parent = path_.substr(0, path_.rfind('/'));
+        if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
+        std::size_t read = 0;
+        std::size_t written = 0;
+        {
+            Progress progress(context.output, "nodes imported");
+            for (auto batch = next_batch(*client, in); !batch.empty(); batch = next_batch(*client, in)) {
+                progress.add(batch.size());
+                read += batch.size();
+                for (const bool one : co_await all(std::move(batch))) written += one ? 1 : 0;
+            }
+        }
+        context.output.show({{"path", path_}, {"imported", written}, {"skipped", read - written}},
+                            fmt::format("{} nodes imported, {} skipped", written, read - written));
+        if (ephemerals_ != 0)
+            context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", ephemerals_));
+        if (acls_hidden_ != 0) {
+            context.output.message(
+                fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
+                            "matches such an entry",
+                            acls_hidden_));
+        }
+    }
+
+    /// The operations start in the order of the file, so parents are created before their children.
+    std::vector<asio::awaitable<bool>> next_batch(client::Client& client, CheckedExport& in) {
+        std::vector<asio::awaitable<bool>> batch;
+        while (batch.size() < kConcurrent) {
+            auto node = in.next();
+            if (!node) break;
+            if (node->kind == znode::Kind::kEphemeral) {
+                ++ephemerals_;
+                continue;
+            }
+            acls_hidden_ += backup::hides_digests(node->acl) ? 1 : 0;
+            const auto path = node->path_below(path_);
+            batch.push_back(import_node(client, path, std::move(*node), existing_));
+        }
+        return batch;
+    }
+};
+
+}  // namespace
+
+CommandFamily transfer_commands() {
+    return {"Export and import",
+            {
+                entry<Export>("export", "Exports a subtree as JSON lines"),
+                entry<Import>("import", "Creates a subtree from an export"),
+            }};
+}
+
+}  // namespace zabd::zabctl
