@@ -6,9 +6,9 @@ zabd_folder(zabd_admin
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS api/openapi.json)
 file(READ api/openapi.json openapi_json)
 file(CONFIGURE OUTPUT openapi_json.cpp CONTENT "#include \"admin/api/openapi_json.hpp\"\n
-namespace zabd::server::admin {
+namespace zabd::admin {
 std::string_view openapi_json() { return R\"openapi(@openapi_json@)openapi\"; }
-}  // namespace zabd::server::admin\n" @ONLY)
+}  // namespace zabd::admin\n" @ONLY)
 target_sources(zabd_admin PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp)
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/openapi_json.cpp PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 

@@ -15,12 +15,12 @@
 #include <bit>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using Sha256 = std::array<unsigned char, SHA256_DIGEST_LENGTH>;
 
-constexpr milliseconds kFirstDelay{50};
+constexpr std::chrono::milliseconds kFirstDelay{50};
 constexpr unsigned kDoublingsMax = 6;
 
 Sha256 sha256(std::string_view text) {
@@ -66,7 +66,7 @@ Authority authority_of(std::string_view text) {
     return {.host = host, .valid = port && !host.empty()};
 }
 
-bool is_own_origin(std::string_view origin, const net::HttpRequest& request) {
+bool is_own_origin(std::string_view origin, const http::Request& request) {
     const auto host = request.header("host");
     if (origin.starts_with("https://")) return equal_but_for_case(origin.substr(8), host);
     // If this server uses TLS, a page that was loaded over plain HTTP is not trusted: an attacker in the network may
@@ -80,7 +80,7 @@ bool is_json(std::string_view content_type) {
     return equal_but_for_case("application/json", type);
 }
 
-bool is_read(const net::HttpRequest& request) { return request.method == "GET" || request.method == "HEAD"; }
+bool is_read(const http::Request& request) { return request.method == "GET" || request.method == "HEAD"; }
 
 Refused refused(unsigned status, std::string_view code, std::string_view message) {
     return {.response = error_reply(status, code, message)};
@@ -100,7 +100,7 @@ Caller named(Role role, std::string user) {
 }
 
 /// Refuses writes without the headers that protect against requests of other sites.
-std::optional<Refused> check_write(const net::HttpRequest& request, bool takes_file) {
+std::optional<Refused> check_write(const http::Request& request, bool takes_file) {
     // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
     if (takes_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
         return std::nullopt;
@@ -116,7 +116,7 @@ std::optional<Refused> check_write(const net::HttpRequest& request, bool takes_f
 
 }  // namespace
 
-Access::Access(const Config& config)
+Access::Access(const server::Config& config)
     : config_(config.admin),
       super_digest_(config.super_digest),
       digest_algorithm_(config.digest_algorithm),
@@ -144,7 +144,7 @@ bool Access::is_own_host(std::string_view text) const {
     });
 }
 
-std::optional<Refused> Access::check_site(const net::HttpRequest& request) const {
+std::optional<Refused> Access::check_site(const http::Request& request) const {
     if (!is_own_host(request.header("host"))) {
         return refused(421, "Misdirected",
                        "the Host header does not name this server: add the name to zabd.admin.hosts");
@@ -160,7 +160,7 @@ std::optional<Refused> Access::check_site(const net::HttpRequest& request) const
     return std::nullopt;
 }
 
-std::variant<Caller, Refused> Access::caller_of(const net::HttpRequest& request, Role needs, Instant now,
+std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Role needs, Instant now,
                                                 bool takes_file) {
     if (needs == Role::kNobody) return named(Role::kNobody, "anonymous");
     auto caller = named(Role::kReader, "anonymous");
@@ -239,7 +239,7 @@ Caller Access::user_of(const std::string& digest, Role role) const {
     return caller;
 }
 
-milliseconds Access::delay_after_failure(const std::string& address, Instant now) {
+std::chrono::milliseconds Access::delay_after_failure(const std::string& address, Instant now) {
     std::erase_if(failures_, [&](const auto& entry) { return now - entry.second.last > kForgetAfter; });
     if (!failures_.contains(address) && failures_.size() >= kAddressesMax) {
         failures_.erase(std::ranges::min_element(failures_, {}, [](const auto& entry) { return entry.second.last; }));
@@ -250,4 +250,4 @@ milliseconds Access::delay_after_failure(const std::string& address, Instant now
     return std::min(kFirstDelay * (1u << doublings), kDelayMax);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

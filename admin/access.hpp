@@ -27,27 +27,27 @@
 #include <string_view>
 #include <variant>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// The response to a refused request, to be sent after `delay`.
 struct Refused {
-    net::HttpResponse response;
-    milliseconds delay{0};
+    http::Response response;
+    std::chrono::milliseconds delay{0};
 };
 
 class Access {
 public:
     static constexpr std::size_t kAddressesMax = 1024;  // with failed logins; beyond that the oldest is forgotten
-    static constexpr milliseconds kDelayMax{2000};
-    static constexpr milliseconds kForgetAfter{60'000};
+    static constexpr std::chrono::milliseconds kDelayMax{2000};
+    static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
-    explicit Access(const Config& config);
+    explicit Access(const server::Config& config);
 
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
-    [[nodiscard]] std::optional<Refused> check_site(const net::HttpRequest& request) const;
+    [[nodiscard]] std::optional<Refused> check_site(const http::Request& request) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. Role::kNobody: everybody
     /// is accepted, as an anonymous caller without a role. `takes_file`: the body need not be JSON.
-    [[nodiscard]] std::variant<Caller, Refused> caller_of(const net::HttpRequest& request, Role needs, Instant now,
+    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, Role needs, Instant now,
                                                           bool takes_file = false);
 
 private:
@@ -58,9 +58,9 @@ private:
     [[nodiscard]] bool is_own_host(std::string_view host) const;
     [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
     [[nodiscard]] Caller user_of(const std::string& digest, Role role) const;
-    milliseconds delay_after_failure(const std::string& address, Instant now);
+    std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
-    AdminConfig config_;
+    server::AdminConfig config_;
     std::string super_digest_;
     std::string digest_algorithm_;  // of ACLs and the super user. The lists of users always have SHA-1
     bool digest_identities_;
@@ -68,4 +68,4 @@ private:
     std::map<std::string, Failures> failures_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

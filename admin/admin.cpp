@@ -33,7 +33,7 @@
 #include <thread>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -41,30 +41,30 @@ namespace asio = boost::asio;
 constexpr std::chrono::milliseconds kStopMax{200};  // for coroutines to end after their connections are closed
 constexpr std::size_t kMetricsConnectionsMax = 16;
 
-ServerId self_of(const Config& config) { return config.ensemble ? config.ensemble->self : ServerId{1}; }
+ServerId self_of(const server::Config& config) { return config.ensemble ? config.ensemble->self : ServerId{1}; }
 
 void log_failure(std::string_view why) { spdlog::error("admin: a request failed: {}", printable(why)); }
 
 /// A quarter of the descriptors is for connections that are told 503.
-void fit_into(std::size_t descriptors, net::HttpOptions& options) {
+void fit_into(std::size_t descriptors, http::Options& options) {
     options.descriptors_max = descriptors;
     options.connections_max = std::min(options.connections_max, descriptors - descriptors / 4);
 }
 
-net::HttpOptions admin_options(const Config& config) {
+http::Options admin_options(const server::Config& config) {
     const auto& admin = config.admin;
-    net::HttpOptions options;
-    fit_into(descriptor_budget(config, descriptor_limit()).admin_port, options);
-    if (admin.tls) options.tls = endpoint_options(*admin.tls);
+    http::Options options;
+    fit_into(server::descriptor_budget(config, server::descriptor_limit()).admin_port, options);
+    if (admin.tls) options.tls = server::endpoint_options(*admin.tls);
     options.plain_too = admin.plain_too;
     options.on_failure = log_failure;
     return options;
 }
 
-net::HttpOptions metrics_options(const Config& config) {
-    net::HttpOptions options;
+http::Options metrics_options(const server::Config& config) {
+    http::Options options;
     options.connections_max = kMetricsConnectionsMax;
-    fit_into(descriptor_budget(config, descriptor_limit()).metrics_port, options);
+    fit_into(server::descriptor_budget(config, server::descriptor_limit()).metrics_port, options);
     options.body_bytes_max = 0;
     options.on_failure = log_failure;
     return options;
@@ -72,15 +72,16 @@ net::HttpOptions metrics_options(const Config& config) {
 
 /// Everybody who reaches the provider's port may read the metrics, so any Host header is accepted. If the port listens
 /// on loopback only, pages of other sites must not reach it through a browser on this machine.
-Config metrics_access(Config config) {
+server::Config metrics_access(server::Config config) {
     config.admin.address = config.metrics.address;
     return config;
 }
 
 }  // namespace
 
-struct Admin::Impl final : public RuntimeObserver {
-    Impl(const Config& given, Queries& queries, DataAccess& data, std::unique_ptr<AuditLog> audit_log)
+struct Admin::Impl final : public server::RuntimeObserver {
+    Impl(const server::Config& given, server::Queries& queries, server::DataAccess& data,
+         std::unique_ptr<AuditLog> audit_log)
         : config(given),
           audit(std::move(audit_log)),
           clients(io, config.client_address, config.client_port),
@@ -126,11 +127,9 @@ struct Admin::Impl final : public RuntimeObserver {
     Result<void> listen() {
         if (config.admin.enabled) {
             add_routes();
-            auto handler = [this](net::HttpRequest request) { return dispatch(router, access, std::move(request)); };
+            auto handler = [this](http::Request request) { return dispatch(router, access, std::move(request)); };
             auto options = admin_options(config);
-            options.file_bytes_max = [this](const net::HttpRequest& head) {
-                return file_bytes_max(router, access, head);
-            };
+            options.file_bytes_max = [this](const http::Request& head) { return file_bytes_max(router, access, head); };
             endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);
             const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);
@@ -149,23 +148,22 @@ struct Admin::Impl final : public RuntimeObserver {
         const auto& metrics = config.metrics;
         if (metrics.https_port) {
             auto options = metrics_options(config);
-            options.tls = endpoint_options(metrics.tls);
+            options.tls = server::endpoint_options(metrics.tls);
             if (auto opened = open_provider(secure_provider, options, *metrics.https_port); !opened) return opened;
             services.https["metrics"] = secure_provider->tls();
         }
         return metrics.plain ? open_provider(provider, metrics_options(config), metrics.port) : Result<void>{};
     }
 
-    Result<void> open_provider(std::optional<net::HttpServer>& server, const net::HttpOptions& options,
-                               std::uint16_t port) {
-        auto handler = [this](net::HttpRequest request) { return answer_metrics(std::move(request)); };
+    Result<void> open_provider(std::optional<http::Server>& server, const http::Options& options, std::uint16_t port) {
+        auto handler = [this](http::Request request) { return answer_metrics(std::move(request)); };
         server.emplace(io, options, std::move(handler));
         const auto listening = server->listen(config.metrics.address, port);
         if (!listening) return failure(listening.error().code, "metricsProvider: " + listening.error().where);
         return {};
     }
 
-    asio::awaitable<net::HttpResponse> answer_metrics(net::HttpRequest request) {
+    asio::awaitable<http::Response> answer_metrics(http::Request request) {
         auto response = error_reply(404, "NotFound", "the only path on this port is /metrics");
         const bool read = request.method == "GET" || request.method == "HEAD";
         auto refused = is_loopback(config.metrics.address) ? provider_access.check_site(request) : std::nullopt;
@@ -231,7 +229,7 @@ struct Admin::Impl final : public RuntimeObserver {
         slow_requests.on_event(event, time);
     }
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
-    void on_stages(const StageTimes& times) override { stages.add(times); }
+    void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {
         asio::post(io, [this, members] {
             config.set_members(members);
@@ -243,7 +241,7 @@ struct Admin::Impl final : public RuntimeObserver {
 
     // Members with timers and sockets are declared after the io_context, so they are destroyed before it. Coroutines
     // that are still suspended are destroyed with the io_context, not resumed.
-    Config config;  // its members and client port follow a reconfig
+    server::Config config;  // its members and client port follow a reconfig
     std::unique_ptr<AuditLog> audit;
     StageHistograms stages;
     asio::io_context io{1};
@@ -261,9 +259,9 @@ struct Admin::Impl final : public RuntimeObserver {
     Router router;
     Access access;
     Access provider_access;
-    std::optional<net::HttpServer> endpoint;
-    std::optional<net::HttpServer> provider;
-    std::optional<net::HttpServer> secure_provider;
+    std::optional<http::Server> endpoint;
+    std::optional<http::Server> provider;
+    std::optional<http::Server> secure_provider;
     std::thread thread;
 };
 
@@ -271,7 +269,8 @@ Admin::Admin(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Admin::~Admin() { stop(); }
 
-Result<std::unique_ptr<Admin>> Admin::open(const Config& config, Queries& queries, DataAccess& data) {
+Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server::Queries& queries,
+                                           server::DataAccess& data) {
     auto audit = AuditLog::open(config);
     if (!audit) return std::unexpected(audit.error());
     auto impl = std::make_unique<Impl>(config, queries, data, std::move(*audit));
@@ -279,7 +278,7 @@ Result<std::unique_ptr<Admin>> Admin::open(const Config& config, Queries& querie
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }
 
-RuntimeObserver& Admin::observer() { return *impl_; }
+server::RuntimeObserver& Admin::observer() { return *impl_; }
 void Admin::start(std::uint16_t client_port) { impl_->start(client_port); }
 void Admin::stop() { impl_->stop(); }
 std::uint16_t Admin::port() const { return impl_->endpoint ? impl_->endpoint->port() : 0; }
@@ -295,4 +294,4 @@ std::string Admin::url() const {
                        port());
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -21,18 +21,19 @@ namespace zabd::server {
 class DataAccess;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class Admin {
 public:
     /// ErrorKind::kIo: a configured port is in use, or the audit log cannot be opened. If the default port is in use,
     /// that is only a warning. ErrorKind::kBadConfig: a TLS file is not usable. `queries` must outlive the object.
-    static Result<std::unique_ptr<Admin>> open(const Config& config, Queries& queries, DataAccess& data);
+    static Result<std::unique_ptr<Admin>> open(const server::Config& config, server::Queries& queries,
+                                               server::DataAccess& data);
     /// Calls stop() if it has not been called.
     ~Admin();
 
     /// Receives the events of the runtime without blocking. Valid as long as this object exists.
-    [[nodiscard]] RuntimeObserver& observer();
+    [[nodiscard]] server::RuntimeObserver& observer();
     /// Call once. `client_port`: the port for ZooKeeper clients on this server, through which the API writes.
     void start(std::uint16_t client_port);
     /// Closes all connections and joins the thread, in less than a second.
@@ -51,4 +52,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -14,17 +14,17 @@
 #include <type_traits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Runs `query(context)` on the io thread and returns its result; the coroutine continues on its own executor.
 ///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().status(); });
-template <class Query, class Answer = std::invoke_result_t<Query&, QueryContext&>>
-boost::asio::awaitable<Answer> ask(Queries& queries, Query query) {
+template <class Query, class Answer = std::invoke_result_t<Query&, server::QueryContext&>>
+boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
     namespace asio = boost::asio;
     auto executor = co_await asio::this_coro::executor;
     auto initiation = [&queries, &query, &executor](auto handler) {
         queries.ask([query = std::move(query), executor, handler = std::move(handler),
-                     work = asio::make_work_guard(executor)](QueryContext& context) mutable {
+                     work = asio::make_work_guard(executor)](server::QueryContext& context) mutable {
             asio::post(executor, [handler = std::move(handler), answer = query(context)]() mutable {
                 std::move(handler)(std::move(answer));
             });
@@ -34,4 +34,4 @@ boost::asio::awaitable<Answer> ask(Queries& queries, Query query) {
                                                                                          asio::use_awaitable);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

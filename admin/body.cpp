@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -42,7 +42,7 @@ json parsed(std::string_view text) {
 
 }  // namespace
 
-std::optional<std::size_t> count_in(const net::HttpRequest& request, std::string_view name, std::size_t missing,
+std::optional<std::size_t> count_in(const http::Request& request, std::string_view name, std::size_t missing,
                                     std::size_t max) {
     const auto text = request.parameter(name);
     if (!text) return missing;
@@ -185,4 +185,4 @@ void Body::finish() const {
         if (!read_.contains(name)) throw BadRequest{"the body has an unknown member: " + where(name)};
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

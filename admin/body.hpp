@@ -18,7 +18,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Thrown for an invalid request; the message is for the caller.
 struct BadRequest {
@@ -30,13 +30,13 @@ inline constexpr std::int64_t kPageMax = 1000;
 inline constexpr const char* kBadCursor = "invalid cursor: use the value of next from the previous page";
 
 /// A parameter from 1 to `max`; larger numbers give `max`, and without the parameter it is `missing`. nullopt: invalid.
-[[nodiscard]] std::optional<std::size_t> count_in(const net::HttpRequest& request, std::string_view name,
+[[nodiscard]] std::optional<std::size_t> count_in(const http::Request& request, std::string_view name,
                                                   std::size_t missing, std::size_t max);
 
 /// The query parameters of a URL. Each must be known and occur once.
 class Parameters {
 public:
-    explicit Parameters(const net::HttpRequest& request) : request_(request) {}
+    explicit Parameters(const http::Request& request) : request_(request) {}
 
     /// nullopt: the parameter is missing. Throws BadRequest if the type is wrong or the value out of range.
     [[nodiscard]] std::optional<std::string> text(const std::string& name);
@@ -50,7 +50,7 @@ public:
     void finish() const;
 
 private:
-    const net::HttpRequest& request_;
+    const http::Request& request_;
     std::set<std::string> read_;
 };
 
@@ -90,4 +90,4 @@ private:
     std::set<std::string> read_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <iterator>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -57,13 +57,13 @@ std::vector<ClientFacts> connected_here(const core::Core& core, const ClientsQue
     return found;
 }
 
-asio::awaitable<std::vector<ClientFacts>> answer_clients(Queries& queries, ClientsQuestion question) {
+asio::awaitable<std::vector<ClientFacts>> answer_clients(server::Queries& queries, ClientsQuestion question) {
     const std::ptrdiff_t per_query = question.with_watches ? 1 : 250;
     const auto sessions = std::exchange(question.sessions, {});
     std::vector<ClientFacts> found;
     for (auto begin = sessions.begin(); begin != sessions.end(); begin += std::ssize(question.sessions)) {
         question.sessions.assign(begin, begin + std::min(per_query, sessions.end() - begin));
-        auto query = [question](QueryContext& context) { return connected_here(context.core(), question); };
+        auto query = [question](server::QueryContext& context) { return connected_here(context.core(), question); };
         auto some = co_await ask(queries, std::move(query));
         std::ranges::move(some, std::back_inserter(found));
     }
@@ -100,9 +100,9 @@ void put_client(nlohmann::json& object, const ClientFacts* client) {
     object["identities"] = client ? json(client->identities) : json::array();
 }
 
-void serve_clients(MemberQueries& members, Queries& queries) {
+void serve_clients(MemberQueries& members, server::Queries& queries) {
     members.serve<ClientsQuestion>(
         [&queries](ClientsQuestion question) { return answer_clients(queries, std::move(question)); });
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

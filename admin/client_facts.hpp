@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 inline constexpr std::size_t kSessionPathsMax = 1000;  // ephemerals and watches listed for a session
 
@@ -75,6 +75,6 @@ struct FoundClients {
 /// Sets "server", "address" and "identities". nullptr: they are not known.
 void put_client(nlohmann::json& object, const ClientFacts* client);
 
-void serve_clients(MemberQueries& members, Queries& queries);
+void serve_clients(MemberQueries& members, server::Queries& queries);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -13,7 +13,7 @@
 #include <map>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 namespace asio = boost::asio;
 using client::kAsValue;
@@ -179,4 +179,4 @@ void Clients::stop() {
     while (!impl_->entries.empty()) impl_->end(impl_->entries.begin());
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -27,7 +27,7 @@ namespace zabd::client {
 class Client;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class Clients {
 public:
@@ -70,4 +70,4 @@ private:
     std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -4,24 +4,24 @@
 
 #include <spdlog/spdlog.h>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 unsigned status_of(const Error& error) {
     if (error.code == ErrorKind::kBadConfig) return 400;
     return error.code == ErrorKind::kInUse ? 503 : 500;
 }
 
-net::HttpResponse error_reply(const Error& error) {
+http::Response error_reply(const Error& error) {
     const auto status = status_of(error);
     if (status == 400) return error_reply(status, "BadArguments", error.where);
     return error_reply(status, status == 503 ? "NotServing" : "Failed", error.where);
 }
 
-std::optional<net::HttpResponse> refusal_of_data(const Services& services, const Call& call, std::string_view does) {
+std::optional<http::Response> refusal_of_data(const Services& services, const Call& call, std::string_view does) {
     if (!services.config.backup.snapshot_enabled)
         return error_reply(503, "Disabled", "this is disabled by admin.snapshot.enabled=false");
     spdlog::info("user={} address={} {}", printable(call.caller.user), call.request.remote_address, printable(does));
     return std::nullopt;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

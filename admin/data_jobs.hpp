@@ -13,7 +13,7 @@
 #include <memory>
 #include <optional>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class DataJobs {
 public:
@@ -37,11 +37,11 @@ private:
 
 /// 400 for a request that cannot be met, 503 while the server does not serve, else 500.
 [[nodiscard]] unsigned status_of(const Error& error);
-[[nodiscard]] net::HttpResponse error_reply(const Error& error);
+[[nodiscard]] http::Response error_reply(const Error& error);
 
 /// The answer if admin.snapshot.enabled=false forbids reading data past their ACLs. Otherwise the log gets a line that
 /// says who `does` so.
-[[nodiscard]] std::optional<net::HttpResponse> refusal_of_data(const Services& services, const Call& call,
-                                                               std::string_view does);
+[[nodiscard]] std::optional<http::Response> refusal_of_data(const Services& services, const Call& call,
+                                                            std::string_view does);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

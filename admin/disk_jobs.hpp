@@ -12,7 +12,7 @@
 #include <cstddef>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class DiskJobs {
 public:
@@ -38,4 +38,4 @@ private:
     boost::asio::thread_pool thread_{1};
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

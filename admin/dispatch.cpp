@@ -16,7 +16,7 @@
 #include <chrono>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -31,19 +31,19 @@ constexpr std::pair<std::string_view, std::string_view> kCommonHeaders[] = {
     {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
 };
 
-bool has_header(const net::HttpResponse& response, std::string_view name) {
+bool has_header(const http::Response& response, std::string_view name) {
     return std::ranges::any_of(response.headers,
                                [&](const auto& header) { return equal_but_for_case(header.first, name); });
 }
 
-net::HttpResponse no_such_route(const std::vector<std::string>& allowed) {
+http::Response no_such_route(const std::vector<std::string>& allowed) {
     if (allowed.empty()) return error_reply(404, "NotFound", "unknown path");
     auto response = error_reply(405, "MethodNotAllowed", "the path does not support this method; see the Allow header");
     response.headers.emplace_back("Allow", fmt::format("{}", fmt::join(allowed, ", ")));
     return response;
 }
 
-asio::awaitable<net::HttpResponse> refuse(Refused refused) {
+asio::awaitable<http::Response> refuse(Refused refused) {
     if (refused.delay.count() > 0) {
         asio::steady_timer timer{co_await asio::this_coro::executor, refused.delay};
         co_await timer.async_wait(kAsValue);
@@ -51,7 +51,7 @@ asio::awaitable<net::HttpResponse> refuse(Refused refused) {
     co_return std::move(refused.response);
 }
 
-asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, net::HttpRequest request) {
+asio::awaitable<http::Response> answer(const Router& router, Access& access, http::Request request) {
     auto found = router.find(request.method, request.path);
     const bool probe = found.route != nullptr && found.route->is_probe;
     if (auto refused = access.check_site(request); refused && !probe) co_return std::move(refused->response);
@@ -76,24 +76,24 @@ asio::awaitable<net::HttpResponse> answer(const Router& router, Access& access, 
 
 }  // namespace
 
-std::size_t file_bytes_max(const Router& router, Access& access, const net::HttpRequest& head) {
+std::size_t file_bytes_max(const Router& router, Access& access, const http::Request& head) {
     const auto* route = router.find(head.method, head.path).route;
     if (route == nullptr || route->file_bytes_max == 0 || access.check_site(head)) return 0;
     const auto decision = access.caller_of(head, route->needs, instant_of(std::chrono::steady_clock::now()), true);
     return std::holds_alternative<Caller>(decision) ? route->file_bytes_max : 0;
 }
 
-void add_common_headers(net::HttpResponse& response) {
+void add_common_headers(http::Response& response) {
     for (const auto& [name, value] : kCommonHeaders) {
         if (!has_header(response, name)) response.headers.emplace_back(name, value);
     }
 }
 
-asio::awaitable<net::HttpResponse> dispatch(const Router& router, Access& access, net::HttpRequest request) {
+asio::awaitable<http::Response> dispatch(const Router& router, Access& access, http::Request request) {
     auto task = answer(router, access, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
     co_return response;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -7,17 +7,17 @@
 
 #include <boost/asio/awaitable.hpp>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Checks access, calls the route's handler and adds the common headers. `router` and `access` must outlive the
 /// coroutine.
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> dispatch(const Router& router, Access& access,
-                                                                 net::HttpRequest request);
+[[nodiscard]] boost::asio::awaitable<http::Response> dispatch(const Router& router, Access& access,
+                                                              http::Request request);
 
 /// Adds the headers against caching, MIME sniffing, framing and referrers, unless the handler has set them.
-void add_common_headers(net::HttpResponse& response);
+void add_common_headers(http::Response& response);
 
 /// For HttpOptions::file_bytes_max: 0 unless the route takes a file and the caller may use it.
-[[nodiscard]] std::size_t file_bytes_max(const Router& router, Access& access, const net::HttpRequest& head);
+[[nodiscard]] std::size_t file_bytes_max(const Router& router, Access& access, const http::Request& head);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

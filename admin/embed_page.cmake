@@ -27,7 +27,7 @@ ${assembly}
 extern \"C\" {
 ${symbols}}
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 std::span<const PageFile> page_files() {
     static const std::array<PageFile, ${index}> files{
@@ -35,5 +35,5 @@ ${table}    };
     return files;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin
 ")

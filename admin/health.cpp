@@ -23,12 +23,11 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using asio::awaitable;
-using net::HttpResponse;
 using nlohmann::json;
 
 using client::kAsValue;
@@ -59,7 +58,7 @@ private:
 
     void ask() {
         services_.queries.ask(
-            [self = shared_from_this(), executor = services_.io.get_executor()](QueryContext& context) {
+            [self = shared_from_this(), executor = services_.io.get_executor()](server::QueryContext& context) {
                 asio::post(executor, [self, status = context.core().status()] { self->on_answer(status); });
             });
     }
@@ -84,7 +83,7 @@ struct Check {
     std::string reason;
 };
 
-HttpResponse health_reply(const std::vector<Check>& checks) {
+http::Response health_reply(const std::vector<Check>& checks) {
     bool ok = true;
     auto list = json::array();
     for (const auto& check : checks) {
@@ -117,7 +116,7 @@ Check serving_check(const core::Status& status) {
 }
 
 /// Requires as much free space as one log segment: the next segment needs it, and the next checkpoint may.
-Check disk_check(const Config& config) {
+Check disk_check(const server::Config& config) {
     std::error_code error;
     const auto space = std::filesystem::space(config.log_dir, error);
     if (error)
@@ -131,14 +130,14 @@ Check disk_check(const Config& config) {
                                   config.log_segment_bytes >> 20)};
 }
 
-awaitable<HttpResponse> live(std::shared_ptr<Probe> probe) {
+awaitable<http::Response> live(std::shared_ptr<Probe> probe) {
     auto task = probe->check();
     const auto status = co_await std::move(task);
     const std::vector<Check> checks{answers_check(status)};
     co_return health_reply(checks);
 }
 
-awaitable<HttpResponse> ready(std::shared_ptr<Probe> probe, const Config* config) {
+awaitable<http::Response> ready(std::shared_ptr<Probe> probe, const server::Config* config) {
     auto task = probe->check();
     const auto status = co_await std::move(task);
     std::vector<Check> checks{answers_check(status)};
@@ -156,4 +155,4 @@ void add_health_routes(Router& router, Services& services) {
     router.add_probe("/readyz", [probe, config](const Call&) { return ready(probe, config); });
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -15,7 +15,7 @@
 #include <algorithm>
 #include <set>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -38,7 +38,7 @@ struct MemberQueries::Round {
 };
 
 /// The numbers begin with the time, so that no answer to an earlier process is taken for ours.
-MemberQueries::MemberQueries(asio::io_context& io, Queries& queries, const Config& config)
+MemberQueries::MemberQueries(asio::io_context& io, server::Queries& queries, const server::Config& config)
     : io_(io),
       queries_(queries),
       config_(config),
@@ -129,7 +129,8 @@ void MemberQueries::reply(const wire::MemberMessage& question, MessageKind kind,
 }
 
 void MemberQueries::send(wire::MemberMessage message) {
-    queries_.ask([message = std::move(message)](QueryContext& context) mutable { context.send(std::move(message)); });
+    queries_.ask(
+        [message = std::move(message)](server::QueryContext& context) mutable { context.send(std::move(message)); });
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

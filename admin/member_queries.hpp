@@ -30,7 +30,7 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 enum class Topic : std::int32_t {
     kClients = 1,
@@ -60,7 +60,7 @@ public:
     static constexpr std::chrono::milliseconds kPatience{2000};
 
     /// All arguments must outlive the object.
-    MemberQueries(boost::asio::io_context& io, Queries& queries, const Config& config);
+    MemberQueries(boost::asio::io_context& io, server::Queries& queries, const server::Config& config);
 
     /// 0 on a standalone server.
     [[nodiscard]] ServerId self() const { return self_; }
@@ -112,8 +112,8 @@ private:
     void send(wire::MemberMessage message);
 
     boost::asio::io_context& io_;
-    Queries& queries_;
-    const Config& config_;
+    server::Queries& queries_;
+    const server::Config& config_;
     const ServerId self_;
     const bool answers_;
     std::map<Topic, std::function<boost::asio::awaitable<std::string>(std::string_view)>> topics_;
@@ -122,4 +122,4 @@ private:
     std::size_t answering_ = 0;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

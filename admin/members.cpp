@@ -16,7 +16,7 @@
 #include <system_error>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 namespace asio = boost::asio;
 using client::kAsValue;
@@ -102,14 +102,14 @@ std::optional<ServerId> parse_conf(std::string_view text) {
     return id == fields.end() ? std::nullopt : parse_id(id->second);
 }
 
-Endpoint client_endpoint(const EnsembleServer& member, std::uint16_t own_client_port) {
-    return member.for_clients().value_or(Endpoint{member.host, own_client_port});
+wire::Endpoint client_endpoint(const wire::EnsembleServer& member, std::uint16_t own_client_port) {
+    return member.for_clients().value_or(wire::Endpoint{member.host, own_client_port});
 }
 
-std::map<ServerId, Endpoint> client_endpoints(const Ensemble& ensemble, std::uint16_t own_client_port) {
-    std::map<ServerId, Endpoint> endpoints;
+std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ensemble, std::uint16_t own_client_port) {
+    std::map<ServerId, wire::Endpoint> endpoints;
     std::map<std::pair<std::string, std::uint16_t>, std::size_t> members_at;
-    const auto key = [](const Endpoint& at) { return std::pair(lowered(at.host), at.port); };
+    const auto key = [](const wire::Endpoint& at) { return std::pair(lowered(at.host), at.port); };
     for (const auto& [id, server] : ensemble.servers) {
         const auto& at = endpoints[id] = client_endpoint(server, own_client_port);
         ++members_at[key(at)];
@@ -124,11 +124,11 @@ std::map<ServerId, Endpoint> client_endpoints(const Ensemble& ensemble, std::uin
 // --- queries ---------------------------------------------------------------------------------------------------------
 
 struct Members::Impl {
-    Impl(asio::io_context& context, std::map<ServerId, Endpoint> other_members)
+    Impl(asio::io_context& context, std::map<ServerId, wire::Endpoint> other_members)
         : io(context), members(std::move(other_members)), done(context, Clock::time_point::max()) {}
 
     asio::io_context& io;
-    std::map<ServerId, Endpoint> members;
+    std::map<ServerId, wire::Endpoint> members;
     std::map<ServerId, MemberReport> reports;
     std::size_t asked = 0;  // servers that have not answered yet
     std::optional<Clock::time_point> asked_at;
@@ -168,11 +168,11 @@ void Members::ask_all() {
     for (const auto& [server, at] : impl_->members) asio::co_spawn(impl_->io, ask_one(impl_, server), asio::detached);
 }
 
-Members::Members(asio::io_context& io, std::map<ServerId, Endpoint> members)
+Members::Members(asio::io_context& io, std::map<ServerId, wire::Endpoint> members)
     : impl_(std::make_shared<Impl>(io, std::move(members))) {}
 Members::~Members() = default;
 
-void Members::set_others(std::map<ServerId, Endpoint> others) {
+void Members::set_others(std::map<ServerId, wire::Endpoint> others) {
     if (others != impl_->members) impl_ = std::make_shared<Impl>(impl_->io, std::move(others));
 }
 
@@ -200,4 +200,4 @@ std::chrono::milliseconds ProposalTimes::lag(Clock::time_point now, Zxid acked) 
     return std::chrono::duration_cast<std::chrono::milliseconds>(now - behind->seen);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -29,7 +29,7 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// A member's answer. nullopt: the field was missing or invalid.
 struct MemberAnswer {
@@ -47,11 +47,12 @@ struct MemberAnswer {
 [[nodiscard]] std::optional<ServerId> parse_conf(std::string_view text);
 
 /// Where clients connect to a member: the address in its line of zoo.cfg, or its host with this server's client port.
-[[nodiscard]] Endpoint client_endpoint(const EnsembleServer& member, std::uint16_t own_client_port);
+[[nodiscard]] wire::Endpoint client_endpoint(const wire::EnsembleServer& member, std::uint16_t own_client_port);
 
 /// Where to ask the other members. Without those whose client port is unknown: their line of zoo.cfg has none, and on
 /// their host this server's port belongs to another member.
-[[nodiscard]] std::map<ServerId, Endpoint> client_endpoints(const Ensemble& ensemble, std::uint16_t own_client_port);
+[[nodiscard]] std::map<ServerId, wire::Endpoint> client_endpoints(const server::Ensemble& ensemble,
+                                                                  std::uint16_t own_client_port);
 
 struct MemberReport {
     std::chrono::steady_clock::time_point checked{};
@@ -68,13 +69,13 @@ public:
     static constexpr std::size_t kAnswerBytesMax = 4096;
 
     /// `io` must outlive the object.
-    Members(boost::asio::io_context& io, std::map<ServerId, Endpoint> others);
+    Members(boost::asio::io_context& io, std::map<ServerId, wire::Endpoint> others);
     ~Members();
     Members(const Members&) = delete;
     Members& operator=(const Members&) = delete;
 
     /// For later reports.
-    void set_others(std::map<ServerId, Endpoint> others);
+    void set_others(std::map<ServerId, wire::Endpoint> others);
     /// A report of each server, at most kAgeMax old when it was asked for.
     [[nodiscard]] boost::asio::awaitable<std::map<ServerId, MemberReport>> reports();
 
@@ -107,4 +108,4 @@ private:
     std::deque<Time> times_;  // ascending
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

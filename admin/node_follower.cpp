@@ -1,6 +1,6 @@
 #include "admin/node_follower.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 using Type = NodeEvent::Type;
 
@@ -106,4 +106,4 @@ void NodeFollower::forget_children(bool report, std::vector<NodeEvent>& events) 
     children_.clear();
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

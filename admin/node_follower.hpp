@@ -18,7 +18,7 @@
 #include <unordered_map>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct NodeEvent {
     enum class Type : std::uint8_t { kCreated, kDeleted, kChanged, kChildren };
@@ -74,4 +74,4 @@ private:
     std::unordered_map<std::string, Child> children_;  // by path
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

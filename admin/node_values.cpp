@@ -9,7 +9,7 @@
 #include <array>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -159,4 +159,4 @@ json json_of(const wire::AclList& acl) {
     return list;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

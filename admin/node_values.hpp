@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// With kJson, the value is the text of the JSON document, not the parsed document.
 enum class Format : std::uint8_t { kAuto, kText, kJson, kHex, kBase64 };
@@ -43,4 +43,4 @@ struct Shown {
 [[nodiscard]] std::optional<std::int32_t> permissions_of(std::string_view perms);
 [[nodiscard]] nlohmann::json json_of(const wire::AclList& acl);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

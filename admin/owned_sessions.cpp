@@ -20,7 +20,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -31,7 +31,7 @@ constexpr const char* kSecretHeader = "x-zabd-session";
 
 static_assert(AuditLog::kSessionsNamedMax >= OwnedSessions::kVisitsMax + Clients::kSessionsMax);
 
-std::unexpected<net::HttpResponse> no_visit(std::string_view why) {
+std::unexpected<http::Response> no_visit(std::string_view why) {
     return std::unexpected(error_reply(503, "NotServing", why));
 }
 
@@ -48,15 +48,15 @@ struct OwnedSessions::Turns {
     asio::steady_timer freed;  // cancelled when a turn ends; expires now and then, so that waiters see their deadlines
 };
 
-bool names_session(const net::HttpRequest& request) { return request.headers.contains(kSecretHeader); }
+bool names_session(const http::Request& request) { return request.headers.contains(kSecretHeader); }
 
-SessionSecret require_session(const net::HttpRequest& request) {
+SessionSecret require_session(const http::Request& request) {
     const auto secret = SessionSecret::parse(request.header(kSecretHeader));
     if (!secret) throw BadRequest{"this needs the header X-Zabd-Session with a secret from POST /api/v1/sessions"};
     return *secret;
 }
 
-net::HttpResponse session_ended_reply() {
+http::Response session_ended_reply() {
     return error_reply(kSessionEndedStatus, "SessionExpired",
                        "the session has ended, with its locks and ephemeral nodes, or the secret is wrong");
 }
@@ -84,7 +84,7 @@ asio::awaitable<ClientOrRefusal> OwnedSessions::visit(const Call& call) {
 
 asio::awaitable<ClientOrRefusal> OwnedSessions::connect(const Call& call, client::Session session,
                                                         client::Millis timeout) {
-    auto query = [](QueryContext& context) { return context.core().status().serving; };
+    auto query = [](server::QueryContext& context) { return context.core().status().serving; };
     const bool serving = co_await ask(services_.queries, std::move(query));
     if (!serving) co_return no_visit("this server has no quorum: try another member");
 
@@ -138,7 +138,7 @@ asio::awaitable<bool> OwnedSessions::may_open_for(std::string address) {
         return opened_.size() < kOpenedMax && (max == 0 || std::cmp_less(count, max));
     };
     if (has_room()) co_return true;
-    auto query = [opened = opened_](QueryContext& context) mutable {
+    auto query = [opened = opened_](server::QueryContext& context) mutable {
         std::erase_if(opened, [&](const auto& entry) { return !context.core().inspect().session(entry.first); });
         return std::move(opened);
     };
@@ -147,8 +147,8 @@ asio::awaitable<bool> OwnedSessions::may_open_for(std::string address) {
 }
 
 asio::awaitable<bool> OwnedSessions::is_open(SessionId id) const {
-    auto query = [id](QueryContext& context) { return context.core().inspect().session(id).has_value(); };
+    auto query = [id](server::QueryContext& context) { return context.core().inspect().session(id).has_value(); };
     co_return co_await ask(services_.queries, std::move(query));
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

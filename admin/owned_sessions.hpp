@@ -28,12 +28,12 @@ namespace zabd::client {
 class Client;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct Services;
 
 /// A connected client, or the response that says why there is none.
-using ClientOrRefusal = std::expected<std::shared_ptr<client::Client>, net::HttpResponse>;
+using ClientOrRefusal = std::expected<std::shared_ptr<client::Client>, http::Response>;
 
 class OwnedSessions {
 public:
@@ -64,10 +64,10 @@ private:
 };
 
 /// Whether the request has the header with a session's secret.
-[[nodiscard]] bool names_session(const net::HttpRequest& request);
+[[nodiscard]] bool names_session(const http::Request& request);
 /// Throws BadRequest if it has no such header, or its value is not a secret.
-SessionSecret require_session(const net::HttpRequest& request);
+SessionSecret require_session(const http::Request& request);
 inline constexpr unsigned kSessionEndedStatus = 410;
-[[nodiscard]] net::HttpResponse session_ended_reply();
+[[nodiscard]] http::Response session_ended_reply();
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -2,7 +2,7 @@
 
 #include "client/as_value.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client, std::string path,
                                                                    client::CreateMode mode) {
@@ -35,4 +35,4 @@ boost::asio::awaitable<std::tuple<boost::system::error_code, client::Created>> c
     co_return co_await client.create(path, data, options, client::kAsValue);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

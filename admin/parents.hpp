@@ -10,7 +10,7 @@
 #include <string_view>
 #include <tuple>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Sends no request for a node above one that exists, because the caller may lack the permission there.
 [[nodiscard]] boost::asio::awaitable<boost::system::error_code> create_ancestors(client::Handle client,
@@ -23,4 +23,4 @@ namespace zabd::server::admin {
     client::Handle client, std::string path, std::string_view data, client::CreateOptions options,
     std::optional<client::CreateMode> parents);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

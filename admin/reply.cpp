@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -49,19 +49,19 @@ Refusal refusal_of(wire::ErrorCode error) {
 
 }  // namespace
 
-net::HttpResponse json_reply(const json& body, unsigned status) {
-    net::HttpResponse response;
+http::Response json_reply(const json& body, unsigned status) {
+    http::Response response;
     response.status = status;
     response.body = body.dump(-1, ' ', false, json::error_handler_t::replace);
     response.body.push_back('\n');
     return response;
 }
 
-net::HttpResponse error_reply(unsigned status, std::string_view code, std::string_view message) {
+http::Response error_reply(unsigned status, std::string_view code, std::string_view message) {
     return json_reply({{"error", {{"code", code}, {"message", message}}}}, status);
 }
 
-net::HttpResponse error_reply(wire::ErrorCode error, std::string_view path) {
+http::Response error_reply(wire::ErrorCode error, std::string_view path) {
     const auto refusal = refusal_of(error);
     if (refusal.status == 500) {
         const auto message = fmt::format("{}: {} ({})", path, refusal.message, static_cast<std::int32_t>(error));
@@ -71,4 +71,4 @@ net::HttpResponse error_reply(wire::ErrorCode error, std::string_view path) {
     return error_reply(refusal.status, refusal.code, fmt::format("{}: {}", path, refusal.message));
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -11,14 +11,14 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Sends `body`. Invalid UTF-8 in its strings is replaced.
-[[nodiscard]] net::HttpResponse json_reply(const nlohmann::json& body, unsigned status = 200);
+[[nodiscard]] http::Response json_reply(const nlohmann::json& body, unsigned status = 200);
 /// {"error": {"code": "NoNode", "message": "..."}}
-[[nodiscard]] net::HttpResponse error_reply(unsigned status, std::string_view code, std::string_view message);
+[[nodiscard]] http::Response error_reply(unsigned status, std::string_view code, std::string_view message);
 /// The response to a request that the core or a server answered with an error: 404 NoNode; 403 NoAuth; 409 BadVersion,
 /// NodeExists, NotEmpty, NoChildrenForEphemerals; 400 BadArguments, InvalidACL; 503 or 504 if there was no answer.
-[[nodiscard]] net::HttpResponse error_reply(wire::ErrorCode error, std::string_view path);
+[[nodiscard]] http::Response error_reply(wire::ErrorCode error, std::string_view path);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

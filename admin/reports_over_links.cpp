@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 struct StateQuestion {
@@ -20,18 +20,19 @@ struct StateQuestion {
     static void fields(auto&, auto&& visit) { visit(); }
 };
 
-boost::asio::awaitable<StateQuestion::Answer> answer_state(Queries& queries, ServerId self) {
-    auto query = [self](QueryContext& context) {
+boost::asio::awaitable<StateQuestion::Answer> answer_state(server::Queries& queries, ServerId self) {
+    auto query = [self](server::QueryContext& context) {
         const auto status = context.core().status();
-        return StateQuestion::Answer{word_answerable("srvr", status) ? srvr_text(status, context.figures(), self)
-                                                                     : not_serving_text()};
+        return StateQuestion::Answer{server::word_answerable("srvr", status)
+                                         ? server::srvr_text(status, context.figures(), self)
+                                         : server::not_serving_text()};
     };
     co_return co_await ask(queries, std::move(query));
 }
 
 }  // namespace
 
-void serve_own_report(MemberQueries& members, Queries& queries) {
+void serve_own_report(MemberQueries& members, server::Queries& queries) {
     members.serve<StateQuestion>(
         [&queries, self = members.self()](StateQuestion) { return answer_state(queries, self); });
 }
@@ -48,4 +49,4 @@ boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
     co_return reports;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

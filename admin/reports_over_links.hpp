@@ -10,13 +10,13 @@
 
 #include <map>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Lets this server answer. Both arguments must outlive the questions.
-void serve_own_report(MemberQueries& members, Queries& queries);
+void serve_own_report(MemberQueries& members, server::Queries& queries);
 
 /// Asks the other members of which `reports` has no answer, and adds those that answer now.
 [[nodiscard]] boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
     MemberQueries& members, std::map<ServerId, MemberReport> reports);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

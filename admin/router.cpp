@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// The text matched by *, or "" for a pattern without one. nullopt: no match.
@@ -46,4 +46,4 @@ Router::Found Router::find(std::string_view method, std::string_view path) const
     return found;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

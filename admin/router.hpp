@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 enum class Role { kNobody, kReader, kOperator };
 
@@ -28,12 +28,12 @@ struct Caller {
 };
 
 struct Call {
-    net::HttpRequest request;
+    http::Request request;
     Caller caller;
     std::string rest;  // the part matched by * in the pattern: "/a/b" in "/api/v1/tree/a/b", "" in "/api/v1/tree"
 };
 
-using Handler = std::function<boost::asio::awaitable<net::HttpResponse>(Call)>;
+using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
 
 struct Route {
     std::string method;   // GET also serves HEAD
@@ -65,4 +65,4 @@ private:
     std::vector<Route> routes_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

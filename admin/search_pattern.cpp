@@ -6,7 +6,7 @@
 
 #include <re2/re2.h>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// Limit for the compiled pattern, which can be 1000 times as long as the text.
@@ -92,4 +92,4 @@ bool SearchPattern::matches(std::string_view text) const {
     return whole_ ? re2::RE2::FullMatch(piece(text), *regex_) : re2::RE2::PartialMatch(piece(text), *regex_);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

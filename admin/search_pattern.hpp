@@ -13,7 +13,7 @@ namespace re2 {
 class RE2;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 enum class Match : std::uint8_t {
     kSubstring,  // anywhere in the text, ignoring case
@@ -44,4 +44,4 @@ private:
 /// Converts a glob to RE2's syntax.
 [[nodiscard]] std::string regex_of_glob(std::string_view glob);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

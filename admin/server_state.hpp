@@ -5,18 +5,18 @@
 #include "admin/services.hpp"
 #include "server/process.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct ServerState {
     core::Status status;
-    ServerFigures figures;
+    server::ServerFigures figures;
 };
 
 inline boost::asio::awaitable<ServerState> state_of(Services& services) {
-    auto query = [](QueryContext& context) { return ServerState{context.core().status(), context.figures()}; };
+    auto query = [](server::QueryContext& context) { return ServerState{context.core().status(), context.figures()}; };
     auto state = co_await ask(services.queries, std::move(query));
-    count_descriptors(state.figures);
+    server::count_descriptors(state.figures);
     co_return state;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -14,7 +14,7 @@ namespace zabd::server {
 class DataAccess;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class AuditLog;         // audit_log.hpp
 class Clients;          // clients.hpp: client sessions with this server, used for writes
@@ -27,9 +27,9 @@ class WaitingRoom;      // waiting_room.hpp
 
 struct Services {
     boost::asio::io_context& io;
-    const Config& config;
-    Queries& queries;
-    DataAccess& data;
+    const server::Config& config;
+    server::Queries& queries;
+    server::DataAccess& data;
     Clients& clients;
     OwnedSessions& owned_sessions;
     WaitingRoom& waiting_locks;
@@ -72,4 +72,4 @@ void add_audit_routes(Router& router, Services& services);         // api/audit.
 void add_openapi_routes(Router& router, Services& services);       // api/openapi.cpp
 void add_page_routes(Router& router, Services& services);          // page.cpp
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 std::optional<SessionSecret> SessionSecret::parse(std::string_view text) {
     const auto bytes = bytes_of(text, Format::kHex);
@@ -30,4 +30,4 @@ std::string SessionSecret::text() const {
     return shown(bytes, Format::kHex, bytes.size()).value;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

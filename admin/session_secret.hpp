@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct SessionSecret {
     client::Session session;
@@ -22,4 +22,4 @@ struct SessionSecret {
     [[nodiscard]] std::string text() const;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

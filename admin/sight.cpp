@@ -6,14 +6,14 @@
 #include <iterator>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
-boost::asio::awaitable<std::vector<std::string>> shown_paths(Queries& queries, Sight sight,
+boost::asio::awaitable<std::vector<std::string>> shown_paths(server::Queries& queries, Sight sight,
                                                              std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kShownPerQuery = 250;
     for (auto begin = paths.begin(); !sight.everything && begin != paths.end();) {
         const auto end = begin + std::min(kShownPerQuery, paths.end() - begin);
-        auto query = [who = sight.identities, some = std::vector(begin, end)](QueryContext& context) mutable {
+        auto query = [who = sight.identities, some = std::vector(begin, end)](server::QueryContext& context) mutable {
             for (auto& path : some) path = context.core().inspect().shown_path(path, who);
             return std::move(some);
         };
@@ -23,4 +23,4 @@ boost::asio::awaitable<std::vector<std::string>> shown_paths(Queries& queries, S
     co_return paths;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct Sight {
     bool everything = false;
@@ -35,7 +35,7 @@ struct Sight {
 };
 
 /// Sight::shown() for many paths, in their order. Asks the core in slices.
-[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> shown_paths(Queries& queries, Sight sight,
+[[nodiscard]] boost::asio::awaitable<std::vector<std::string>> shown_paths(server::Queries& queries, Sight sight,
                                                                            std::vector<std::string> paths);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Of the member or parameter wait_ms.
 inline constexpr std::int64_t kWaitMsDefault = 60'000;
@@ -30,7 +30,7 @@ public:
     [[nodiscard]] Seat enter() const {
         return static_cast<std::size_t>(seats_.use_count()) <= *seats_ ? seats_ : nullptr;
     }
-    [[nodiscard]] net::HttpResponse full_reply() const {
+    [[nodiscard]] http::Response full_reply() const {
         return error_reply(503, "TooManyWaiting",
                            std::to_string(*seats_) + " such requests wait at this server already: try another member");
     }
@@ -39,4 +39,4 @@ private:
     Seat seats_;  // their number; each copy is a seat that is taken
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

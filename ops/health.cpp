@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::zab {
+namespace zabd::ops {
 namespace {
 
 constexpr std::size_t kNamesMax = 5;
@@ -33,7 +33,7 @@ std::string names_of(const Servers& servers) {
 /// The members by their state.
 class Roll {
 public:
-    Roll(const Membership& membership, const std::map<ServerId, MemberHealth>& members) {
+    Roll(const zab::Membership& membership, const std::map<ServerId, MemberHealth>& members) {
         for (const auto* part : {&membership.voters(), &membership.observers()}) {
             for (const auto server : *part) {
                 const auto found = members.find(server);
@@ -72,7 +72,7 @@ private:
 
 /// What the loss of one of `servers`, which have a quorum, does; empty: writes continue. With weights and groups that may
 /// depend on who is lost.
-std::string effect_of_a_loss(const Membership& membership, const Servers& servers) {
+std::string effect_of_a_loss(const zab::Membership& membership, const Servers& servers) {
     const auto needed = [&](ServerId voter) {
         auto others = servers;
         others.erase(voter);
@@ -85,7 +85,7 @@ std::string effect_of_a_loss(const Membership& membership, const Servers& server
     return count == voters.size() ? " loss stops writes" : " loss can stop writes";
 }
 
-EnsembleHealth without_quorum(const Membership& membership, const Roll& roll) {
+EnsembleHealth without_quorum(const zab::Membership& membership, const Roll& roll) {
     const auto others = roll.problems({kUnreachable, kUnknown});
     std::string text = membership.has_quorum(roll.in({kNotServing})) ? "no leader yet: writes wait for an election"
                                                                      : "no quorum: writes are refused";
@@ -95,7 +95,7 @@ EnsembleHealth without_quorum(const Membership& membership, const Roll& roll) {
 
 }  // namespace
 
-EnsembleHealth ensemble_health(const Membership& membership, const std::map<ServerId, MemberHealth>& members) {
+EnsembleHealth ensemble_health(const zab::Membership& membership, const std::map<ServerId, MemberHealth>& members) {
     const Roll roll(membership, members);
     const auto serving = roll.in({kServes});
     if (serving.empty()) return without_quorum(membership, roll);
@@ -114,4 +114,4 @@ EnsembleHealth ensemble_health(const Membership& membership, const std::map<Serv
     return {Level::kOk, "all " + std::to_string(size) + " servers serve" + (loss.empty() ? "" : ": one" + loss)};
 }
 
-}  // namespace zabd::zab
+}  // namespace zabd::ops

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::zab {
+namespace zabd::ops {
 
 enum class MemberHealth : std::uint8_t {
     kServes,      // answers clients, which it does only with a quorum
@@ -32,7 +32,7 @@ struct EnsembleHealth {
 inline constexpr std::string_view kStandaloneText = "this server is standalone";
 
 /// A member that is missing in `members` counts as kUnknown.
-[[nodiscard]] EnsembleHealth ensemble_health(const Membership& membership,
+[[nodiscard]] EnsembleHealth ensemble_health(const zab::Membership& membership,
                                              const std::map<ServerId, MemberHealth>& members);
 
-}  // namespace zabd::zab
+}  // namespace zabd::ops

@@ -57,10 +57,10 @@ bool is_member(const ServerStatus& server, ServerId id, const EnsembleMember& me
     return member.client ? server.host == *member.client : server.host.name == member.host;
 }
 
-zab::MemberHealth health_of(const ServerStatus& server) {
-    if (!server.alive) return zab::MemberHealth::kUnreachable;
+ops::MemberHealth health_of(const ServerStatus& server) {
+    if (!server.alive) return ops::MemberHealth::kUnreachable;
     const bool serves = server.problem.empty() && server.role != "read-only";
-    return serves ? zab::MemberHealth::kServes : zab::MemberHealth::kNotServing;
+    return serves ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
 }
 
 }  // namespace
@@ -85,13 +85,13 @@ asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeou
 
 std::string health_text(const EnsembleConfiguration& configuration, const std::vector<ServerStatus>& servers) {
     if (!configuration.membership) return {};
-    std::map<ServerId, zab::MemberHealth> members;
+    std::map<ServerId, ops::MemberHealth> members;
     for (const auto& member : configuration.members) {
         const auto found = std::ranges::find_if(
             servers, [&](const auto& server) { return is_member(server, member.first, member.second); });
         if (found != servers.end()) members[member.first] = health_of(*found);
     }
-    return zab::ensemble_health(*configuration.membership, members).text;
+    return ops::ensemble_health(*configuration.membership, members).text;
 }
 
 }  // namespace zabd::zabctl

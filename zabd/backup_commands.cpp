@@ -11,7 +11,7 @@
 
 #include <iostream>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
 void add_history_option(CLI::App& app, const char* name, std::optional<HistoryId>& id, const char* help) {
@@ -125,4 +125,4 @@ void declare_backup_commands(CLI::App& app, std::function<int()>& chosen) {
         chosen);
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -7,9 +7,9 @@ namespace CLI {
 class App;
 }
 
-namespace zabd::server {
+namespace zabd::program {
 
 /// If the command line names one of them, parsing sets `chosen`. That function prints, and returns the exit code.
 void declare_backup_commands(CLI::App& app, std::function<int()>& chosen);
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
 constexpr auto kAbout =
@@ -29,14 +29,14 @@ constexpr auto kExitCodes =
 /// The command line. Its values win over those of the file.
 struct Arguments {
     std::string file;
-    Overrides overrides;
+    server::Overrides overrides;
     std::string log_level = "info";
     bool check = false;
     bool status = false;
     bool take_over = false;
     bool run_scripts = false;
-    ImportOptions import;
-    ExportOptions export_;
+    server::ImportOptions import;
+    server::ExportOptions export_;
 };
 
 void declare(CLI::App& app, Arguments& arguments) {
@@ -58,7 +58,7 @@ void declare(CLI::App& app, Arguments& arguments) {
     app.add_flag("--run-scripts", arguments.run_scripts,
                  "Let bash run java.env and the other scripts beside zoo.cfg, to get ZooKeeper's flags. In /etc/zabd "
                  "it always does");
-    app.set_version_flag("-v,--version", "zabd " + zabd_version_text());
+    app.set_version_flag("-v,--version", "zabd " + server::zabd_version_text());
     app.footer(kExitCodes);
 }
 
@@ -81,17 +81,17 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
 
 /// The configuration without a file. Listens on loopback only, and answers the four-letter words that people and
 /// clients try first (kazoo reads the server's version from envi).
-Config embedded_config(const Overrides& overrides) {
-    Config config;
+server::Config embedded_config(const server::Overrides& overrides) {
+    server::Config config;
     config.client_port = overrides.client_port.value_or(config.client_port);
     config.client_address = overrides.client_address.value_or(config.client_address);
     config.data_dir = config.log_dir = overrides.data_dir.value_or(config.data_dir);
     config.words = {"ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"};
-    config.settings = settings_of(config, {}, overrides);
+    config.settings = server::settings_of(config, {}, overrides);
     return config;
 }
 
-ConfigReading config_of(Arguments& arguments, const GetEnvironment& environment) {
+server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironment& environment) {
     if (auto& address = arguments.overrides.client_address) {
         auto host = parse_host(*address);
         if (!host)
@@ -100,14 +100,15 @@ ConfigReading config_of(Arguments& arguments, const GetEnvironment& environment)
                     {}};
         address = std::move(*host);
     }
-    const auto scripts = arguments.run_scripts ? Scripts::kRun : Scripts::kRead;
-    auto reading = arguments.file.empty() ? ConfigReading{embedded_config(arguments.overrides), {}}
-                                          : read_with_flags(arguments.file, arguments.overrides, environment, scripts);
+    const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
+    auto reading = arguments.file.empty()
+                       ? server::ConfigReading{embedded_config(arguments.overrides), {}}
+                       : server::read_with_flags(arguments.file, arguments.overrides, environment, scripts);
     if (reading.config) reading.config->log_level = arguments.log_level;
     return reading;
 }
 
-std::string shown_address(const Config& config) {
+std::string shown_address(const server::Config& config) {
     const bool any =
         config.client_address.empty() || config.client_address == "0.0.0.0" || config.client_address == "::";
     return any ? "127.0.0.1" : config.client_address;
@@ -115,7 +116,8 @@ std::string shown_address(const Config& config) {
 
 }  // namespace
 
-Result<Command> parse_command_line(int argument_count, const char* const* arguments, const GetEnvironment& environment,
+Result<Command> parse_command_line(int argument_count, const char* const* arguments,
+                                   const server::GetEnvironment& environment,
                                    std::vector<std::string>* warnings_before_error) {
     Arguments parsed;
     CLI::App app{kAbout, "zabd"};
@@ -147,10 +149,10 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     return std::unexpected(std::move(config.error()));
 }
 
-std::string greeting(const Config& config, std::uint16_t port, std::string_view admin_url) {
+std::string greeting(const server::Config& config, std::uint16_t port, std::string_view admin_url) {
     const auto where = host_port_text(config.client_address, port);
     const auto data = std::filesystem::absolute(config.data_dir).lexically_normal().string();
-    auto text = fmt::format("zabd {} listens on {}, data directory {}\n", zabd_version(), where, data);
+    auto text = fmt::format("zabd {} listens on {}, data directory {}\n", server::zabd_version(), where, data);
     if (!admin_url.empty()) text += fmt::format("The admin page is at {}\n", admin_url);
     if (!config.file.empty()) return text;
     const auto address = shown_address(config);
@@ -164,7 +166,8 @@ std::string greeting(const Config& config, std::uint16_t port, std::string_view 
     return text;
 }
 
-std::vector<std::string> loopback_notes(const Config& config, std::uint16_t admin_port, std::uint16_t metrics_port) {
+std::vector<std::string> loopback_notes(const server::Config& config, std::uint16_t admin_port,
+                                        std::uint16_t metrics_port) {
     std::vector<std::string> notes;
     if (config.file.empty()) return notes;
     const auto add = [&](std::string_view what, const std::string& address, std::uint16_t port, std::string_view key) {
@@ -177,4 +180,4 @@ std::vector<std::string> loopback_notes(const Config& config, std::uint16_t admi
     return notes;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::program {
 
 // The same codes as ZooKeeper's. A broken invariant or a disk error while running ends the process with SIGABRT.
 inline constexpr int kExitNormal = 0;
@@ -22,13 +22,13 @@ inline constexpr int kExitBadConfig = 2;
 inline constexpr int kExitNoData = 3;  // the data directory cannot be used: no access, damaged, or in use
 
 struct Command {
-    Config config;
+    server::Config config;
     std::string answer;      // --help, --version: print this text and exit
     bool check = false;      // --check: report whether a start would succeed, and exit
     bool status = false;     // --status: print the running server's role, and exit
     bool take_over = false;  // --take-over: take the place of the running server, whose clients stay connected
     /// import, export: convert a directory and exit.
-    std::variant<std::monostate, ImportOptions, ExportOptions> conversion{};
+    std::variant<std::monostate, server::ImportOptions, server::ExportOptions> conversion{};
     std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit
 };
 
@@ -37,15 +37,15 @@ struct Command {
 /// may hold flags for ZooKeeper's JVM.
 Result<Command> parse_command_line(
     int argument_count, const char* const* arguments,
-    const GetEnvironment& environment = [](const char*) { return nullptr; },
+    const server::GetEnvironment& environment = [](const char*) { return nullptr; },
     std::vector<std::string>* warnings_before_error = nullptr);
 
 /// Printed after the start: addresses, data directory and, without a configuration file, commands to try.
-[[nodiscard]] std::string greeting(const Config& config, std::uint16_t port, std::string_view admin_url = {});
+[[nodiscard]] std::string greeting(const server::Config& config, std::uint16_t port, std::string_view admin_url = {});
 
 /// Log lines that name the HTTP endpoints which listen on loopback only. None without a configuration file. Port 0: the
 /// endpoint is closed.
-[[nodiscard]] std::vector<std::string> loopback_notes(const Config& config, std::uint16_t admin_port,
+[[nodiscard]] std::vector<std::string> loopback_notes(const server::Config& config, std::uint16_t admin_port,
                                                       std::uint16_t metrics_port);
 
-}  // namespace zabd::server
+}  // namespace zabd::program

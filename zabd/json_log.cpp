@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
 /// The message as a JSON string. Bytes that are no UTF-8 become U+FFFD.
@@ -33,4 +33,4 @@ void log_as_json() {
     spdlog::set_formatter(std::move(formatter));
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

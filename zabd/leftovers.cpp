@@ -3,7 +3,7 @@
 #include <thread>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::program {
 
 void Leftovers::add(std::move_only_function<void()> work) {
     std::packaged_task<void()> task(std::move(work));
@@ -17,4 +17,4 @@ bool Leftovers::await(std::chrono::milliseconds max) {
     return pending_.empty();
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -9,7 +9,7 @@
 #include <future>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::program {
 
 class Leftovers {
 public:
@@ -22,4 +22,4 @@ private:
     std::vector<std::future<void>> pending_;
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -25,7 +25,7 @@
 namespace {
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::program;
 
 /// How long the end of the process waits until somebody reads the last lines of the log.
 constexpr std::chrono::seconds kLogEndMax{3};
@@ -33,29 +33,30 @@ constexpr std::chrono::seconds kLogEndMax{3};
 constexpr std::chrono::seconds kLeftoversEndMax{2};
 
 int print_report(const auto& report) {
-    if (report) return std::fputs(text_of(*report).c_str(), stdout), kExitNormal;
+    if (report) return std::fputs(server::text_of(*report).c_str(), stdout), kExitNormal;
     return fail(report.error(), kExitNoData);
 }
 
 /// Also takes a quarantine, a read-only disk, and damage that has lost nothing.
-Result<ExportReport> export_what_is_whole(const ExportOptions& options) {
-    auto report = export_zookeeper(options);
+Result<server::ExportReport> export_what_is_whole(const server::ExportOptions& options) {
+    auto report = server::export_zookeeper(options);
     if (report || report.error().code == ErrorKind::kInUse || report.error().code == ErrorKind::kNoSpace) return report;
-    const auto stored = read_stored_state({options.from, options.log_from.empty() ? options.from : options.log_from});
+    const auto stored =
+        server::read_stored_state({options.from, options.log_from.empty() ? options.from : options.log_from});
     if (!stored || !stored->has_history()) return report;
     if (!stored->losses.empty() && report.error().code == ErrorKind::kBadConfig && stored->hard_state) return report;
     if (!stored->losses.empty())
         return failure(ErrorKind::kDamaged, options.from.string() + ": " + stored->losses.front() +
                                                 ". zabd recover can save the rest, and that can be exported");
     if (report.error().code == ErrorKind::kDamaged) spdlog::warn("{}. That part is not needed", report.error().where);
-    return export_zookeeper(options, *stored->state, stored->hard_state.value_or(HardState{}));
+    return server::export_zookeeper(options, *stored->state, stored->hard_state.value_or(HardState{}));
 }
 
 void warn(const std::vector<std::string>& warnings) {
     for (const auto& warning : warnings) spdlog::warn("{}", warning);
 }
 
-int print_check(const Config& config) {
+int print_check(const server::Config& config) {
     warn(config.warnings);
     const auto check = check_start(config);
     for (const auto& obstacle : check.obstacles) spdlog::warn("a start now would report: {}", obstacle);
@@ -65,8 +66,8 @@ int print_check(const Config& config) {
     return kExitNormal;
 }
 
-int print_status(const Config& config) {
-    const auto role = ask_role(config.data_dir);
+int print_status(const server::Config& config) {
+    const auto role = server::ask_role(config.data_dir);
     if (!role) return fail(role.error(), kExitUnexpected);
     std::printf("Mode: %s\n", role->c_str());
     return kExitNormal;
@@ -78,21 +79,22 @@ int run(int argument_count, const char* const* arguments, Leftovers& leftovers) 
     if (!command) return warn(warnings), fail(command.error(), kExitBadConfig);
     if (!command->answer.empty()) return std::fputs(command->answer.c_str(), stdout), kExitNormal;
     if (command->subcommand) return command->subcommand();
-    if (const auto* import = std::get_if<ImportOptions>(&command->conversion))
-        return print_report(import_zookeeper(*import));
-    if (const auto* export_ = std::get_if<ExportOptions>(&command->conversion))
+    if (const auto* import = std::get_if<server::ImportOptions>(&command->conversion))
+        return print_report(server::import_zookeeper(*import));
+    if (const auto* export_ = std::get_if<server::ExportOptions>(&command->conversion))
         return print_report(export_what_is_whole(*export_));
     spdlog::set_level(spdlog::level::from_str(command->config.log_level));
     if (const auto& file = command->config.sasl.kerberos_file; !file.empty())
         ::setenv("KRB5_CONFIG", file.c_str(), 1);  // before there are threads
     if (command->check) return print_check(command->config);
     if (command->status) return print_status(command->config);
-    const auto prepared = command->take_over ? takeover::prepare_successor(command->config.data_dir) : Result<void>();
-    log_in_background();
+    const auto prepared =
+        command->take_over ? server::takeover::prepare_successor(command->config.data_dir) : Result<void>();
+    server::log_in_background();
     if (command->config.log_as_json) log_as_json();
     if (!prepared) return fail(prepared.error(), kExitUnexpected);
     const ServingOptions options{
-        command->take_over, {arguments, arguments + argument_count}, ServiceManager(std::getenv)};
+        command->take_over, {arguments, arguments + argument_count}, server::ServiceManager(std::getenv)};
     return serve(command->config, options, leftovers);
 }
 
@@ -108,10 +110,10 @@ int serve_or_fail(int argument_count, const char* const* arguments, Leftovers& l
 
 int main(int argument_count, char** arguments) {
     std::signal(SIGPIPE, SIG_IGN);  // the server goes on if the reader of its output exits
-    set_up_log();
+    server::set_up_log();
     Leftovers leftovers;
     const int code = serve_or_fail(argument_count, arguments, leftovers);
     const bool tidy = leftovers.await(kLeftoversEndMax);
-    if (!end_log(kLogEndMax) || !tidy) std::_Exit(code);
+    if (!server::end_log(kLogEndMax) || !tidy) std::_Exit(code);
     return code;
 }

@@ -23,27 +23,27 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
-Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& service_manager) {
-    const ServiceManager::Patience patience(service_manager);
-    const AdoptionOptions options{config.data_dir, config.log_dir, !votes_alone(config)};
-    const auto adoption = check_adoption(options);
+Result<void> adopt_zookeeper_data(const server::Config& config, const server::ServiceManager& service_manager) {
+    const server::ServiceManager::Patience patience(service_manager);
+    const server::AdoptionOptions options{config.data_dir, config.log_dir, !server::votes_alone(config)};
+    const auto adoption = server::check_adoption(options);
     if (!adoption) return std::unexpected(adoption.error());
-    if (*adoption == Adoption::kEmptied) {
+    if (*adoption == server::Adoption::kEmptied) {
         spdlog::warn(
             "this member starts empty: ZooKeeper's files were taken over before, and are old. To take them over again, "
             "remove zabd/ and {}",
             storage::kAdoptionFile);
     }
-    if (*adoption != Adoption::kDue) return {};
+    if (*adoption != server::Adoption::kDue) return {};
     if (client_port_is_used(config))
         return failure(ErrorKind::kInUse,
                        config.data_dir.string() +
                            ": ZooKeeper may still run on this directory, as the client port is in use. Stop it first");
 
-    const auto adopted = adopt(options);
+    const auto adopted = server::adopt(options);
     if (!adopted) return std::unexpected(adopted.error());
     if (!*adopted) return {};
     const auto& report = **adopted;
@@ -60,7 +60,7 @@ Result<void> adopt_zookeeper_data(const Config& config, const ServiceManager& se
 /// The runtimes that follow each other in this process.
 class Life {
 public:
-    Life(const Config& config, const ServingOptions& options, Leftovers& leftovers)
+    Life(const server::Config& config, const ServingOptions& options, Leftovers& leftovers)
         : config_(config), options_(options), leftovers_(leftovers) {}
 
     /// Returns the exit code.
@@ -72,23 +72,23 @@ private:
 
     End take_over();
     End serve_once();
-    Result<std::unique_ptr<Runtime>> open_runtime();
-    End run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait);
+    Result<std::unique_ptr<server::Runtime>> open_runtime();
+    End run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait);
     void greet(std::uint16_t port, const admin::Admin& admin);
-    End hand_over(takeover::Succession succession);
+    End hand_over(server::takeover::Succession succession);
 
-    const Config& config_;
+    const server::Config& config_;
     const ServingOptions& options_;
     Leftovers& leftovers_;
-    HeldSignals signals_;
+    server::HeldSignals signals_;
     const std::function<bool()> stops_ = [this] { return signals_.stop_requested(); };
-    const std::shared_ptr<LastRepair> last_repair_ = std::make_shared<LastRepair>();
-    takeover::Inheritance inheritance_;
+    const std::shared_ptr<server::LastRepair> last_repair_ = std::make_shared<server::LastRepair>();
+    server::takeover::Inheritance inheritance_;
 };
 
 int Life::live() {
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
-    SpaceWait wait(config_, options_.service_manager);
+    server::SpaceWait wait(config_, options_.service_manager);
     const auto adopted = wait.repeat("take over the data of ZooKeeper",
                                      [&] { return adopt_zookeeper_data(config_, options_.service_manager); });
     if (wait.stopped()) return kExitNormal;
@@ -103,30 +103,31 @@ Life::End Life::take_over() {
     const auto check = check_start(config_);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
-    const ServiceManager::Patience patience(options_.service_manager);
-    auto inheritance = takeover::Predecessor::ask(config_, stops_);
+    const server::ServiceManager::Patience patience(options_.service_manager);
+    auto inheritance = server::takeover::Predecessor::ask(config_, stops_);
     if (!inheritance) return fail(inheritance.error(), kExitUnexpected);
     if (*inheritance) inheritance_ = std::move(**inheritance);
-    takeover::await_free_data(config_, stops_);
+    server::takeover::await_free_data(config_, stops_);
     return stops_() ? End(kExitNormal) : std::nullopt;
 }
 
-Result<std::unique_ptr<Runtime>> Life::open_runtime() {
-    if (auto repaired = finish_repair(config_, *last_repair_); !repaired) return std::unexpected(repaired.error());
-    auto runtime = Runtime::open(config_, last_repair_);
+Result<std::unique_ptr<server::Runtime>> Life::open_runtime() {
+    if (auto repaired = server::finish_repair(config_, *last_repair_); !repaired)
+        return std::unexpected(repaired.error());
+    auto runtime = server::Runtime::open(config_, last_repair_);
     if (runtime || runtime.error().code != ErrorKind::kDamaged) return runtime;
-    if (auto mended = mend_or_advise(config_, runtime.error()); !mended) return std::unexpected(mended.error());
-    return Runtime::open(config_, last_repair_);
+    if (auto mended = server::mend_or_advise(config_, runtime.error()); !mended) return std::unexpected(mended.error());
+    return server::Runtime::open(config_, last_repair_);
 }
 
 Life::End Life::serve_once() {
-    constexpr milliseconds kLeftoversMax{1000};
-    std::optional<ServiceManager::Patience> patience(std::in_place, options_.service_manager);
+    constexpr std::chrono::milliseconds kLeftoversMax{1000};
+    std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
     if (!last_repair_->refusal.empty()) return fail({ErrorKind::kDamaged, last_repair_->refusal}, kExitNoData);
     for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
-    Result<std::unique_ptr<Runtime>> runtime;
+    Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] { return (runtime = open_runtime()) ? Result<void>() : std::unexpected(runtime.error()); };
-    SpaceWait wait(config_, options_.service_manager);
+    server::SpaceWait wait(config_, options_.service_manager);
     // A predecessor goes on with its clients if this process ends, so they must not wait here.
     const auto opened = inheritance_.predecessor ? open() : wait.repeat("open its data", open);
     if (wait.stopped()) return kExitNormal;
@@ -145,23 +146,23 @@ Life::End Life::serve_once() {
         runtime.reset();
     });
     if (end) return end;
-    if (leftovers_.await(kLeftoversMax)) release_free_memory();  // the tree is about to be loaded again
+    if (leftovers_.await(kLeftoversMax)) server::release_free_memory();  // the tree is about to be loaded again
     return succession ? hand_over(std::move(*succession)) : std::nullopt;
 }
 
-Life::End Life::run(Runtime& runtime, admin::Admin& admin, SpaceWait& wait) {
+Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait) {
     const auto& service_manager = options_.service_manager;
     runtime.set_observer(admin.observer());
     runtime.set_surroundings({.service_manager = service_manager,
                               .admin_port = admin.port(),
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
                               .check_reopening = [this] { return check_key_files(config_); },
-                              .on_restart = [this] { return takeover::begin_successor(options_.arguments); }});
+                              .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
     admin.stop();
     if (!ran) return fail(ran.error(), kExitUnexpected);
-    const ServiceManager::Patience patience(service_manager);
+    const server::ServiceManager::Patience patience(service_manager);
     const auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
     if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
@@ -176,15 +177,15 @@ void Life::greet(std::uint16_t port, const admin::Admin& admin) {
     for (std::string line; std::getline(lines, line);) spdlog::info("{}", line);
 }
 
-Life::End Life::hand_over(takeover::Succession succession) {
+Life::End Life::hand_over(server::takeover::Succession succession) {
     auto& [successor, handover] = succession;
     if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
-    const ServiceManager::Patience patience(options_.service_manager);
+    const server::ServiceManager::Patience patience(options_.service_manager);
     options_.service_manager.status("another process takes over");
     if (const auto replaced = successor.hand_over(handover, config_.take_over_timeout, stops_); !replaced) {
         if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
         spdlog::error("this process goes on: {}", replaced.error().where);
-        takeover::await_free_data(config_, stops_);
+        server::takeover::await_free_data(config_, stops_);
         inheritance_ = {std::move(handover)};
         return std::nullopt;
     }
@@ -202,10 +203,10 @@ int fail(const Error& error, int code) {
     return error.code == ErrorKind::kBadConfig ? kExitBadConfig : code;
 }
 
-int serve(const Config& config, const ServingOptions& options, Leftovers& leftovers) {
-    raise_descriptor_limit();
-    explain_failed_allocations();
+int serve(const server::Config& config, const ServingOptions& options, Leftovers& leftovers) {
+    server::raise_descriptor_limit();
+    server::explain_failed_allocations();
     return Life(config, options, leftovers).live();
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

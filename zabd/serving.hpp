@@ -9,18 +9,18 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::program {
 
 struct ServingOptions {
     bool take_over = false;              // from the process that serves this data directory, if there is one
     std::vector<std::string> arguments;  // of this process, with which SIGUSR2 begins another one
-    ServiceManager service_manager{};
+    server::ServiceManager service_manager{};
 };
 
 /// Logs the error and returns the exit code: that of a bad configuration if it is one, else `code`.
 int fail(const Error& error, int code);
 
 /// Returns the exit code.
-int serve(const Config& config, const ServingOptions& options, Leftovers& leftovers);
+int serve(const server::Config& config, const ServingOptions& options, Leftovers& leftovers);
 
-}  // namespace zabd::server
+}  // namespace zabd::program

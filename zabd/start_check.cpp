@@ -14,7 +14,7 @@
 #include <filesystem>
 #include <utility>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
 struct Listener {
@@ -25,7 +25,7 @@ struct Listener {
     bool waits_for_name = false;
 };
 
-std::vector<Listener> listeners_of(const Config& config) {
+std::vector<Listener> listeners_of(const server::Config& config) {
     std::vector<Listener> listeners{
         {.address = config.client_address, .port = config.client_port, .waits_for_name = config.ensemble.has_value()}};
     if (config.secure_port)
@@ -50,7 +50,7 @@ std::vector<Listener> listeners_of(const Config& config) {
     return listeners;
 }
 
-Result<void> check_listening(const Config& config, std::vector<std::string>& obstacles) {
+Result<void> check_listening(const server::Config& config, std::vector<std::string>& obstacles) {
     boost::asio::io_context io;
     for (const auto& listener : listeners_of(config)) {
         const auto possible = net::check_listening(io, listener.address, listener.port);
@@ -63,10 +63,10 @@ Result<void> check_listening(const Config& config, std::vector<std::string>& obs
     return check_key_files(config);
 }
 
-Result<void> check_data(const Config& config, std::vector<std::string>& obstacles) {
-    if (auto there = check_directories(config); !there) return there;
-    const auto adoption = check_adoption({config.data_dir, config.log_dir, !votes_alone(config)});
-    if (adoption == Adoption::kDue) {
+Result<void> check_data(const server::Config& config, std::vector<std::string>& obstacles) {
+    if (auto there = server::check_directories(config); !there) return there;
+    const auto adoption = server::check_adoption({config.data_dir, config.log_dir, !server::votes_alone(config)});
+    if (adoption == server::Adoption::kDue) {
         obstacles.push_back(config.data_dir.string() +
                             ": holds files of Apache ZooKeeper (version-2), whose data zabd takes over");
         return {};
@@ -80,26 +80,26 @@ Result<void> check_data(const Config& config, std::vector<std::string>& obstacle
 
 }  // namespace
 
-Result<void> check_key_files(const Config& config) {
+Result<void> check_key_files(const server::Config& config) {
     if (config.admin.tls)
         if (auto usable = tls::check(*config.admin.tls); !usable)
             return failure(usable.error().code, "admin: " + usable.error().where);
     if (config.metrics.enabled && config.metrics.https_port)
         if (auto usable = tls::check(config.metrics.tls); !usable)
             return failure(usable.error().code, "metricsProvider: " + usable.error().where);
-    return check_credentials(config);
+    return server::check_credentials(config);
 }
 
-bool client_port_is_used(const Config& config) {
+bool client_port_is_used(const server::Config& config) {
     boost::asio::io_context io;
     return net::check_listening(io, config.client_address, config.client_port).in_use;
 }
 
-StartCheck check_start(const Config& config) {
+StartCheck check_start(const server::Config& config) {
     StartCheck check;
     check.data = check_data(config, check.obstacles);
     check.listening = check_listening(config, check.obstacles);
     return check;
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

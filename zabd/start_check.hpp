@@ -8,16 +8,16 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::program {
 
 struct StartCheck {
     std::vector<std::string> obstacles;  // temporary: another server is running, or data are not imported yet
     Result<void> data;                   // the data directories. An error means exit code 3, or 2 for kBadConfig
     Result<void> listening;              // addresses and certificates. An error means exit code 1, or 2 for kBadConfig
 };
-[[nodiscard]] StartCheck check_start(const Config& config);
+[[nodiscard]] StartCheck check_start(const server::Config& config);
 /// Part of that: the certificates of all ports, and what logins need.
-Result<void> check_key_files(const Config& config);
-[[nodiscard]] bool client_port_is_used(const Config& config);
+Result<void> check_key_files(const server::Config& config);
+[[nodiscard]] bool client_port_is_used(const server::Config& config);
 
-}  // namespace zabd::server
+}  // namespace zabd::program

@@ -12,14 +12,14 @@
 
 #include <algorithm>
 
-namespace zabd::server {
+namespace zabd::program {
 namespace {
 
 namespace fs = std::filesystem;
 
 Result<storage::DataPlace> place_of(const std::string& member) {
     if (std::error_code ignored; !fs::is_regular_file(member, ignored)) return storage::DataPlace{member, member};
-    const auto config = read_config(member);
+    const auto config = server::read_config(member);
     if (!config) return std::unexpected(config.error());
     return storage::DataPlace{config->data_dir, config->log_dir};
 }
@@ -29,24 +29,26 @@ bool is_present(const fs::path& path) {
     return fs::exists(path, ignored);
 }
 
-HardState hard_state_of(const StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
+HardState hard_state_of(const server::StoredState& stored) { return stored.hard_state.value_or(HardState{}); }
 
 /// As far as its data show: a member has promised an epoch.
-bool was_standalone(const StoredState& stored) { return stored.hard_state && stored.hard_state->accepted_epoch == 0; }
+bool was_standalone(const server::StoredState& stored) {
+    return stored.hard_state && stored.hard_state->accepted_epoch == 0;
+}
 
 /// The current epoch vouches only for a log that has lost nothing.
-Epoch epoch_of(const StoredState& stored) {
+Epoch epoch_of(const server::StoredState& stored) {
     return std::max(stored.losses.empty() ? hard_state_of(stored).current_epoch : 0, stored.state->zxid().epoch());
 }
 
 /// Zxids of different histories say nothing about each other, unless one was recovered from the other.
-bool are_rivals(const StoredState& one, const StoredState& other) {
-    const auto recovered_from = [](const StoredState& child, const StoredState& parent) {
+bool are_rivals(const server::StoredState& one, const server::StoredState& other) {
+    const auto recovered_from = [](const server::StoredState& child, const server::StoredState& parent) {
         const auto lineage = hard_state_of(child).lineage;
         if (!lineage.restored()) return epoch_of(child) > epoch_of(parent) + zab::kRestoreEpochGap;  // by 0.2.0
         return lineage.first.epoch() > epoch_of(parent);
     };
-    const auto identity = [](const StoredState& stored) {
+    const auto identity = [](const server::StoredState& stored) {
         return zab::identity_of(hard_state_of(stored), stored.state->zxid());
     };
     const auto own = identity(one), others = identity(other);
@@ -102,14 +104,14 @@ Result<void> Survivors::add(const storage::DataPlace& place) {
     seen_.push_back(place.root);
     const bool has_data = fs::exists(place.root / "zabd", error);
     if (error) return note(place, "not reachable: " + error.message()), Result<void>();
-    const auto adoption = check_adoption({place.root, place.log_root, true});
+    const auto adoption = server::check_adoption({place.root, place.log_root, true});
     if (!adoption) return std::unexpected(adoption.error());
-    if (*adoption == Adoption::kDue)
+    if (*adoption == server::Adoption::kDue)
         return failure(ErrorKind::kBadConfig,
                        place.root.string() +
                            ": has data of ZooKeeper. Start zabd on it, which takes them over, stop it, and try again");
 
-    auto stored = read_stored_state(place);
+    auto stored = server::read_stored_state(place);
     if (!stored && stored.error().code != ErrorKind::kDamaged) return std::unexpected(stored.error());
     if (stored && !stored->state && !has_data) {
         const bool is_member = is_present(place.root / "myid");
@@ -121,7 +123,7 @@ Result<void> Survivors::add(const storage::DataPlace& place) {
     auto has_history = stored ? consider(place, std::move(*stored)) : false;
     for (const auto& quarantine : storage::quarantines_of(place)) {
         if (!has_history || *has_history) break;
-        auto aside = read_stored_state(quarantine);
+        auto aside = server::read_stored_state(quarantine);
         if (aside) has_history = consider(quarantine, std::move(*aside));
         if (!aside) note(quarantine, "damaged: " + aside.error().where);
     }
@@ -135,7 +137,7 @@ Result<void> Survivors::add(const storage::DataPlace& place) {
     return {};
 }
 
-Result<bool> Survivors::consider(const storage::DataPlace& place, StoredState stored) {
+Result<bool> Survivors::consider(const storage::DataPlace& place, server::StoredState stored) {
     const auto hard = hard_state_of(stored);
     const auto zxid = stored.state ? stored.state->zxid() : Zxid{};
     epoch_highest_ = std::max({epoch_highest_, hard.accepted_epoch, zxid.epoch()});
@@ -152,7 +154,7 @@ Result<bool> Survivors::consider(const storage::DataPlace& place, StoredState st
                             stored.state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0),
                             id == HistoryId::kNone ? "unknown" : history_text(id)));
     for (const auto& loss : stored.losses) findings_ += "    damaged: " + loss + "\n";
-    const auto rank = [](const StoredState& one) {
+    const auto rank = [](const server::StoredState& one) {
         return std::tuple(one.whole_tree, epoch_of(one), one.state->zxid());
     };
     if (!best_.state || rank(stored) > rank(best_)) {
@@ -205,4 +207,4 @@ Result<std::string> Survivors::recover() {
            "Start the recovered ones. Then start all others with empty directories.\n";
 }
 
-}  // namespace zabd::server
+}  // namespace zabd::program

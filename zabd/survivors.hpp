@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server {
+namespace zabd::program {
 
 class Survivors {
 public:
@@ -33,16 +33,16 @@ private:
     Survivors() = default;
     Result<void> add(const storage::DataPlace& place);
     /// Returns whether it has a history.
-    Result<bool> consider(const storage::DataPlace& place, StoredState stored);
+    Result<bool> consider(const storage::DataPlace& place, server::StoredState stored);
     void note(const storage::DataPlace& place, const std::string& finding);
 
     std::vector<std::filesystem::path> seen_;
     std::vector<storage::DataPlace> targets_;
     std::optional<Error> irreplaceable_;  // the damage of a directory that would otherwise be a target
     std::string findings_;
-    StoredState best_;
+    server::StoredState best_;
     std::filesystem::path best_place_;
     Epoch epoch_highest_ = 0;
 };
 
-}  // namespace zabd::server
+}  // namespace zabd::program

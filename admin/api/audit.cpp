@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -75,7 +75,7 @@ asio::awaitable<AuditQuestion::Answer> answer_audit(Services& services, DataJobs
     co_return answer;
 }
 
-AuditQuery audit_query_of(const net::HttpRequest& request) {
+AuditQuery audit_query_of(const http::Request& request) {
     const auto text = [&](std::string_view name) { return request.parameter(name).value_or(""); };
     AuditQuery query{.user = text("user"),
                      .session = text("session"),
@@ -102,7 +102,7 @@ json record_in(const AuditRecord& record) {
     return object.is_object() && std::ranges::all_of(object, &json::is_primitive) ? std::move(object) : json();
 }
 
-asio::awaitable<net::HttpResponse> get_audit(Services& services, Call call) {
+asio::awaitable<http::Response> get_audit(Services& services, Call call) {
     AuditQuestion question{.query = audit_query_of(call.request), .sight = Sight::of(call.caller)};
     auto servers = services.members.named(call.request.parameter("servers"));
     auto places = parse_audit_cursor(call.request.parameter("cursor").value_or(""));
@@ -163,4 +163,4 @@ void add_audit_routes(Router& router, Services& services) {
                 [&services](Call call) { return get_audit(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <map>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct Authors {
     struct Author {
@@ -24,4 +24,4 @@ struct Authors {
 /// Who made the last `count` changes at or below `path`, as far as the audit logs tell. For operators: nothing is hidden.
 [[nodiscard]] boost::asio::awaitable<Authors> find_authors(Services& services, std::string path, std::size_t count);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

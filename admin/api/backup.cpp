@@ -8,7 +8,7 @@
 #include "base/text.hpp"
 #include "server/data_access.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr long kBackupsMax = 4;  // at a time: each keeps the checkpoint's file growing
@@ -24,8 +24,7 @@ struct Backups {
     std::shared_ptr<void> counted = std::make_shared<int>();  // by its owners
 };
 
-boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<RunningBackup> running,
-                                          net::HttpStream& out) {
+boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<RunningBackup> running, http::Stream& out) {
     const auto next = [running] { return running->stream->next(); };
     for (;;) {
         const auto piece = co_await jobs.run(next);
@@ -35,7 +34,7 @@ boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<Runnin
     }
 }
 
-boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups& backups, Call call) {
+boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& backups, Call call) {
     Parameters(call.request).finish();
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
     if (auto refusal = refusal_of_data(services, call, "takes a backup")) co_return std::move(*refusal);
@@ -45,16 +44,16 @@ boost::asio::awaitable<net::HttpResponse> get_backup(Services& services, Backups
     auto stream = co_await backups.jobs.run(begin);
     if (!stream) co_return error_reply(stream.error());
 
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "application/octet-stream";
     response.headers.emplace_back("Content-Disposition",
                                   "attachment; filename=" + backup::Name::of(stream->header()).text());
     running->stream = std::move(*stream);
-    response.stream = [&backups, running](net::HttpStream& out) { return write_backup(backups.jobs, running, out); };
+    response.stream = [&backups, running](http::Stream& out) { return write_backup(backups.jobs, running, out); };
     co_return response;
 }
 
-boost::asio::awaitable<net::HttpResponse> post_archive(Services& services, DataJobs& jobs, Call call) {
+boost::asio::awaitable<http::Response> post_archive(Services& services, DataJobs& jobs, Call call) {
     Parameters(call.request).finish();
     const auto archive = [&services] { return services.data.archive_now(); };
     const auto zxid = co_await jobs.run(archive);
@@ -76,4 +75,4 @@ void add_backup_routes(Router& router, Services& services) {
          }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -16,7 +16,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -40,7 +40,7 @@ struct Glance {
 };
 
 asio::awaitable<Glance> glance_at(Services& services, const Call& call, Watched watched) {
-    auto query = [path = znode_path(call), who = call.caller.identities, watched](QueryContext& context) {
+    auto query = [path = znode_path(call), who = call.caller.identities, watched](server::QueryContext& context) {
         const auto& core = context.core();
         const auto [error, node] = core.inspect().node(path, who);
         Glance glance{.applied = core.zxid_applied(), .serving = core.status().serving};
@@ -55,9 +55,9 @@ asio::awaitable<Glance> glance_at(Services& services, const Call& call, Watched 
 }
 
 /// The mark of the new state; `known` if the time is up.
-asio::awaitable<std::expected<ChangeMark, net::HttpResponse>> await_change(Services& services, const Call& call,
-                                                                           Watched watched, ChangeMark known,
-                                                                           milliseconds limit) {
+asio::awaitable<std::expected<ChangeMark, http::Response>> await_change(Services& services, const Call& call,
+                                                                        Watched watched, ChangeMark known,
+                                                                        std::chrono::milliseconds limit) {
     using Clock = std::chrono::steady_clock;
     auto served = Clock::now();
     const auto deadline = served + limit;
@@ -82,10 +82,10 @@ asio::awaitable<std::expected<ChangeMark, net::HttpResponse>> await_change(Servi
     }
 }
 
-asio::awaitable<net::HttpResponse> read_after_change(Services& services, Watched watched, Handler read, Call call) {
+asio::awaitable<http::Response> read_after_change(Services& services, Watched watched, Handler read, Call call) {
     Parameters parameters(call.request);
     const auto known = parameters.text("after") == kAbsentMark ? ChangeMark() : parameters.zxid("after");
-    const milliseconds limit{parameters.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
+    const std::chrono::milliseconds limit{parameters.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     call.request.query.erase("after");
     call.request.query.erase("wait_ms");
     auto trial = read(call);  // so that a wrong request is refused before the wait
@@ -112,4 +112,4 @@ Handler blocking_read(Services& services, Watched watched, Handler read) {
     };
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

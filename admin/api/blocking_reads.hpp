@@ -12,11 +12,11 @@
 
 #include <cstdint>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 enum class Watched : std::uint8_t { kData, kDataAndChildren };
 
 /// A handler that waits if the request has the parameter after, and then calls `read` without the two parameters.
 [[nodiscard]] Handler blocking_read(Services& services, Watched watched, Handler read);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -26,7 +26,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -51,13 +51,13 @@ struct Overview : std::enable_shared_from_this<Overview> {
     explicit Overview(Services& given)
         : services(given), members(given.io, others_of(given.config)), sample_timer(given.io) {}
 
-    static std::map<ServerId, Endpoint> others_of(const Config& config) {
+    static std::map<ServerId, wire::Endpoint> others_of(const server::Config& config) {
         if (!config.ensemble) return {};
         return client_endpoints(*config.ensemble, config.client_port);
     }
 
     asio::awaitable<OwnState> read_state() {
-        auto query = [](QueryContext& context) {
+        auto query = [](server::QueryContext& context) {
             return OwnState{context.core().status(), context.core().inspect().learners()};
         };
         auto own = co_await ask(services.queries, std::move(query));
@@ -80,7 +80,7 @@ struct Overview : std::enable_shared_from_this<Overview> {
             self->sample_timer.expires_after(kSampleEvery);
             const auto [stopped] = co_await self->sample_timer.async_wait(kAsValue);
             if (stopped) break;
-            auto query = [](QueryContext& context) { return context.core().status().zxid_proposed; };
+            auto query = [](server::QueryContext& context) { return context.core().status().zxid_proposed; };
             const auto proposed = co_await ask(self->services.queries, std::move(query));
             self->proposals.note(Clock::now(), proposed);
         }
@@ -124,7 +124,7 @@ std::uint64_t txns_behind(Zxid ahead, Zxid behind) {
 
 // --- members ---------------------------------------------------------------------------------------------------------
 
-json blank_row(ServerId id, const EnsembleServer& server, const Endpoint& client) {
+json blank_row(ServerId id, const wire::EnsembleServer& server, const wire::Endpoint& client) {
     json row{{"id", number_of(id)},
              {"host", server.host},
              {"quorum_port", server.quorum_port},
@@ -150,7 +150,7 @@ void set_own_state(json& row, const core::Status& status) {
     if (status.traffic.requests != 0)
         row["latency_avg_ms"] =
             static_cast<double>(status.traffic.latency_ms_sum) / static_cast<double>(status.traffic.requests);
-    row["version"] = zookeeper_version_text().substr(0, zookeeper_version_text().find(','));
+    row["version"] = server::zookeeper_version_text().substr(0, server::zookeeper_version_text().find(','));
     row["checked_ms_ago"] = 0;
 }
 
@@ -220,7 +220,7 @@ std::optional<Zxid> reported_zxid(const Reports& reports, ServerId server) {
 }
 
 /// If this server does not lead, the lag is an estimate, because the servers reported their zxids at different times.
-void estimate_lags(json& rows, const Config& config, const core::Status& status, const Reports& reports) {
+void estimate_lags(json& rows, const server::Config& config, const core::Status& status, const Reports& reports) {
     if (!status.leader) return;
     const auto ahead = reported_zxid(reports, *status.leader);
     if (!ahead) return;
@@ -257,8 +257,8 @@ json rows_of(const Overview& overview, const OwnState& own, const Reports& repor
     return rows;
 }
 
-json standalone_row(const Config& config, const core::Status& status) {
-    EnsembleServer server;
+json standalone_row(const server::Config& config, const core::Status& status) {
+    wire::EnsembleServer server;
     server.host = config.client_address;
     auto row = blank_row(ServerId{}, server, {server.host, config.client_port});
     row["quorum_port"] = row["election_port"] = nullptr;
@@ -270,8 +270,8 @@ json standalone_row(const Config& config, const core::Status& status) {
 
 // --- health ----------------------------------------------------------------------------------------------------------
 
-zab::MemberHealth health_of_member(ServerId id, const OwnState& own, const Reports& reports) {
-    using enum zab::MemberHealth;
+ops::MemberHealth health_of_member(ServerId id, const OwnState& own, const Reports& reports) {
+    using enum ops::MemberHealth;
     if (can_be_asked(reports, id)) {
         const auto& answer = reports.at(id).answer;
         if (!answer) return kUnreachable;
@@ -281,12 +281,12 @@ zab::MemberHealth health_of_member(ServerId id, const OwnState& own, const Repor
     return leads(own.status) ? kNotServing : kUnknown;
 }
 
-zab::EnsembleHealth health_of(const Config& config, const OwnState& own, const Reports& reports) {
-    if (!config.ensemble) return {.text = std::string(zab::kStandaloneText)};
-    std::map<ServerId, zab::MemberHealth> members;
+ops::EnsembleHealth health_of(const server::Config& config, const OwnState& own, const Reports& reports) {
+    if (!config.ensemble) return {.text = std::string(ops::kStandaloneText)};
+    std::map<ServerId, ops::MemberHealth> members;
     for (const auto& [id, server] : config.ensemble->servers) members[id] = health_of_member(id, own, reports);
-    members[config.ensemble->self] = own.status.serving ? zab::MemberHealth::kServes : zab::MemberHealth::kNotServing;
-    return zab::ensemble_health(config.ensemble->membership, members);
+    members[config.ensemble->self] = own.status.serving ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
+    return ops::ensemble_health(config.ensemble->membership, members);
 }
 
 /// When this server stopped serving writes. nullopt: it has had no role since its start.
@@ -299,8 +299,8 @@ std::optional<WallTime> unserved_since(const History& history) {
     return since;
 }
 
-json health_json(const zab::EnsembleHealth& health, const History& history) {
-    using enum zab::EnsembleHealth::Level;
+json health_json(const ops::EnsembleHealth& health, const History& history) {
+    using enum ops::EnsembleHealth::Level;
     json body{{"level", "ok"}, {"text", health.text}, {"since_ms", nullptr}};
     if (health.level == kWarning) body["level"] = "warning";
     if (health.level == kCritical) {
@@ -312,7 +312,7 @@ json health_json(const zab::EnsembleHealth& health, const History& history) {
 
 // --- response --------------------------------------------------------------------------------------------------------
 
-json quorum_of(const Config& config, const OwnState& own) {
+json quorum_of(const server::Config& config, const OwnState& own) {
     if (!config.ensemble) return {{"voters", 1}, {"needed", 1}, {"in_touch", 1}, {"has", true}};
     const auto& membership = config.ensemble->membership;
     const auto voters = membership.voters().size();
@@ -341,7 +341,7 @@ json elections_of(const History& history) {
     return elections;
 }
 
-asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
+asio::awaitable<http::Response> show(std::shared_ptr<Overview> overview) {
     const auto& config = overview->services.config;
     overview->keep_sampling();
     overview->members.set_others(Overview::others_of(config));
@@ -357,7 +357,7 @@ asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
               {"zxid", hex(status.zxid_applied)},
               {"zxid_proposed", hex(status.zxid_proposed)},
               {"uptime_ms", status.uptime.count()},
-              {"version", zabd_version_text()}};
+              {"version", server::zabd_version_text()}};
     body["health"] = health_json(health_of(config, own, reports), overview->services.history);
     body["reconfigurable"] = config.ensemble && config.reconfig_enabled;
     body["quorum"] = quorum_of(config, own);
@@ -366,17 +366,17 @@ asio::awaitable<net::HttpResponse> show(std::shared_ptr<Overview> overview) {
     co_return json_reply(body);
 }
 
-asio::awaitable<net::HttpResponse> show_ensemble(std::shared_ptr<Overview> overview, Call call) {
+asio::awaitable<http::Response> show_ensemble(std::shared_ptr<Overview> overview, Call call) {
     Parameters(call.request).finish();
     co_return co_await show(std::move(overview));
 }
 
 // --- stepping down ---------------------------------------------------------------------------------------------------
 
-asio::awaitable<net::HttpResponse> step_down(Services& services, Call call) {
+asio::awaitable<http::Response> step_down(Services& services, Call call) {
     Parameters(call.request).finish();
     enum class Answer : std::uint8_t { kDone, kNotLeader, kNoFollower };
-    auto query = [](QueryContext& context) {
+    auto query = [](server::QueryContext& context) {
         if (!leads(context.core().status())) return Answer::kNotLeader;
         if (!context.core().can_step_down()) return Answer::kNoFollower;
         context.give(core::StepDown{});
@@ -403,4 +403,4 @@ void add_ensemble_routes(Router& router, Services& services) {
                 [&services](Call call) { return step_down(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

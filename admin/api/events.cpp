@@ -20,7 +20,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -83,7 +83,7 @@ public:
 
     /// The events since the last call, as text to send; empty if there are none.
     asio::awaitable<std::string> next_events() {
-        auto query = [](QueryContext& context) { return context.core().status(); };
+        auto query = [](server::QueryContext& context) { return context.core().status(); };
         const auto status = co_await ask(services_.queries, std::move(query));
         add_role(status);
         if (!nodes_.empty()) co_await read_nodes(status.zxid_applied);
@@ -132,7 +132,7 @@ private:
         std::vector<std::string> paths;
         paths.reserve(nodes_.size());
         for (const auto& node : nodes_) paths.push_back(node.path());
-        auto query = [who = who_, paths = std::move(paths)](QueryContext& context) {
+        auto query = [who = who_, paths = std::move(paths)](server::QueryContext& context) {
             std::vector<core::NodeAnswer> answers;
             for (const auto& path : paths) answers.push_back(context.core().inspect().node(path, *who));
             return answers;
@@ -153,7 +153,7 @@ private:
             queries.push_back(node.query(kSliceNodes));
         }
         if (asked.empty()) co_return 0;
-        auto query = [who = who_, queries = std::move(queries)](QueryContext& context) {
+        auto query = [who = who_, queries = std::move(queries)](server::QueryContext& context) {
             std::vector<core::WalkAnswer> answers;
             for (std::size_t nodes_read = 0; answers.size() < queries.size() && nodes_read < kSliceNodes;) {
                 answers.push_back(context.core().inspect().walk(queries[answers.size()], *who));
@@ -204,7 +204,7 @@ private:
 };
 
 /// `text`: the first events.
-asio::awaitable<void> follow(std::shared_ptr<Follower> follower, std::string text, net::HttpStream& out) {
+asio::awaitable<void> follow(std::shared_ptr<Follower> follower, std::string text, http::Stream& out) {
     asio::steady_timer timer(co_await asio::this_coro::executor);
     auto written = Clock::now();
     for (;; text = co_await follower->next_events()) {
@@ -218,7 +218,7 @@ asio::awaitable<void> follow(std::shared_ptr<Follower> follower, std::string tex
     }
 }
 
-std::vector<std::string> paths_of(const net::HttpRequest& request) {
+std::vector<std::string> paths_of(const http::Request& request) {
     std::set<std::string> paths;
     for (const auto& [name, value] : request.query) {
         if (name != "path") throw BadRequest{"unknown parameter: " + name};
@@ -243,7 +243,7 @@ private:
     std::shared_ptr<std::size_t> taken_ = std::make_shared<std::size_t>(0);
 };
 
-asio::awaitable<net::HttpResponse> get_events(Services& services, Places places, Call call) {
+asio::awaitable<http::Response> get_events(Services& services, Places places, Call call) {
     const auto paths = paths_of(call.request);
     auto place = places.place();
     if (!place) co_return error_reply(503, "NotServing", "too many event streams are open");
@@ -251,9 +251,9 @@ asio::awaitable<net::HttpResponse> get_events(Services& services, Places places,
     // before.
     auto follower = std::make_shared<Follower>(services, call.caller, paths);
     auto first = co_await follower->next_events();
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "text/event-stream";
-    response.stream = [place, follower, first = std::move(first)](net::HttpStream& out) {
+    response.stream = [place, follower, first = std::move(first)](http::Stream& out) {
         return follow(follower, first, out);
     };
     co_return response;
@@ -270,4 +270,4 @@ void add_event_routes(Router& router, Services& services) {
                 }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

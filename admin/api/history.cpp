@@ -17,7 +17,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -54,7 +54,7 @@ struct Wanted {
 };
 
 /// Without a parameter, all seconds. Larger numbers than there are rows give all rows.
-Wanted wanted_rows(const net::HttpRequest& request) {
+Wanted wanted_rows(const http::Request& request) {
     struct Unit {
         const char* name;
         Interval interval;
@@ -74,7 +74,7 @@ Wanted wanted_rows(const net::HttpRequest& request) {
     return wanted.value_or(Wanted{Interval::kSecond, PastFigures::kSeconds});
 }
 
-asio::awaitable<net::HttpResponse> get_history(Services& services, Call call) {
+asio::awaitable<http::Response> get_history(Services& services, Call call) {
     const auto& request = call.request;
     const auto wanted = wanted_rows(request);
     const auto& newest = services.history.newest();
@@ -105,4 +105,4 @@ void add_history_routes(Router& router, Services& services) {
                 [&services](Call call) { return get_history(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -17,12 +17,11 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using client::kAsValue;
-using net::HttpResponse;
 using nlohmann::json;
 
 json fault_of(const znode::ParsedLimitRules& parsed) { return parsed.fault ? json(*parsed.fault) : json(); }
@@ -32,7 +31,7 @@ json fault_of(const znode::ParsedLimitRules& parsed) { return parsed.fault ? jso
 struct LimitsInForce {
     znode::LimitRules rules;
     std::string lines;  // of the node; empty if the caller may not read it
-    LimitHits hits;
+    server::LimitHits hits;
 };
 
 json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configured) {
@@ -48,9 +47,9 @@ json limits_answer(const LimitsInForce& limits, const znode::LimitRules& configu
     return {{"rules", rules}, {"hits", hits}, {"fault", fault_of(stored)}};
 }
 
-asio::awaitable<HttpResponse> read_limits(Services& services, Call call) {
+asio::awaitable<http::Response> read_limits(Services& services, Call call) {
     Parameters(call.request).finish();
-    auto query = [who = call.caller.identities](QueryContext& context) {
+    auto query = [who = call.caller.identities](server::QueryContext& context) {
         const auto inspector = context.core().inspect();
         const auto stored = inspector.node(znode::kLimitsPath, who);
         return LimitsInForce{inspector.limit_rules(), std::string(stored.node.data.view()),
@@ -75,13 +74,13 @@ Result<znode::LimitChange> limit_change_of(const Call& call) {
     return znode::LimitChange::parse(call.rest, rule);
 }
 
-HttpResponse limit_refusal_reply(const znode::LimitChangeRefusal& refusal) {
+http::Response limit_refusal_reply(const znode::LimitChangeRefusal& refusal) {
     const bool missing = refusal.reason == znode::LimitChangeRefusal::Reason::kNoSuchRule;
     return missing ? error_reply(404, "NotFound", refusal.message) : error_reply(409, "TooManyRules", refusal.message);
 }
 
-HttpResponse limit_change_reply(const std::error_code& error, const znode::LimitChange& change,
-                                const std::string& lines) {
+http::Response limit_change_reply(const std::error_code& error, const znode::LimitChange& change,
+                                  const std::string& lines) {
     if (error == client::Errc::kNoAuth)
         return error_reply(403, "NoAuth",
                            "changing limits needs the permission to write /zookeeper/config: sign in as the super "
@@ -93,8 +92,8 @@ HttpResponse limit_change_reply(const std::error_code& error, const znode::Limit
 }
 
 /// nullopt: somebody else has changed the node between reading and writing.
-asio::awaitable<std::optional<HttpResponse>> try_limit_change(client::Client& writer,
-                                                              const znode::LimitChange& change) {
+asio::awaitable<std::optional<http::Response>> try_limit_change(client::Client& writer,
+                                                                const znode::LimitChange& change) {
     using client::Errc;
     const client::ReadOptions read{.linearizable = true};
     const auto [unread, node] = co_await writer.get(znode::kLimitsPath, read, kAsValue);
@@ -115,7 +114,7 @@ asio::awaitable<std::optional<HttpResponse>> try_limit_change(client::Client& wr
     co_return limit_change_reply(error, change, *lines);
 }
 
-asio::awaitable<HttpResponse> change_limit(Services& services, Call call) {
+asio::awaitable<http::Response> change_limit(Services& services, Call call) {
     const auto change = limit_change_of(call);
     if (!change) throw BadRequest{change.error().where};
     const auto writer = co_await writer_outside_session(services, call);
@@ -138,4 +137,4 @@ void add_limit_routes(Router& router, Services& services) {
     }
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

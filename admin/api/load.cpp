@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -224,7 +224,7 @@ json load_json(const LoadQuestion& question, const Gathered<LoadQuestion::Answer
     return body;
 }
 
-asio::awaitable<net::HttpResponse> get_load(Services& services, Call call) {
+asio::awaitable<http::Response> get_load(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto now = backup::wall_clock();
     const auto by = parameters.text("by").value_or("cost");
@@ -255,4 +255,4 @@ void add_load_routes(Router& router, Services& services) {
         {"GET", "/api/v1/load", Role::kReader, [&services](Call call) { return get_load(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -19,7 +19,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -31,14 +31,14 @@ std::string queue_path_of(const Call& call) {
     return path;
 }
 
-net::HttpResponse interrupted_reply(std::string_view path) {
+http::Response interrupted_reply(std::string_view path) {
     return error_reply(503, "NotServing",
                        fmt::format("{}: this server cannot go on, and the session may have a node in the queue: "
                                    "repeat the request at another member",
                                    path));
 }
 
-net::HttpResponse queue_failure_reply(const std::error_code& error, std::string_view path) {
+http::Response queue_failure_reply(const std::error_code& error, std::string_view path) {
     const bool refused = error == client::Errc::kSystemError;
     const bool interrupted = !refused && (client::may_pass(error) || error == client::Errc::kClosed);
     return interrupted ? interrupted_reply(path) : failure_reply(error, path);
@@ -53,7 +53,7 @@ public:
         : services_(services), call_(call), claim_(std::move(claim)), session_(session), deadline_(deadline) {}
 
     /// If it throws, the node stays, and a repeated request keeps its place.
-    asio::awaitable<net::HttpResponse> answer(client::Handle shared) {
+    asio::awaitable<http::Response> answer(client::Handle shared) {
         for (;;) {
             auto watch = shared.make_watch();
             const auto standing = co_await claim_.look(shared, watch);
@@ -73,7 +73,7 @@ public:
 
 private:
     /// nullopt: the request may wait, and has a seat.
-    std::optional<net::HttpResponse> reason_to_give_up(LockClaim::Standing standing) {
+    std::optional<http::Response> reason_to_give_up(LockClaim::Standing standing) {
         if (standing == LockClaim::Standing::kMixed)
             return error_reply(409, "MixedContenders",
                                path() + ": Curator and kazoo clients use this path, and ignore each other");
@@ -94,7 +94,7 @@ private:
         }
     }
 
-    asio::awaitable<net::HttpResponse> grant_reply(client::Handle shared) const {
+    asio::awaitable<http::Response> grant_reply(client::Handle shared) const {
         const auto token = co_await claim_.token(std::move(shared));
         if (!token) co_return co_await gone_reply();
         const json answer{
@@ -102,7 +102,7 @@ private:
         co_return json_reply(answer);
     }
 
-    asio::awaitable<net::HttpResponse> gone_reply() const {
+    asio::awaitable<http::Response> gone_reply() const {
         const bool open = co_await services_.owned_sessions.is_open(session_);
         if (!open) co_return session_ended_reply();
         co_return error_reply(409, "ContenderGone", claim_.node() + ": the node was deleted during the wait");
@@ -118,7 +118,7 @@ private:
     WaitingRoom::Seat seat_;
 };
 
-asio::awaitable<net::HttpResponse> request_grant(Services& services, bool election, Call call) {
+asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
     const LockClaim::Wanted wanted{.path = queue_path_of(call),
@@ -142,7 +142,7 @@ asio::awaitable<net::HttpResponse> request_grant(Services& services, bool electi
     }
 }
 
-asio::awaitable<net::HttpResponse> release_grant(Services& services, Call call) {
+asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     const auto path = queue_path_of(call);
     if (!call.request.body.empty()) throw BadRequest{"a DELETE request cannot have a body"};
     Parameters parameters(call.request);
@@ -169,4 +169,4 @@ void add_grant_routes(Router& router, Services& services) {
     }
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -39,7 +39,7 @@ std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodeGli
 
 class LockSearch {
 public:
-    LockSearch(Queries& queries, const Caller& caller, std::string below)
+    LockSearch(server::Queries& queries, const Caller& caller, std::string below)
         : queries_(queries), reader_(queries, caller), who_(caller.identities), below_(std::move(below)) {}
 
     asio::awaitable<FoundLocks> run(std::size_t queues_max) {
@@ -63,7 +63,7 @@ private:
         std::size_t others = 0;
         std::optional next = core::kFirstEphemeral;
         while (next) {
-            auto query = [who = who_, from = *next](QueryContext& context) {
+            auto query = [who = who_, from = *next](server::QueryContext& context) {
                 return context.core().inspect().ephemerals_named(is_name_of_recipe, from, kLookedAtPerQuery, who);
             };
             auto slice = co_await ask(queries_, std::move(query));
@@ -83,7 +83,7 @@ private:
     asio::awaitable<void> see_parents(std::size_t queues_max) {
         std::map<std::string, std::size_t> parents;  // and how many children they have
         for (std::optional next = znode::Slot{0}; next;) {
-            auto query = [who = who_, from = *next](QueryContext& context) {
+            auto query = [who = who_, from = *next](server::QueryContext& context) {
                 return context.core().inspect().parents_of_named(lasts_in_recipe, from, kLookedAtPerQuery, who);
             };
             auto slice = co_await ask(queries_, std::move(query));
@@ -119,7 +119,7 @@ private:
         co_return query.cursor.empty() ? std::nullopt : std::optional(listed);
     }
 
-    Queries& queries_;
+    server::Queries& queries_;
     const TreeReader reader_;
     const std::vector<wire::Id> who_;
     const std::string below_;
@@ -129,18 +129,19 @@ private:
 
 }  // namespace
 
-asio::awaitable<FoundLocks> search_locks(Queries& queries, Caller caller, std::string below, std::size_t queues_max) {
+asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller, std::string below,
+                                         std::size_t queues_max) {
     LockSearch search(queries, caller, std::move(below));
     co_return co_await search.run(queues_max);
 }
 
-asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(Queries& queries, std::vector<wire::Id> who,
+asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(server::Queries& queries, std::vector<wire::Id> who,
                                                             std::vector<std::string> paths) {
     constexpr std::ptrdiff_t kGlimpsesPerQuery = 200;
     std::map<std::string, NodeGlimpse> all;
     for (auto begin = paths.begin(); begin != paths.end();) {
         const auto end = begin + std::min(kGlimpsesPerQuery, paths.end() - begin);
-        auto query = [who, some = std::vector(begin, end)](QueryContext& context) {
+        auto query = [who, some = std::vector(begin, end)](server::QueryContext& context) {
             std::map<std::string, NodeGlimpse> found;
             for (const auto& path : some) {
                 const auto answer = context.core().inspect().node(path, who);
@@ -159,4 +160,4 @@ asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(Queries& queries, st
     co_return all;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -21,7 +21,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct FoundLocks {
     static constexpr std::size_t kContendersMax = 100'000;
@@ -34,8 +34,8 @@ struct FoundLocks {
     bool complete = true;       // false: there were more contenders
 };
 
-[[nodiscard]] boost::asio::awaitable<FoundLocks> search_locks(Queries& queries, Caller caller, std::string below,
-                                                              std::size_t queues_max);
+[[nodiscard]] boost::asio::awaitable<FoundLocks> search_locks(server::Queries& queries, Caller caller,
+                                                              std::string below, std::size_t queues_max);
 
 struct NodeGlimpse {
     static constexpr std::size_t kBytesMax = 204;
@@ -44,8 +44,8 @@ struct NodeGlimpse {
     std::optional<WallTime> first_in_line_since{};  // core/inspect/first_in_line.hpp
 };
 /// By path; without nodes that do not exist.
-[[nodiscard]] boost::asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(Queries& queries,
+[[nodiscard]] boost::asio::awaitable<std::map<std::string, NodeGlimpse>> glimpse(server::Queries& queries,
                                                                                  std::vector<wire::Id> who,
                                                                                  std::vector<std::string> paths);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -23,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -150,7 +150,7 @@ bool takes_part(const LockView& lock, SessionId session) {
     return std::ranges::any_of(lock.holders, is_its) || std::ranges::any_of(lock.waiting, is_its);
 }
 
-asio::awaitable<net::HttpResponse> get_locks(Services& services, std::shared_ptr<Answers> answers, Call call) {
+asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<Answers> answers, Call call) {
     Parameters parameters(call.request);
     const auto below = parameters.text("below").value_or("/");
     const auto limit = static_cast<std::size_t>(parameters.number("limit", 1, kPageMax).value_or(kPageDefault));
@@ -189,4 +189,4 @@ void add_lock_routes(Router& router, Services& services) {
                 [&services, answers](Call call) { return get_locks(services, answers, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

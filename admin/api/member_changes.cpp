@@ -8,22 +8,22 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr client::Millis kNewcomerPatience{20'000};  // proxies end requests that take much longer
 
-boost::asio::awaitable<net::HttpResponse> change_members(Services& services, Call call) {
+boost::asio::awaitable<http::Response> change_members(Services& services, Call call) {
     try {
         Parameters(call.request).finish();
         Body body(call.request.body);
         const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
         const auto change =
-            scaling::Change::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
+            ops::scaling::Change::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
         auto steps = nlohmann::json::array();
-        const scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
-                                       .patience = kNewcomerPatience,
-                                       .report = [&](const std::string& line) { steps.push_back(line); }};
+        const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
+                                            .patience = kNewcomerPatience,
+                                            .report = [&](const std::string& line) { steps.push_back(line); }};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
         const auto writer = co_await writer_outside_session(services, call);
@@ -32,7 +32,7 @@ boost::asio::awaitable<net::HttpResponse> change_members(Services& services, Cal
         const auto members = co_await std::move(work);
         const nlohmann::json answer{{"steps", steps}, {"members", members}};
         co_return json_reply(answer);
-    } catch (const scaling::Obstacle& obstacle) {
+    } catch (const ops::scaling::Obstacle& obstacle) {
         co_return error_reply(409, "NotNow", obstacle.what());
     } catch (const boost::system::system_error& failed) {
         using enum client::Errc;
@@ -54,4 +54,4 @@ void add_member_routes(Router& router, Services& services) {
                 [&services](Call call) { return change_members(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

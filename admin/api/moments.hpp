@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// nullopt: the parameter is missing. Throws BadRequest.
 [[nodiscard]] inline std::optional<WallTime> moment_in(const std::optional<std::string>& at) {
@@ -18,4 +18,4 @@ namespace zabd::server::admin {
     return moment;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

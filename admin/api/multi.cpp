@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -27,7 +27,7 @@ struct AskedOperation {
     std::string path;
 };
 
-AskedOperation add_operation(client::Multi& multi, Body& body, const net::HttpRequest& request) {
+AskedOperation add_operation(client::Multi& multi, Body& body, const http::Request& request) {
     const auto op = body.text("op").value_or("");
     const auto path = body.text("path");
     if (!path) throw BadRequest{"path is missing"};
@@ -49,7 +49,7 @@ AskedOperation add_operation(client::Multi& multi, Body& body, const net::HttpRe
     return {.op = op, .path = *path};
 }
 
-std::vector<AskedOperation> read_operations(client::Multi& multi, const net::HttpRequest& request) {
+std::vector<AskedOperation> read_operations(client::Multi& multi, const http::Request& request) {
     Parameters(request).finish();
     Body body(request.body);
     const auto* operations = body.find("operations");
@@ -70,8 +70,8 @@ std::vector<AskedOperation> read_operations(client::Multi& multi, const net::Htt
 }
 
 /// Names the operation that has failed, if it was one of them.
-net::HttpResponse multi_failure_reply(const std::error_code& error, const std::vector<AskedOperation>& asked,
-                                      const std::vector<client::MultiResult>& results) {
+http::Response multi_failure_reply(const std::error_code& error, const std::vector<AskedOperation>& asked,
+                                   const std::vector<client::MultiResult>& results) {
     const auto failed = std::ranges::find(results, error, &client::MultiResult::error);
     if (failed == results.end() || results.size() != asked.size()) return failure_reply(error, "");
     const auto index = static_cast<std::size_t>(failed - results.begin());
@@ -81,7 +81,7 @@ net::HttpResponse multi_failure_reply(const std::error_code& error, const std::v
     return json_reply(answer, reply.status);
 }
 
-asio::awaitable<net::HttpResponse> post_multi(Services& services, Call call) {
+asio::awaitable<http::Response> post_multi(Services& services, Call call) {
     client::Multi multi;
     const auto asked = read_operations(multi, call.request);
     const auto writer = co_await writer_in_session(services, call);
@@ -105,4 +105,4 @@ void add_multi_routes(Router& router, Services& services) {
     router.add({"POST", "/api/v1/multi", Role::kOperator, std::bind_front(post_multi, std::ref(services))});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 client::CreateMode create_mode_of(const std::string& name, bool sequential) {
@@ -26,7 +26,7 @@ std::string checked_path(std::string path, bool sequential) {
     return path;
 }
 
-NewNode NewNode::read(Body& body, std::string path, const net::HttpRequest& request) {
+NewNode NewNode::read(Body& body, std::string path, const http::Request& request) {
     NewNode node;
     node.data = body.data("data").value_or("");
     node.acl = body.acl("acl");
@@ -72,4 +72,4 @@ NewValue NewValue::read(Body& body) {
     return value;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

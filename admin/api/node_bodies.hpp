@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// A server does not check the path of a delete, and would answer NoNode. `sequential`: a number will be appended.
 [[nodiscard]] std::string checked_path(std::string path, bool sequential = false);
@@ -24,7 +24,7 @@ struct NewNode {
     client::Millis ttl{0};
 
     /// The request must name a session if the node is ephemeral.
-    [[nodiscard]] static NewNode read(Body& body, std::string path, const net::HttpRequest& request);
+    [[nodiscard]] static NewNode read(Body& body, std::string path, const http::Request& request);
     /// Points into this object.
     [[nodiscard]] client::CreateOptions options() const;
 };
@@ -44,4 +44,4 @@ struct NewValue {
     [[nodiscard]] static NewValue read(Body& body);
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

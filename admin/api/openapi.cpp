@@ -11,16 +11,16 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::ordered_json;  // keeps the order of the file
 
 constexpr std::string_view kCommands = "/commands";  // the default of admin.commandURL, as in the file
 
-ordered_json document(const Router& router, const Config& config) {
+ordered_json document(const Router& router, const server::Config& config) {
     auto described = ordered_json::parse(openapi_json());
-    described["info"]["version"] = zabd_version();
+    described["info"]["version"] = server::zabd_version();
     auto paths = ordered_json::object();
     for (const auto& [path, operations] : described["paths"].items()) {
         const bool moved = path == kCommands || path.starts_with(std::string(kCommands) + "/");
@@ -32,7 +32,7 @@ ordered_json document(const Router& router, const Config& config) {
     return described;
 }
 
-boost::asio::awaitable<net::HttpResponse> point_to_description(Call) {
+boost::asio::awaitable<http::Response> point_to_description(Call) {
     const nlohmann::json answer{{"description", "/api/v1/openapi.json"}};
     co_return json_reply(answer);
 }
@@ -43,8 +43,8 @@ void add_openapi_routes(Router& router, Services& services) {
     router.add({.method = "GET",
                 .pattern = "/api/v1/openapi.json",
                 .needs = Role::kReader,
-                .handler = [&router, &config = services.config](Call) -> boost::asio::awaitable<net::HttpResponse> {
-                    net::HttpResponse response;
+                .handler = [&router, &config = services.config](Call) -> boost::asio::awaitable<http::Response> {
+                    http::Response response;
                     response.body = document(router, config).dump(2) + "\n";
                     co_return response;
                 }});
@@ -52,4 +52,4 @@ void add_openapi_routes(Router& router, Services& services) {
         router.add({"GET", path, Role::kReader, point_to_description});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -3,9 +3,9 @@
 
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// The memory is static.
 [[nodiscard]] std::string_view openapi_json();
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -15,7 +15,7 @@
 
 #include <algorithm>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -32,7 +32,7 @@ backup::Target target_in(const std::string& text) {
 
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
 /// With `begin_ms`, a time before the archive means its beginning, whose time is then stored there.
-Result<backup::Past> read_past(Services& services, backup::PastQuery query, json* begin_ms = nullptr) {
+Result<ops::past::Past> read_past(Services& services, ops::past::PastQuery query, json* begin_ms = nullptr) {
     const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
     const auto present = source->present();
     if (!present) return std::unexpected(present.error());
@@ -49,17 +49,17 @@ Result<backup::Past> read_past(Services& services, backup::PastQuery query, json
     if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
     if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
     query.bytes_max = kPastBytesMax;
-    return backup::look_back(query, archive ? &*archive : nullptr, source.get());
+    return ops::past::look_back(query, archive ? &*archive : nullptr, source.get());
 }
 
-json past_node_json(const backup::PastNode* node) {
+json past_node_json(const ops::past::PastNode* node) {
     if (node == nullptr) return nullptr;
     return {{"data", json_of(shown(node->data, Format::kAuto, kDifferenceBytesMax))},
             {"acl", json_of(node->acl)},
             {"ephemeral", node->stat.ephemeral_owner != 0}};
 }
 
-json past_json(const backup::Past& past, const Authors& authors) {
+json past_json(const ops::past::Past& past, const Authors& authors) {
     auto changes = json::array();
     for (const auto& change : past.changes) {
         const auto author = authors.by_zxid.find(hex(change.zxid));
@@ -72,7 +72,7 @@ json past_json(const backup::Past& past, const Authors& authors) {
                            {"operation", change.operation},
                            {"path", change.path}});
     }
-    const auto all = backup::differences(past.nodes, past.nodes_end);
+    const auto all = ops::past::differences(past.nodes, past.nodes_end);
     auto differences = json::array();
     for (const auto& one : std::span(all).first(std::min(all.size(), kDifferencesMax)))
         differences.push_back({{"path", one.path()},
@@ -86,11 +86,11 @@ json past_json(const backup::Past& past, const Authors& authors) {
     return body;
 }
 
-boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs& jobs, Call call) {
+boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jobs, Call call) {
     Parameters parameters(call.request);
-    backup::PastQuery query{.path = znode_path(call),
-                            .shallow = parameters.flag("shallow"),
-                            .with_changes = !parameters.flag("no_changes")};
+    ops::past::PastQuery query{.path = znode_path(call),
+                               .shallow = parameters.flag("shallow"),
+                               .with_changes = !parameters.flag("no_changes")};
     if (const auto at = parameters.text("at")) query.target = target_in(*at);
     const bool binary = parameters.flag("binary");
     parameters.finish();
@@ -109,13 +109,13 @@ boost::asio::awaitable<net::HttpResponse> get_past(Services& services, DataJobs&
         answer["archive_begin_ms"] = *begin_ms;
         co_return json_reply(answer);
     }
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "application/octet-stream";
     response.body = wire::encoded(*past);
     co_return response;
 }
 
-net::HttpResponse undo_failure_reply(const backup::UndoFailure& failed) {
+http::Response undo_failure_reply(const ops::past::UndoFailure& failed) {
     const auto response = failure_reply(failed.error, failed.path);
     auto body = json::parse(response.body);
     body["error"]["message"].get_ref<std::string&>() += "; " + failed.effect;
@@ -124,41 +124,41 @@ net::HttpResponse undo_failure_reply(const backup::UndoFailure& failed) {
     return json_reply(body, response.status);
 }
 
-boost::asio::awaitable<net::HttpResponse> post_undo(Services& services, DataJobs& jobs, Call call) {
+boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& jobs, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto to = body.text("to");
     const auto seen = body.text("unchanged_since");
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
-    const backup::PastQuery query{.path = znode_path(call), .target = target_in(*to)};
+    const ops::past::PastQuery query{.path = znode_path(call), .target = target_in(*to)};
     const auto read = [&services, query] { return read_past(services, query); };
     const auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
-    std::optional<backup::UndoPlan> shown;
+    std::optional<ops::past::UndoPlan> shown;
     if (seen) {
-        const backup::PastQuery later{.path = query.path, .target = target_in(*seen), .with_changes = false};
+        const ops::past::PastQuery later{.path = query.path, .target = target_in(*seen), .with_changes = false};
         const auto read_later = [&services, later] { return read_past(services, later); };
         const auto was = co_await jobs.run(read_later);
         if (!was) co_return error_reply(was.error());
         auto then = past->nodes;
         then.insert(then.end(), past->ancestors.begin(), past->ancestors.end());  // they may have to come back
-        shown = backup::plan_undo(std::move(then), was->nodes, {});
+        shown = ops::past::plan_undo(std::move(then), was->nodes, {});
     }
 
     const auto writer = co_await writer_outside_session(services, call);
     if (!writer) co_return unable_reply();
-    const auto plan = co_await backup::prepare_undo(*writer, query.path, *past);
+    const auto plan = co_await ops::past::prepare_undo(*writer, query.path, *past);
     if (!plan) co_return undo_failure_reply(plan.error());
     if (const auto path = shown ? plan->first_not_in(*shown) : std::nullopt)
         co_return error_reply(409, "BadVersion", *path + " was written meanwhile; nothing was changed");
-    const auto failed = co_await backup::write_undo(*writer, *plan, backup::UndoMode::kWhole);
+    const auto failed = co_await ops::past::write_undo(*writer, *plan, ops::past::UndoMode::kWhole);
     if (failed) co_return undo_failure_reply(*failed);
     const json answer{{"zxid", hex(past->zxid)}, {"steps", plan->steps.size()}, {"notes", plan->notes}};
     co_return json_reply(answer);
 }
 
-boost::asio::awaitable<net::HttpResponse> answer_past(Services& services, DataJobs& jobs, Call call) {
+boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs& jobs, Call call) {
     const bool undoes = call.request.method == "POST";
     if (auto refusal =
             refusal_of_data(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
@@ -177,4 +177,4 @@ void add_past_routes(Router& router, Services& services) {
     router.add({"POST", "/api/v1/undo*", Role::kOperator, handler});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -14,19 +14,19 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using client::kAsValue;
 
-asio::awaitable<net::HttpResponse> get_raw(Services& services, Call call) {
+asio::awaitable<http::Response> get_raw(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto path = znode_path(call);
     const TreeReader reader(services.queries, call.caller);
     const auto [error, node] = co_await reader.node(path);
     if (error != wire::ErrorCode::kOk) co_return error_reply(error, path);
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "application/octet-stream";  // so no browser shows it as a page
     if (!node.data.null()) response.body = node.data.view();
     response.headers.emplace_back("X-Zabd-Version", std::to_string(node.stat.version));
@@ -55,12 +55,12 @@ RawWrite raw_write_of(const Call& call) {
     return write;
 }
 
-net::HttpResponse raw_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
+http::Response raw_written_reply(const std::string& path, const wire::Stat& stat, unsigned status) {
     return json_reply({{"path", path}, {"stat", json_of(stat)}}, status);
 }
 
 /// nullopt: it has to be created. A request for an ephemeral node overwrites only a node of its own session.
-asio::awaitable<std::optional<net::HttpResponse>> overwrite_raw(client::Handle writer, RawWrite write) {
+asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writer, RawWrite write) {
     if (write.ephemeral) {
         const auto [error, stat] = co_await writer.exists(write.path, kAsValue);
         if (error) co_return failure_reply(error, write.path);
@@ -74,7 +74,7 @@ asio::awaitable<std::optional<net::HttpResponse>> overwrite_raw(client::Handle w
     co_return error ? failure_reply(error, write.path) : raw_written_reply(write.path, stat, 200);
 }
 
-asio::awaitable<net::HttpResponse> put_raw(Services& services, Call call) {
+asio::awaitable<http::Response> put_raw(Services& services, Call call) {
     constexpr int kAttemptsMax = 4;  // others may create and delete the node meanwhile
     const auto write = raw_write_of(call);
     const auto writer = co_await writer_in_session(services, call);
@@ -104,4 +104,4 @@ void add_raw_routes(Router& router, Services& services) {
                 .takes_any_type = true});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -13,7 +13,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -28,7 +28,7 @@ std::int64_t wall_ms() {
 // --- storage ---------------------------------------------------------------------------------------------------------
 
 /// Number of log segments; null: the directory cannot be read.
-json segment_count(const Config& config) {
+json segment_count(const server::Config& config) {
     std::error_code error;
     std::uint64_t count = 0;
     for (fs::directory_iterator log{config.log_dir / "zabd", error}, end; !error && log != end; log.increment(error)) {
@@ -41,7 +41,7 @@ json segment_count(const Config& config) {
     return error ? json() : json(count);
 }
 
-json disk_of(const Config& config) {
+json disk_of(const server::Config& config) {
     std::error_code error;
     const auto space = fs::space(config.log_dir, error);
     if (error) return {{"free_bytes", nullptr}, {"size_bytes", nullptr}};
@@ -49,12 +49,12 @@ json disk_of(const Config& config) {
 }
 
 struct Stored {
-    ServerFigures figures;
+    server::ServerFigures figures;
     core::Status status;
 };
 
-asio::awaitable<net::HttpResponse> storage(Services& services, Call) {
-    auto query = [](QueryContext& context) { return Stored{context.figures(), context.core().status()}; };
+asio::awaitable<http::Response> storage(Services& services, Call) {
+    auto query = [](server::QueryContext& context) { return Stored{context.figures(), context.core().status()}; };
     const auto stored = co_await ask(services.queries, std::move(query));
     const auto& figures = stored.figures;
     const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;
@@ -72,14 +72,14 @@ asio::awaitable<net::HttpResponse> storage(Services& services, Call) {
                      {"avg_us", figures.syncs == 0 ? 0 : figures.sync_us_sum / figures.syncs},
                      {"max_us", figures.sync_us_max}};
     body["disk"] = disk_of(services.config);
-    body["memory"] = {{"resident_bytes", resident_bytes()},
+    body["memory"] = {{"resident_bytes", server::resident_bytes()},
                       {"approximate_data_bytes", stored.status.approximate_bytes}};
     co_return json_reply(body);
 }
 
 // --- stages ----------------------------------------------------------------------------------------------------------
 
-asio::awaitable<net::HttpResponse> stages(Services& services, Call) {
+asio::awaitable<http::Response> stages(Services& services, Call) {
     json list = json::array();
     for (std::size_t stage = 0; stage < kStages.size(); ++stage) {
         const auto counts = services.stages.counts(stage);
@@ -97,7 +97,7 @@ asio::awaitable<net::HttpResponse> stages(Services& services, Call) {
 }  // namespace
 
 void add_running_routes(Router& router, Services& services) {
-    using Answer = asio::awaitable<net::HttpResponse> (*)(Services&, Call);
+    using Answer = asio::awaitable<http::Response> (*)(Services&, Call);
     const auto add = [&](const char* path, Answer answer) {
         router.add(
             {"GET", path, Role::kReader, [&services, answer](Call call) { return answer(services, std::move(call)); }});
@@ -106,4 +106,4 @@ void add_running_routes(Router& router, Services& services) {
     add("/api/v1/stages", stages);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

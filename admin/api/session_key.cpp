@@ -8,15 +8,15 @@
 
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
-boost::asio::awaitable<net::HttpResponse> renew_key(Services& services, Call call) {
+boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) {
     Parameters(call.request).finish();
     core::RenewKey renew;
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
         co_return error_reply(500, "Failed", "the system has no random numbers");
-    auto query = [renew](QueryContext& context) {
+    auto query = [renew](server::QueryContext& context) {
         auto obstacle = context.core().why_key_stays();
         if (obstacle.empty()) context.give(renew);
         return obstacle;
@@ -33,4 +33,4 @@ void add_key_routes(Router& router, Services& services) {
                 [&services](Call call) { return renew_key(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

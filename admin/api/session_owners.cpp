@@ -13,20 +13,20 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using nlohmann::json;
 
 /// The secret changes when the ensemble's key does, so each renewal returns it.
-net::HttpResponse secret_reply(const client::Client& client, unsigned status) {
+http::Response secret_reply(const client::Client& client, unsigned status) {
     const SessionSecret secret{.session = client.session(), .timeout = client.session_timeout()};
     return json_reply(
         {{"id", hex(secret.session.id)}, {"timeout_ms", secret.timeout.count()}, {"secret", secret.text()}}, status);
 }
 
-asio::awaitable<net::HttpResponse> open_owned(Services& services, Call call) {
+asio::awaitable<http::Response> open_owned(Services& services, Call call) {
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
     const auto timeout_ms = body.number("timeout_ms", 1, std::numeric_limits<std::int32_t>::max());
@@ -36,7 +36,7 @@ asio::awaitable<net::HttpResponse> open_owned(Services& services, Call call) {
     co_return visit ? secret_reply(**visit, 201) : visit.error();
 }
 
-asio::awaitable<net::HttpResponse> renew_owned(Services& services, Call call) {
+asio::awaitable<http::Response> renew_owned(Services& services, Call call) {
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
     const auto visit = co_await services.owned_sessions.visit(call);
@@ -44,7 +44,7 @@ asio::awaitable<net::HttpResponse> renew_owned(Services& services, Call call) {
 }
 
 /// Client::close() does not tell whether it has succeeded. It fails if a renewal elsewhere takes the connection away.
-asio::awaitable<net::HttpResponse> close_owned(Services& services, Call call) {
+asio::awaitable<http::Response> close_owned(Services& services, Call call) {
     constexpr int kAttemptsMax = 8;
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
@@ -72,4 +72,4 @@ void add_owner_routes(Router& router, Services& services) {
     router.add({"POST", "/api/v1/sessions/close", Role::kOperator, std::bind_front(close_owned, std::ref(services))});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -96,7 +96,7 @@ bool session_matches(SessionId id, const ClientFacts* client, std::string_view w
            (client && (has(client->address) || std::ranges::any_of(client->identities, has)));
 }
 
-asio::awaitable<net::HttpResponse> get_sessions(Services& services, Call call) {
+asio::awaitable<http::Response> get_sessions(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto page = page_of(parameters);
     const auto match = parameters.text("match").value_or("");
@@ -110,7 +110,7 @@ asio::awaitable<net::HttpResponse> get_sessions(Services& services, Call call) {
     const auto per_query = match.empty() ? page.limit : std::size_t{kPageMax};
     std::size_t searched = 0;
     do {
-        auto query = [next, per_query](QueryContext& context) {
+        auto query = [next, per_query](server::QueryContext& context) {
             return context.core().inspect().sessions_page(next, per_query);
         };
         const auto slice = co_await ask(services.queries, std::move(query));
@@ -137,7 +137,7 @@ asio::awaitable<net::HttpResponse> get_sessions(Services& services, Call call) {
     co_return json_reply(body);
 }
 
-asio::awaitable<net::HttpResponse> get_connections(Services& services, Call call) {
+asio::awaitable<http::Response> get_connections(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto page = page_of(parameters);
     parameters.finish();
@@ -145,7 +145,7 @@ asio::awaitable<net::HttpResponse> get_connections(Services& services, Call call
         std::vector<core::ConnectionStatus> connections;
         std::size_t total = 0;
     };
-    auto query = [from = ConnectionId{page.from.value_or(0)}, max = page.limit + 1](QueryContext& context) {
+    auto query = [from = ConnectionId{page.from.value_or(0)}, max = page.limit + 1](server::QueryContext& context) {
         const auto& core = context.core();
         return Answer{core.inspect().connections_page(from, max), core.status().connections};
     };
@@ -163,7 +163,7 @@ asio::awaitable<net::HttpResponse> get_connections(Services& services, Call call
 
 // --- one session -----------------------------------------------------------------------------------------------------
 
-net::HttpResponse no_session(std::string_view id) {
+http::Response no_session(std::string_view id) {
     return error_reply(404, "NotFound", fmt::format("there is no session {}", id));
 }
 
@@ -173,14 +173,14 @@ std::optional<SessionId> session_in(const Call& call) {
     return SessionId{static_cast<std::int64_t>(*id)};
 }
 
-asio::awaitable<net::HttpResponse> show_session(Services& services, Call call) {
+asio::awaitable<http::Response> show_session(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto servers = services.members.named(parameters.text("servers"));
     parameters.finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
     const ClientsQuestion question{.sessions = {*id}, .with_watches = true, .sight = Sight::of(call.caller)};
-    auto query = [id = *id, sight = question.sight](QueryContext& context) {
+    auto query = [id = *id, sight = question.sight](server::QueryContext& context) {
         const auto& core = context.core();
         auto paths = core.inspect().ephemerals_of(id, kSessionPathsMax);
         for (auto& path : paths) path = sight.shown(core, std::move(path));
@@ -213,11 +213,11 @@ void audit_close(AuditLog& audit, const Call& call, SessionId id) {
     audit.write(std::move(record));
 }
 
-asio::awaitable<net::HttpResponse> close_session(Services& services, Call call) {
+asio::awaitable<http::Response> close_session(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
-    auto query = [id = *id](QueryContext& context) {
+    auto query = [id = *id](server::QueryContext& context) {
         const auto& core = context.core();
         return core.inspect().session(id) ? std::optional(core.inspect().password_of(id)) : std::nullopt;
     };
@@ -227,7 +227,9 @@ asio::awaitable<net::HttpResponse> close_session(Services& services, Call call) 
     // arrives. Hence several attempts.
     for (int attempt = 0; attempt < kCloseAttemptsMax; ++attempt) {
         const bool closed = co_await services.clients.close_session(*id, *password);
-        auto is_there = [id = *id](QueryContext& context) { return context.core().inspect().session(id).has_value(); };
+        auto is_there = [id = *id](server::QueryContext& context) {
+            return context.core().inspect().session(id).has_value();
+        };
         if (co_await ask(services.queries, std::move(is_there))) continue;
         if (closed) audit_close(services.audit, call, *id);  // otherwise it expired, or another client closed it
         co_return json_reply({{"id", hex(*id)}});
@@ -264,4 +266,4 @@ void add_session_routes(Router& router, Services& services) {
     add_watch_routes(router, services);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Parses an id such as "0x1a2b", with at most 16 digits. nullopt: invalid.
 [[nodiscard]] std::optional<std::uint64_t> parse_hex(std::string_view text);
@@ -19,4 +19,4 @@ namespace zabd::server::admin {
 
 void add_watch_routes(Router& router, Services& services);  // watch_lists.cpp
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -12,11 +12,10 @@
 #include <array>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using boost::asio::awaitable;
-using net::HttpResponse;
 using nlohmann::json;
 
 struct Level {
@@ -29,7 +28,7 @@ constexpr std::array kLevels{
 };
 constexpr std::string_view kNotSettable = "off";  // would hide errors
 
-json config_json(const Config& config) {
+json config_json(const server::Config& config) {
     auto settings = json::array();
     for (const auto& setting : config.settings) {
         settings.push_back({{"key", setting.key}, {"value", setting.value}, {"source", setting.source}});
@@ -42,7 +41,7 @@ json level_json() {
     return {{"level", level == kLevels.end() ? std::string_view{"error"} : level->name}};
 }
 
-HttpResponse set_level(const Call& call) {
+http::Response set_level(const Call& call) {
     Body body{call.request.body};
     const auto name = body.text("level");
     body.finish();
@@ -57,7 +56,7 @@ HttpResponse set_level(const Call& call) {
     return json_reply(level_json());
 }
 
-json caller_json(const Caller& caller, const AdminConfig& admin) {
+json caller_json(const Caller& caller, const server::AdminConfig& admin) {
     const bool is_operator = caller.role == Role::kOperator;
     return {{"role", is_operator ? "operator" : "reader"},
             {"user", caller.user},
@@ -70,14 +69,14 @@ json caller_json(const Caller& caller, const AdminConfig& admin) {
 void add_setting_routes(Router& router, Services& services) {
     const auto* config = &services.config;
     router.add({"GET", "/api/v1/config", Role::kReader,
-                [config](Call) -> awaitable<HttpResponse> { co_return json_reply(config_json(*config)); }});
+                [config](Call) -> awaitable<http::Response> { co_return json_reply(config_json(*config)); }});
     router.add({"GET", "/api/v1/log-level", Role::kReader,
-                [](Call) -> awaitable<HttpResponse> { co_return json_reply(level_json()); }});
+                [](Call) -> awaitable<http::Response> { co_return json_reply(level_json()); }});
     router.add({"PUT", "/api/v1/log-level", Role::kOperator,
-                [](Call call) -> awaitable<HttpResponse> { co_return set_level(call); }});
-    router.add({"GET", "/api/v1/whoami", Role::kReader, [config](Call call) -> awaitable<HttpResponse> {
+                [](Call call) -> awaitable<http::Response> { co_return set_level(call); }});
+    router.add({"GET", "/api/v1/whoami", Role::kReader, [config](Call call) -> awaitable<http::Response> {
                     co_return json_reply(caller_json(call.caller, config->admin));
                 }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

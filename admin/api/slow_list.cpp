@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -56,7 +56,7 @@ asio::awaitable<SlowQuestion::Answer> answer_slow(Services& services, SlowQuesti
     co_return answer;
 }
 
-asio::awaitable<net::HttpResponse> get_slow_requests(Services& services, Call call) {
+asio::awaitable<http::Response> get_slow_requests(Services& services, Call call) {
     Parameters parameters(call.request);
     const SlowQuestion question{
         .from = WallTime{parameters.number("since_ms", 0, std::numeric_limits<std::int64_t>::max()).value_or(0)},
@@ -96,4 +96,4 @@ void add_slow_request_routes(Router& router, Services& services) {
                 [&services](Call call) { return get_slow_requests(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

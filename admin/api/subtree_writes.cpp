@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::size_t kWritePartBytes = 128 << 10;  // other clients wait while a transaction is applied
@@ -21,7 +21,7 @@ bool needs_count_check(const NodeWrite& write, std::set<std::string_view>& check
     return write.action == NodeWrite::Action::kDelete && checked.insert(znode::parent_path(write.node.path)).second;
 }
 
-client::CreateOptions creation_options(const backup::ExportedNode& node) {
+client::CreateOptions creation_options(const ops::past::ExportedNode& node) {
     ZABD_ASSERT(node.kind != znode::Kind::kEphemeral);
     client::CreateOptions options{.acl = &node.acl, .null_data = !node.data};
     if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
@@ -97,4 +97,4 @@ void SubtreeWrites::check_count(const std::string& parent, Transaction& transact
     transaction.paths.resize(transaction.multi.size(), parent);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

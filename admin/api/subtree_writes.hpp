@@ -17,14 +17,14 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct NodeWrite {
     enum class Action : std::uint8_t { kCreate, kSet, kDelete };
     Action action = Action::kCreate;
-    backup::ExportedNode node;  // with an absolute path. Of kDelete only the path counts
-    std::int32_t version = 0;   // for kSet and kDelete
-    std::string copy{};         // for kDelete: the path of the node's copy
+    ops::past::ExportedNode node;  // with an absolute path. Of kDelete only the path counts
+    std::int32_t version = 0;      // for kSet and kDelete
+    std::string copy{};            // for kDelete: the path of the node's copy
 };
 
 /// How many children each node has ever had, as of before its children were read.
@@ -58,4 +58,4 @@ private:
     bool whole_ = true;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

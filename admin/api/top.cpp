@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -44,8 +44,8 @@ struct PathsQuestion {
     static void fields(auto& self, auto&& visit) { visit(self.sight); }
 };
 
-asio::awaitable<PathsQuestion::Answer> answer_paths(Queries& queries, PathsQuestion question) {
-    auto query = [sight = question.sight](QueryContext& context) {
+asio::awaitable<PathsQuestion::Answer> answer_paths(server::Queries& queries, PathsQuestion question) {
+    auto query = [sight = question.sight](server::QueryContext& context) {
         const auto& core = context.core();
         const auto loads = core.inspect().path_loads();
         PathsQuestion::Answer answer{WallTime{std::to_underlying(backup::wall_clock()) - core.status().uptime.count()},
@@ -85,7 +85,7 @@ json top_json(const Gathered<PathsQuestion::Answer>& gathered, std::int64_t Busy
     return body;
 }
 
-asio::awaitable<net::HttpResponse> get_top(Services& services, Call call) {
+asio::awaitable<http::Response> get_top(Services& services, Call call) {
     const auto by = call.request.parameter("by").value_or("reads");
     if (by != "reads" && by != "writes" && by != "bytes") throw BadRequest{"by must be reads, writes or bytes"};
     const auto limit = count_in(call.request, "limit", kTopDefault, kPageMax);
@@ -106,4 +106,4 @@ void add_top_routes(Router& router, Services& services) {
         {"GET", "/api/v1/top", Role::kReader, [&services](Call call) { return get_top(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -131,7 +131,7 @@ std::optional<ChildOrder> child_order_of(Parameters& parameters) {
     return order;
 }
 
-boost::asio::awaitable<net::HttpResponse> with_sorted_children(TreeReader reader, SortedPage page, json node) {
+boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page, json node) {
     FirstChildren first(page);
     std::size_t total = 0;
     std::string cursor;
@@ -147,4 +147,4 @@ boost::asio::awaitable<net::HttpResponse> with_sorted_children(TreeReader reader
     co_return json_reply(node);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -15,7 +15,7 @@
 #include <optional>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct ChildOrder {
     std::int64_t (*figure)(const wire::Stat&) = nullptr;  // decides first, and then the name
@@ -34,7 +34,7 @@ struct SortedPage {
 };
 
 /// Answers with `node`, to which it adds the member "children". Throws BadRequest for an invalid cursor.
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> with_sorted_children(TreeReader reader, SortedPage page,
-                                                                             nlohmann::json node);
+[[nodiscard]] boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page,
+                                                                          nlohmann::json node);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -58,7 +58,7 @@ json json_of_node(const core::NodeView& node, const WantedChildren& wanted) {
     return object;
 }
 
-asio::awaitable<net::HttpResponse> show(TreeReader reader, WantedChildren wanted) {
+asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted) {
     const auto [error, node] = co_await reader.node(wanted.path);
     if (error != wire::ErrorCode::kOk && error != wire::ErrorCode::kNoAuth) co_return error_reply(error, wanted.path);
     auto object = json_of_node(node, wanted);
@@ -85,7 +85,7 @@ asio::awaitable<net::HttpResponse> show(TreeReader reader, WantedChildren wanted
     co_return json_reply(object);
 }
 
-asio::awaitable<net::HttpResponse> get_tree(Services& services, Call call) {
+asio::awaitable<http::Response> get_tree(Services& services, Call call) {
     TreeReader reader(services.queries, call.caller);
     Parameters parameters(call.request);
     const bool recursive = parameters.flag("recursive");
@@ -102,14 +102,14 @@ asio::awaitable<net::HttpResponse> get_tree(Services& services, Call call) {
 }  // namespace
 
 asio::awaitable<core::NodeAnswer> TreeReader::node(std::string path) const {
-    auto query = [who = who_, path = std::move(path)](QueryContext& context) {
+    auto query = [who = who_, path = std::move(path)](server::QueryContext& context) {
         return context.core().inspect().node(path, *who);
     };
     co_return co_await ask(queries_, std::move(query));
 }
 
 asio::awaitable<core::WalkAnswer> TreeReader::walk(core::WalkQuery query) const {
-    auto walk = [who = who_, query = std::move(query)](QueryContext& context) {
+    auto walk = [who = who_, query = std::move(query)](server::QueryContext& context) {
         return context.core().inspect().walk(query, *who);
     };
     co_return co_await ask(queries_, std::move(walk));
@@ -183,4 +183,4 @@ void add_tree_routes(Router& router, Services& services) {
     add_transfer_routes(router, services);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

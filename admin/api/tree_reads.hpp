@@ -19,14 +19,14 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 inline constexpr std::size_t kSliceNodes = 256;  // nodes per query
 
 /// Reads nodes with the permissions of a caller.
 class TreeReader {
 public:
-    TreeReader(Queries& queries, const Caller& caller)
+    TreeReader(server::Queries& queries, const Caller& caller)
         : queries_(queries), who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {}
 
     [[nodiscard]] boost::asio::awaitable<core::NodeAnswer> node(std::string path) const;
@@ -34,7 +34,7 @@ public:
     [[nodiscard]] boost::asio::awaitable<core::WalkAnswer> walk(core::WalkQuery query) const;
 
 private:
-    Queries& queries_;
+    server::Queries& queries_;
     std::shared_ptr<const std::vector<wire::Id>> who_;  // shared because a query may outlive the reader
 };
 
@@ -55,11 +55,11 @@ private:
 void put_kind(nlohmann::json& object, const core::NodeView& node);
 
 // GET /api/v1/tree/PATH with the parameters search, size and recursive.
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> search_tree(TreeReader reader, Call call);   // tree_search.cpp
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> size_of_tree(TreeReader reader, Call call);  // tree_search.cpp
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> stream_tree(TreeReader reader, Call call);   // tree_stream.cpp
+[[nodiscard]] boost::asio::awaitable<http::Response> search_tree(TreeReader reader, Call call);   // tree_search.cpp
+[[nodiscard]] boost::asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call);  // tree_search.cpp
+[[nodiscard]] boost::asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call);   // tree_stream.cpp
 
 void add_tree_write_routes(Router& router, Services& services);  // tree_writes.cpp
 void add_transfer_routes(Router& router, Services& services);    // tree_transfers.cpp
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

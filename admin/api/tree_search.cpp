@@ -10,7 +10,7 @@
 #include <chrono>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -60,7 +60,7 @@ std::vector<std::size_t> matching(const core::WalkAnswer& slice, const SearchPat
 
 }  // namespace
 
-asio::awaitable<net::HttpResponse> search_tree(TreeReader reader, Call call) {
+asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
     const auto wanted = wanted_matches(call);
     const SearchPattern pattern(wanted.pattern, wanted.match);
     const auto deadline = Clock::now() + kSearchMax;
@@ -91,7 +91,7 @@ asio::awaitable<net::HttpResponse> search_tree(TreeReader reader, Call call) {
     co_return json_reply(answer);
 }
 
-asio::awaitable<net::HttpResponse> size_of_tree(TreeReader reader, Call call) {
+asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {
     Parameters parameters(call.request);
     for (const auto* known : {"recursive", "size"}) static_cast<void>(parameters.flag(known));
     parameters.finish();
@@ -127,4 +127,4 @@ asio::awaitable<net::HttpResponse> size_of_tree(TreeReader reader, Call call) {
     co_return json_reply(answer);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

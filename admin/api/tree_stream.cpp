@@ -7,7 +7,7 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -51,7 +51,7 @@ void append_line(std::string& text, const core::NodeView& node, const WantedTree
 
 /// The next slice is read after the client has received the last one, so a slow client costs the memory of one slice,
 /// not of the tree.
-asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, core::NodeView top, net::HttpStream& out) {
+asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, core::NodeView top, http::Stream& out) {
     std::string text;
     append_line(text, top, wanted);
     std::size_t nodes = 1;
@@ -77,16 +77,16 @@ asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, core::No
 
 }  // namespace
 
-asio::awaitable<net::HttpResponse> stream_tree(TreeReader reader, Call call) {
+asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call) {
     auto wanted = wanted_tree(call);
     auto top = co_await reader.node(wanted.path);
     if (top.error != wire::ErrorCode::kOk) co_return error_reply(top.error, wanted.path);
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "application/x-ndjson";
-    response.stream = [reader, wanted = std::move(wanted), node = std::move(top.node)](net::HttpStream& out) {
+    response.stream = [reader, wanted = std::move(wanted), node = std::move(top.node)](http::Stream& out) {
         return write_nodes(reader, wanted, node, out);
     };
     co_return response;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

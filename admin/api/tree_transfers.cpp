@@ -22,12 +22,11 @@
 #include <span>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using client::kAsValue;
-using net::HttpResponse;
 using nlohmann::json;
 
 constexpr std::size_t kTransferNodesMax = 100'000;
@@ -37,7 +36,7 @@ constexpr std::string_view kUnchanged = "nothing was changed";
 
 /// Thrown to end a transfer with this response.
 struct TransferRefused {
-    HttpResponse response;
+    http::Response response;
 };
 
 [[noreturn]] void refuse_transfer(unsigned status, std::string_view code, std::string_view why) {
@@ -50,7 +49,7 @@ struct TransferRefused {
                                 kTransferNodesMax, kTransferBytesMax >> 20));
 }
 
-HttpResponse failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
+http::Response failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
     const auto response = failure_reply(error, path);
     auto body = json::parse(response.body);
     auto& message = body["error"]["message"].get_ref<std::string&>();
@@ -142,17 +141,17 @@ void add_source_node(const core::NodeView& node, const Relocation& wanted, Sourc
         ++source.ephemerals;
         return;
     }
-    if (backup::hides_digests(node.acl))
+    if (ops::past::hides_digests(node.acl))
         refuse_transfer(403, "NoAuth", node.path + ": copying the digests in its ACL needs the admin permission");
-    backup::ExportedNode copy{wanted.to + node.path.substr(wanted.from.size()), std::nullopt, node.acl, node.kind,
-                              node.ttl_ms};
+    ops::past::ExportedNode copy{wanted.to + node.path.substr(wanted.from.size()), std::nullopt, node.acl, node.kind,
+                                 node.ttl_ms};
     if (!node.data.null()) copy.data = std::string(node.data.view());
     source.bytes += node.path.size() + copy.path.size() + node.data.size();
     for (const auto& entry : node.acl) source.bytes += sizeof entry + entry.id.id.size();
     if (source.creations.size() == kTransferNodesMax || source.bytes > kTransferBytesMax) refuse_too_large();
     if (wanted.moves) {
         source.deletes.push_back({NodeWrite::Action::kDelete, {node.path, {}, {}}, node.stat.version, copy.path});
-        source.counts.emplace(node.path, backup::creations_of(node.stat));
+        source.counts.emplace(node.path, ops::past::creations_of(node.stat));
     }
     source.creations.push_back({.node = std::move(copy)});
 }
@@ -169,7 +168,7 @@ asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocati
     if (wanted.moves) {
         const std::string path(znode::parent_path(wanted.from));
         const auto parent = co_await readable_node(reader, path);
-        source.counts.emplace(path, backup::creations_of(parent.stat));
+        source.counts.emplace(path, ops::past::creations_of(parent.stat));
     }
     const auto top = co_await readable_node(reader, wanted.from);
     add_source_node(top, wanted, source);
@@ -185,7 +184,7 @@ asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocati
     co_return source;
 }
 
-asio::awaitable<HttpResponse> relocate(Services& services, const Call& call, bool moves) {
+asio::awaitable<http::Response> relocate(Services& services, const Call& call, bool moves) {
     const auto wanted = relocation_of(call, moves);
     const auto writer = co_await synced_writer(services, call);
     const TreeReader reader(services.queries, call.caller);
@@ -204,16 +203,16 @@ asio::awaitable<HttpResponse> relocate(Services& services, const Call& call, boo
 
 struct ImportPlan {
     std::vector<NodeWrite> writes;
-    std::vector<backup::ExportedNode> acls;  // to set afterwards, because a transaction cannot
+    std::vector<ops::past::ExportedNode> acls;  // to set afterwards, because a transaction cannot
     std::size_t skipped = 0;
     std::size_t ephemerals = 0;
 };
 
 /// The nodes with their new paths. Lets other requests in between.
-asio::awaitable<std::vector<backup::ExportedNode>> parse_import(std::string_view text, const std::string& root) {
+asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_view text, const std::string& root) {
     const auto executor = co_await asio::this_coro::executor;
-    backup::ExportReader reader;
-    std::vector<backup::ExportedNode> nodes;
+    ops::past::ExportReader reader;
+    std::vector<ops::past::ExportedNode> nodes;
     for (std::size_t lines = 1, path_bytes = 0; !text.empty(); ++lines) {
         const auto line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
@@ -232,10 +231,10 @@ asio::awaitable<std::vector<backup::ExportedNode>> parse_import(std::string_view
 
 /// For each node, what is at its path now. Without data.
 asio::awaitable<std::vector<core::NodeAnswer>> present_nodes(Services& services, const Caller& caller,
-                                                             std::span<const backup::ExportedNode> nodes) {
+                                                             std::span<const ops::past::ExportedNode> nodes) {
     std::vector<std::string> paths;
     for (const auto& node : nodes) paths.push_back(node.path);
-    auto query = [paths = std::move(paths), who = caller.identities](QueryContext& context) {
+    auto query = [paths = std::move(paths), who = caller.identities](server::QueryContext& context) {
         std::vector<core::NodeAnswer> answers;
         for (const auto& path : paths) answers.emplace_back(context.core().inspect().node(path, who)).node.data = {};
         return answers;
@@ -243,7 +242,7 @@ asio::awaitable<std::vector<core::NodeAnswer>> present_nodes(Services& services,
     co_return co_await ask(services.queries, std::move(query));
 }
 
-void plan_import(backup::ExportedNode node, const core::NodeAnswer& present, std::string_view existing,
+void plan_import(ops::past::ExportedNode node, const core::NodeAnswer& present, std::string_view existing,
                  ImportPlan& plan) {
     if (node.kind == znode::Kind::kEphemeral) {
         ++plan.ephemerals;
@@ -259,7 +258,7 @@ void plan_import(backup::ExportedNode node, const core::NodeAnswer& present, std
     }
 }
 
-asio::awaitable<HttpResponse> import_subtree(Services& services, const Call& call) {
+asio::awaitable<http::Response> import_subtree(Services& services, const Call& call) {
     Parameters parameters(call.request);
     const auto existing = parameters.text("existing").value_or("fail");
     parameters.finish();
@@ -289,8 +288,8 @@ asio::awaitable<HttpResponse> import_subtree(Services& services, const Call& cal
 enum class Transfer : std::uint8_t { kCopy, kMove, kImport };
 
 /// `running` counts the transfers of all routes.
-asio::awaitable<HttpResponse> transfer(Services& services, Call call, Transfer what,
-                                       std::shared_ptr<std::size_t> running) {
+asio::awaitable<http::Response> transfer(Services& services, Call call, Transfer what,
+                                         std::shared_ptr<std::size_t> running) {
     ++*running;
     const auto leave = [](std::size_t* count) { --*count; };
     const std::unique_ptr<std::size_t, decltype(leave)> place(running.get(), leave);
@@ -316,4 +315,4 @@ void add_transfer_routes(Router& router, Services& services) {
     router.add({"POST", "/api/v1/import*", Role::kOperator, handler(Transfer::kImport), kTransferBytesMax});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -21,12 +21,11 @@
 #include <span>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
 using client::kAsValue;
-using net::HttpResponse;
 using nlohmann::json;
 
 constexpr std::int64_t kVersionMax = std::numeric_limits<std::int32_t>::max();
@@ -38,7 +37,7 @@ std::string valid_path_of(const Call& call) { return checked_path(znode_path(cal
 
 // --- create, set, setACL ---
 
-asio::awaitable<HttpResponse> create(Services& services, Call call) {
+asio::awaitable<http::Response> create(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto parents = parents_asked_for(parameters);
     parameters.finish();
@@ -54,12 +53,12 @@ asio::awaitable<HttpResponse> create(Services& services, Call call) {
     co_return json_reply(answer, 201);
 }
 
-HttpResponse stat_reply(const std::error_code& error, const std::string& path, const wire::Stat& stat) {
+http::Response stat_reply(const std::error_code& error, const std::string& path, const wire::Stat& stat) {
     if (error) return failure_reply(error, path);
     return json_reply({{"path", path}, {"stat", json_of(stat)}});
 }
 
-asio::awaitable<HttpResponse> set(Services& services, Call call) {
+asio::awaitable<http::Response> set(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto value = NewValue::read(body);
@@ -76,7 +75,7 @@ asio::awaitable<HttpResponse> set(Services& services, Call call) {
     co_return stat_reply(error, path, stat);
 }
 
-asio::awaitable<HttpResponse> set_acl(Services& services, Call call) {
+asio::awaitable<http::Response> set_acl(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
@@ -160,8 +159,8 @@ asio::awaitable<Deleted> delete_all(client::Client& writer, std::span<const std:
     co_return deleted;
 }
 
-asio::awaitable<HttpResponse> delete_below(Services& services, Call call, std::shared_ptr<client::Client> writer,
-                                           client::VersionOptions options) {
+asio::awaitable<http::Response> delete_below(Services& services, Call call, std::shared_ptr<client::Client> writer,
+                                             client::VersionOptions options) {
     const auto path = valid_path_of(call);
     TreeReader reader(services.queries, call.caller);
     const auto top = co_await reader.node(path);
@@ -183,7 +182,7 @@ asio::awaitable<HttpResponse> delete_below(Services& services, Call call, std::s
     co_return json_reply(answer);
 }
 
-asio::awaitable<HttpResponse> remove(Services& services, Call call) {
+asio::awaitable<http::Response> remove(Services& services, Call call) {
     const auto path = valid_path_of(call);
     if (!call.request.body.empty()) throw BadRequest{"a DELETE request cannot have a body"};
     Parameters parameters(call.request);
@@ -202,7 +201,7 @@ asio::awaitable<HttpResponse> remove(Services& services, Call call) {
     co_return json_reply(answer);
 }
 
-using Operation = asio::awaitable<HttpResponse> (*)(Services&, Call);
+using Operation = asio::awaitable<http::Response> (*)(Services&, Call);
 
 void add(Router& router, Services& services, const char* method, const char* pattern, Operation operation) {
     router.add(
@@ -220,4 +219,4 @@ void add_tree_write_routes(Router& router, Services& services) {
     add(router, services, "PUT", "/api/v1/acl*", set_acl);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -37,12 +37,12 @@ struct WantedWatches {
 /// Reads this server's watches in slices. Paths are hidden before they are compared, so that no filter finds them.
 class WatchReader {
 public:
-    WatchReader(Queries& queries, WantedWatches wanted, core::WatchCursor from)
+    WatchReader(server::Queries& queries, WantedWatches wanted, core::WatchCursor from)
         : queries_(queries), wanted_(std::move(wanted)), next_(from) {}
 
     /// Those of the next `max` that are wanted.
     asio::awaitable<std::vector<core::WatchView>> read(std::size_t max) {
-        auto query = [wanted = wanted_, from = *next_, max](QueryContext& context) {
+        auto query = [wanted = wanted_, from = *next_, max](server::QueryContext& context) {
             return slice(context.core(), wanted, from, max);
         };
         auto answer = co_await ask(queries_, std::move(query));
@@ -76,7 +76,7 @@ private:
         return answer;
     }
 
-    Queries& queries_;
+    server::Queries& queries_;
     const WantedWatches wanted_;
     std::optional<core::WatchCursor> next_;
     std::size_t read_ = 0;
@@ -114,7 +114,7 @@ struct ByPath {
 };
 
 /// The core orders watches by connection, so each page reads all of them; only one page is kept in memory.
-asio::awaitable<ByPath::Answer> answer_by_path(Queries& queries, ByPath question) {
+asio::awaitable<ByPath::Answer> answer_by_path(server::Queries& queries, ByPath question) {
     std::map<std::string, WatchedPath> paths;
     WatchReader reader(queries, question.wanted, {});
     while (reader.goes_on()) {
@@ -274,7 +274,7 @@ json merged_by_session(const Gathered<BySession::Answer>& gathered, std::int64_t
 
 // --- the route -------------------------------------------------------------------------------------------------------
 
-asio::awaitable<net::HttpResponse> get_watches(Services& services, Call call) {
+asio::awaitable<http::Response> get_watches(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto by = parameters.text("by").value_or("path");
     if (by != "path" && by != "session") throw BadRequest{"the parameter by must be path or session"};
@@ -306,4 +306,4 @@ void add_watch_routes(Router& router, Services& services) {
                 [&services](Call call) { return get_watches(services, std::move(call)); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -9,9 +9,9 @@
 
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
-net::HttpResponse failure_reply(const std::error_code& error, std::string_view path) {
+http::Response failure_reply(const std::error_code& error, std::string_view path) {
     using enum client::Errc;
     if (error == kNotSent || error == kTooManyRequests)
         return error_reply(503, "NotServing", "the server accepts no writes at the moment; nothing was changed");
@@ -22,17 +22,15 @@ net::HttpResponse failure_reply(const std::error_code& error, std::string_view p
     return error_reply(static_cast<wire::ErrorCode>(error.value()), path);
 }
 
-net::HttpResponse creation_failure_reply(const std::error_code& error, const std::string& path) {
+http::Response creation_failure_reply(const std::error_code& error, const std::string& path) {
     if (error != client::Errc::kNoNode) return failure_reply(error, path);
     return error_reply(404, "NoNode", path + ": the parent does not exist; the parameter parents=true creates it");
 }
 
-net::HttpResponse unable_reply() {
-    return error_reply(503, "NotServing", "the server accepts no writes at the moment");
-}
+http::Response unable_reply() { return error_reply(503, "NotServing", "the server accepts no writes at the moment"); }
 
 boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& services, const Caller& caller) {
-    auto query = [](QueryContext& context) { return context.core().status().serving; };
+    auto query = [](server::QueryContext& context) { return context.core().status().serving; };
     const bool serving = co_await ask(services.queries, std::move(query));
     if (!serving) co_return nullptr;
     auto writer = services.clients.of(caller);
@@ -57,4 +55,4 @@ boost::asio::awaitable<std::shared_ptr<client::Client>> writer_outside_session(S
     return writer_for(services, call.caller);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

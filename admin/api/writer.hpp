@@ -10,7 +10,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Null: the server does not serve clients, or all sessions are in use. This is checked first, because a client would
 /// only notice after its timeout.
@@ -21,9 +21,9 @@ boost::asio::awaitable<ClientOrRefusal> writer_in_session(Services& services, co
 /// caller expects the write to fail once that session has ended.
 boost::asio::awaitable<std::shared_ptr<client::Client>> writer_outside_session(Services& services, const Call& call);
 /// If there is no such session.
-[[nodiscard]] net::HttpResponse unable_reply();
-[[nodiscard]] net::HttpResponse failure_reply(const std::error_code& error, std::string_view path);
+[[nodiscard]] http::Response unable_reply();
+[[nodiscard]] http::Response failure_reply(const std::error_code& error, std::string_view path);
 /// For a create that takes the parameter parents.
-[[nodiscard]] net::HttpResponse creation_failure_reply(const std::error_code& error, const std::string& path);
+[[nodiscard]] http::Response creation_failure_reply(const std::error_code& error, const std::string& path);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -20,7 +20,7 @@
 #include <thread>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -198,7 +198,7 @@ std::string dropped_line(std::uint64_t count, WallTime time) {
 
 class AuditLog::Worker {
 public:
-    explicit Worker(const AuditConfig& config);
+    explicit Worker(const server::AuditConfig& config);
     ~Worker();
 
     void push(core::Audited audited);
@@ -218,7 +218,7 @@ private:
     /// Throws spdlog_ex, and then keeps the file that was open.
     void open();
 
-    const AuditConfig config_;
+    const server::AuditConfig config_;
     std::unique_ptr<Sink> sink_;  // used only by the thread, as are the next members. nullptr: it must be opened
     bool partial_line_ = false;
     bool failing_ = false;
@@ -239,7 +239,7 @@ void AuditLog::Worker::open() {
     partial_line_ = ends_in_partial_line(config_.file);
 }
 
-AuditLog::Worker::Worker(const AuditConfig& config) : config_(config) {
+AuditLog::Worker::Worker(const server::AuditConfig& config) : config_(config) {
     try {
         open();
     } catch (const spdlog::spdlog_ex& error) {
@@ -340,10 +340,10 @@ void AuditLog::Worker::on_write_failure(const std::string& why, std::uint64_t lo
 
 // --- any thread ------------------------------------------------------------------------------------------------------
 
-AuditLog::AuditLog(AuditConfig config) : config_(std::move(config)) {}
+AuditLog::AuditLog(server::AuditConfig config) : config_(std::move(config)) {}
 AuditLog::~AuditLog() = default;
 
-Result<std::unique_ptr<AuditLog>> AuditLog::open(const Config& config) {
+Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
     auto audit = config.audit;
     if (audit.file.empty()) audit.file = config.data_dir / "audit.log";
     std::unique_ptr<AuditLog> log(new AuditLog(std::move(audit)));
@@ -382,4 +382,4 @@ void AuditLog::name_session(SessionId session, std::string_view user) {
 std::uint64_t AuditLog::written_count() const { return worker_ ? worker_->written.load() : 0; }
 std::uint64_t AuditLog::dropped_count() const { return worker_ ? worker_->dropped.load() : 0; }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

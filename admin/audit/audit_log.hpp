@@ -33,7 +33,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// "2026-11-23T08:15:00.123Z". Sorting these texts sorts by time, up to the year 9999.
 [[nodiscard]] std::string audit_time(WallTime time);
@@ -87,7 +87,7 @@ public:
 
     /// Opens the file if auditing is enabled; otherwise write() does nothing. ErrorKind::kIo: the file cannot be
     /// opened.
-    static Result<std::unique_ptr<AuditLog>> open(const Config& config);
+    static Result<std::unique_ptr<AuditLog>> open(const server::Config& config);
     /// Writes all queued records.
     ~AuditLog();
     AuditLog(const AuditLog&) = delete;
@@ -110,12 +110,12 @@ public:
 
 private:
     class Worker;
-    explicit AuditLog(AuditConfig config);
+    explicit AuditLog(server::AuditConfig config);
 
-    AuditConfig config_;
+    server::AuditConfig config_;
     std::unique_ptr<Worker> worker_;
     std::mutex named_mutex_;
     std::deque<std::pair<SessionId, wire::Id>> named_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

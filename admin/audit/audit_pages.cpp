@@ -6,7 +6,7 @@
 #include <charconv>
 #include <cstdint>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// What is left of a member's records.
@@ -61,4 +61,4 @@ AuditPage audit_page(AuditPlaces asked, const std::map<ServerId, AuditFound>& fo
     return page;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

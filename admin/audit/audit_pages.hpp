@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 using AuditPlaces = std::map<ServerId, std::string>;
 
@@ -32,4 +32,4 @@ struct AuditPage {
 /// `found`: what the members have found from the places in `asked`.
 [[nodiscard]] AuditPage audit_page(AuditPlaces asked, const std::map<ServerId, AuditFound>& found, std::size_t limit);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -16,7 +16,7 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using nlohmann::json;
@@ -67,7 +67,7 @@ std::filesystem::path rotated_name(const std::filesystem::path& file, std::size_
 }
 
 /// The log files, newest first. A file that is rotated meanwhile may be found twice, so inodes are compared.
-std::vector<File> open_files(const AuditConfig& config) {
+std::vector<File> open_files(const server::AuditConfig& config) {
     std::vector<File> files;
     for (std::size_t index = 0; index <= config.files_max; ++index) {
         File file(rotated_name(config.file, index));
@@ -104,7 +104,7 @@ bool is_user(std::string_view users, std::string_view wanted) {
 
 class Search {
 public:
-    Search(const AuditConfig& config, const AuditQuery& query) : query_(query), files_(open_files(config)) {
+    Search(const server::AuditConfig& config, const AuditQuery& query) : query_(query), files_(open_files(config)) {
         if (query.since_ms > 0) since_ = audit_time(WallTime{query.since_ms});
     }
 
@@ -190,4 +190,4 @@ std::string audit_field(const json& record, const char* name) {
     return found != record.end() && found->is_string() ? found->get<std::string>() : std::string();
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -17,7 +17,7 @@
 #include <variant>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -27,12 +27,12 @@ constexpr std::chrono::seconds kCacheTime{1};  // expensive answers are cached t
 constexpr std::uint64_t kTraceMask = 306;      // ZooKeeper's default
 
 /// For commands that need only the configuration.
-template <CommandResult (*kAnswer)(const Config&)>
+template <CommandResult (*kAnswer)(const server::Config&)>
 CommandAnswer immediate(Services& services) {
     co_return kAnswer(services.config);
 }
 
-CommandResult configuration(const Config& config) {
+CommandResult configuration(const server::Config& config) {
     CommandResult result;
     auto& fields = result.fields;
     fields["client_port"] = config.client_port;
@@ -48,7 +48,7 @@ CommandResult configuration(const Config& config) {
 }
 
 /// The lines of zoo.cfg that have an effect, without secrets.
-CommandResult initial_configuration(const Config& config) {
+CommandResult initial_configuration(const server::Config& config) {
     std::string lines;
     for (const auto& setting : config.settings) {
         if (setting.source == "default" || setting.source == "derived" || setting.source == "command line") continue;
@@ -57,7 +57,7 @@ CommandResult initial_configuration(const Config& config) {
     return {.fields = {{"initial_configuration", std::move(lines)}}};
 }
 
-void add_system(CommandJson& fields, const Environment& environment) {
+void add_system(CommandJson& fields, const server::Environment& environment) {
     fields["os.name"] = environment.os_name;
     fields["os.arch"] = environment.os_arch;
     fields["os.version"] = environment.os_version;
@@ -66,12 +66,12 @@ void add_system(CommandJson& fields, const Environment& environment) {
     fields["user.dir"] = environment.user_dir;
 }
 
-CommandResult environment_of(const Config&) {
+CommandResult environment_of(const server::Config&) {
     const auto environment = server::environment();
     CommandResult result;
     auto& fields = result.fields;
-    fields["zookeeper.version"] = zookeeper_version_text();
-    fields["zabd.version"] = zabd_version();
+    fields["zookeeper.version"] = server::zookeeper_version_text();
+    fields["zabd.version"] = server::zabd_version();
     fields["host.name"] = environment.host_name;
     for (const auto* name : {"version", "vendor", "home", "class.path", "library.path", "io.tmpdir", "compiler"})
         fields[std::string("java.") + name] = "<NA>";
@@ -82,19 +82,21 @@ CommandResult environment_of(const Config&) {
     return result;
 }
 
-CommandResult system_properties(const Config&) {
+CommandResult system_properties(const server::Config&) {
     CommandResult result;
     result.fields = {{"file.separator", "/"}, {"line.separator", "\n"}, {"path.separator", ":"}};
     add_system(result.fields, server::environment());
     return result;
 }
 
-CommandResult ruok(const Config&) { return {}; }
-CommandResult trace_mask(const Config&) { return {.fields = {{"tracemask", kTraceMask}}}; }
+CommandResult ruok(const server::Config&) { return {}; }
+CommandResult trace_mask(const server::Config&) { return {.fields = {{"tracemask", kTraceMask}}}; }
 /// ZooKeeper's answer if the mask is missing. For a request with a mask see run().
-CommandResult set_trace_mask(const Config&) { return command_error("setTraceMask requires long traceMask argument"); }
+CommandResult set_trace_mask(const server::Config&) {
+    return command_error("setTraceMask requires long traceMask argument");
+}
 /// There are no statistics of observer connections.
-CommandResult observer_reset(const Config&) { return {}; }
+CommandResult observer_reset(const server::Config&) { return {}; }
 
 struct Command {
     const char* name;
@@ -145,8 +147,8 @@ std::string text_of(CommandResult result, std::string_view command) {
     return result.fields.dump(2, ' ', false, CommandJson::error_handler_t::replace) + "\n";
 }
 
-net::HttpResponse response(std::string body, unsigned status = 200) {
-    net::HttpResponse answer;
+http::Response response(std::string body, unsigned status = 200) {
+    http::Response answer;
     answer.status = status;
     answer.body = std::move(body);
     return answer;
@@ -167,7 +169,7 @@ std::string escaped(std::string_view text) {
     return html;
 }
 
-net::HttpResponse list(const Config& config) {
+http::Response list(const server::Config& config) {
     std::string html = "<!DOCTYPE html>\n<html lang=\"en\"><head><title>Commands</title></head><body>\n";
     for (const auto& command : commands()) {
         const auto address = escaped(fmt::format("{}/{}", config.admin.command_url, command.name));
@@ -180,7 +182,7 @@ net::HttpResponse list(const Config& config) {
 }
 
 /// The answer to an unsupported command. Status 501, so that scripts notice it.
-net::HttpResponse not_supported(std::string_view command, std::string why) {
+http::Response not_supported(std::string_view command, std::string why) {
     return response(text_of(command_error(std::move(why)), command), 501);
 }
 
@@ -208,12 +210,12 @@ private:
 
 /// Some of these commands have side effects although they are GET requests, so a page of another site could trigger
 /// them in the user's browser.
-bool from_other_site(const net::HttpRequest& request) {
+bool from_other_site(const http::Request& request) {
     const auto site = request.header("sec-fetch-site");
     return !site.empty() && site != "same-origin" && site != "none";
 }
 
-asio::awaitable<net::HttpResponse> run(Services& services, AnswerCache& cache, const Command& command, Call call) {
+asio::awaitable<http::Response> run(Services& services, AnswerCache& cache, const Command& command, Call call) {
     if (command.changes && from_other_site(call.request))
         co_return error_reply(403, "Forbidden", "a page of another site may not call a command with side effects");
     if (std::string_view(command.name) == "set_trace_mask" && call.request.parameter("traceMask"))
@@ -229,7 +231,7 @@ asio::awaitable<net::HttpResponse> run(Services& services, AnswerCache& cache, c
 }
 
 /// The list of commands, and the error for unknown ones. ZooKeeper answers both with 200.
-asio::awaitable<net::HttpResponse> others(Services& services, Call call) {
+asio::awaitable<http::Response> others(Services& services, Call call) {
     if (call.rest.empty() || call.rest == "/") co_return list(services.config);
     const auto name = call.rest.substr(1);
     co_return response(text_of(command_error("Unknown command: " + name), name), 404);
@@ -237,7 +239,7 @@ asio::awaitable<net::HttpResponse> others(Services& services, Call call) {
 
 }  // namespace
 
-net::HttpResponse command_reply(CommandResult result, std::string_view command, unsigned status) {
+http::Response command_reply(CommandResult result, std::string_view command, unsigned status) {
     return response(text_of(std::move(result), command), status);
 }
 
@@ -266,4 +268,4 @@ void add_command_routes(Router& router, Services& services) {
     }
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 inline constexpr std::size_t kCommandItemsMax = 20'000;
 
@@ -29,7 +29,7 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 
 [[nodiscard]] inline CommandResult command_error(std::string why) { return {.error = std::move(why)}; }
 [[nodiscard]] CommandResult too_many(const char* what, const char* address);
-[[nodiscard]] net::HttpResponse command_reply(CommandResult result, std::string_view command, unsigned status);
+[[nodiscard]] http::Response command_reply(CommandResult result, std::string_view command, unsigned status);
 
 // commands_lists.cpp
 [[nodiscard]] CommandAnswer connections_command(Services& services);
@@ -56,6 +56,6 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 /// "host:port", with brackets around an IPv6 address.
 [[nodiscard]] std::string host_and_port(const std::string& host, std::uint16_t port);
 /// The fields of server_stats.
-[[nodiscard]] CommandJson server_stats_json(const core::Status& status, const ServerFigures& figures);
+[[nodiscard]] CommandJson server_stats_json(const core::Status& status, const server::ServerFigures& figures);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -31,7 +31,7 @@ CommandJson connection_json(const core::ConnectionStatus& connection, bool brief
     fields["packets_sent"] = traffic.sent;
     if (brief || connection.session == SessionId::kNone) return fields;
     fields["session_id"] = number(connection.session);
-    fields["last_operation"] = operation_name(connection.last_op);
+    fields["last_operation"] = server::operation_name(connection.last_op);
     fields["established"] = static_cast<std::int64_t>(connection.established);
     fields["session_timeout"] = connection.timeout.count();
     fields["last_cxid"] = connection.last_xid;
@@ -46,12 +46,12 @@ CommandJson connection_json(const core::ConnectionStatus& connection, bool brief
 
 struct Connected {
     core::Status status;
-    ServerFigures figures;
+    server::ServerFigures figures;
     std::optional<std::vector<core::ConnectionStatus>> connections;  // nullopt: too many
 };
 
 asio::awaitable<Connected> clients_of(Services& services) {
-    auto query = [](QueryContext& context) {
+    auto query = [](server::QueryContext& context) {
         Connected clients{context.core().status(), context.figures(), std::nullopt};
         if (clients.status.connections <= kCommandItemsMax)
             clients.connections = context.core().inspect().connections();
@@ -89,7 +89,7 @@ asio::awaitable<Watched> watched(Services& services, Sight sight) {
     Watched all;
     std::optional<core::WatchCursor> cursor = core::WatchCursor{};
     while (cursor) {
-        auto query = [from = *cursor, sight](QueryContext& context) {
+        auto query = [from = *cursor, sight](server::QueryContext& context) {
             auto page = context.core().inspect().watches_page(from, kPathsPerQuery);
             for (auto& watch : page.watches) watch.path = sight.shown(context.core(), std::move(watch.path));
             return page;
@@ -130,7 +130,7 @@ CommandAnswer stats_command(Services& services) {
 
 /// Expiry times are wall clock times; ZooKeeper's count from the start of the machine.
 CommandAnswer dump_command(Services& services, Sight sight) {
-    auto query = [sight](QueryContext& context) {
+    auto query = [sight](server::QueryContext& context) {
         const auto status = context.core().status();
         std::pair<std::optional<core::SessionsStatus>, core::SessionPaths> found;
         if (status.sessions + status.ephemerals > kCommandItemsMax) return found;
@@ -193,4 +193,4 @@ CommandAnswer watch_summary_command(Services& services) {
     co_return result;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

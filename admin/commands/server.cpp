@@ -14,7 +14,7 @@
 #include <variant>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -23,10 +23,12 @@ bool answering(const core::Status& status) { return status.serving || status.sta
 
 CommandResult not_serving() { return command_error("This ZooKeeper instance is not currently serving requests"); }
 
-std::size_t voters(const Config& config) { return config.ensemble ? config.ensemble->membership.voters().size() : 1; }
+std::size_t voters(const server::Config& config) {
+    return config.ensemble ? config.ensemble->membership.voters().size() : 1;
+}
 
 /// The address for clients of a server; "" if the configuration does not have it.
-std::string client_address(const Config& config, ServerId id) {
+std::string client_address(const server::Config& config, ServerId id) {
     if (config.ensemble && id == config.ensemble->self)
         return host_and_port(config.client_address.empty() ? "0.0.0.0" : config.client_address, config.client_port);
     const auto& client = config.ensemble->servers.at(id).client;
@@ -37,14 +39,14 @@ CommandJson sizes(std::int64_t last, std::int64_t min, std::int64_t max) {
     return {{"last_buffer_size", last}, {"min_buffer_size", min}, {"max_buffer_size", max}};
 }
 
-CommandJson address_list(const std::vector<Endpoint>& endpoints) {
+CommandJson address_list(const std::vector<wire::Endpoint>& endpoints) {
     auto list = CommandJson::array();
     for (const auto& [host, port] : endpoints) list.push_back(host_and_port(host, port));
     return list;
 }
 
 /// ZooKeeper's format for a port that may have several addresses.
-CommandJson addresses(const std::vector<Endpoint>& endpoints) {
+CommandJson addresses(const std::vector<wire::Endpoint>& endpoints) {
     CommandJson fields;
     fields["empty"] = false;
     fields["all_addresses"] = address_list(endpoints);
@@ -58,7 +60,7 @@ CommandJson addresses(const std::vector<Endpoint>& endpoints) {
 }
 
 asio::awaitable<CommandResult> reset(Services& services, bool connections_only) {
-    auto query = [connections_only](QueryContext& context) {
+    auto query = [connections_only](server::QueryContext& context) {
         context.reset_statistics(connections_only);
         return true;
     };
@@ -72,7 +74,7 @@ std::string host_and_port(const std::string& host, std::uint16_t port) {
     return host.find(':') == std::string::npos ? fmt::format("{}:{}", host, port) : fmt::format("[{}]:{}", host, port);
 }
 
-CommandJson server_stats_json(const core::Status& status, const ServerFigures& figures) {
+CommandJson server_stats_json(const core::Status& status, const server::ServerFigures& figures) {
     const auto& traffic = status.traffic;
     const auto replies = sizes(status.reply_bytes_last, status.reply_bytes_min, status.reply_bytes_max);
     CommandJson stats;
@@ -83,10 +85,10 @@ CommandJson server_stats_json(const core::Status& status, const ServerFigures& f
     stats["data_dir_size"] = figures.checkpoint_bytes;
     stats["log_dir_size"] = figures.log_bytes;
     stats["provider_null"] = !answering(status);
-    stats["server_state"] = state_name(status.state);
+    stats["server_state"] = server::state_name(status.state);
     stats["last_processed_zxid"] = status.zxid_applied.value;
     stats["outstanding_requests"] = status.outstanding;
-    stats["avg_latency"] = average(traffic.latency_ms_sum, traffic.requests);
+    stats["avg_latency"] = server::average(traffic.latency_ms_sum, traffic.requests);
     stats["max_latency"] = traffic.latency_ms_max;
     stats["min_latency"] = traffic.latency_ms_min;
     stats["num_alive_client_connections"] = status.connections;
@@ -96,7 +98,7 @@ CommandJson server_stats_json(const core::Status& status, const ServerFigures& f
     stats["non_mtlslocal_conn_count"] = 0;
 
     CommandJson fields;
-    fields["version"] = zookeeper_version_text();
+    fields["version"] = server::zookeeper_version_text();
     fields["read_only"] = status.state == core::ServerState::kReadOnly;
     fields["server_stats"] = std::move(stats);
     fields["client_response"] = replies;
@@ -109,7 +111,7 @@ CommandJson server_stats_json(const core::Status& status, const ServerFigures& f
 CommandAnswer monitor_command(Services& services) {
     const auto state = co_await state_of(services);
     CommandResult result;
-    for (const auto& figure : monitor_figures(state.status, state.figures, voters(services.config))) {
+    for (const auto& figure : server::monitor_figures(state.status, state.figures, voters(services.config))) {
         auto& field = result.fields[std::string(figure.name)];
         std::visit([&](const auto& value) { field = value; }, figure.value);
     }
@@ -132,7 +134,7 @@ CommandAnswer dirs_command(Services& services) {
 
 CommandAnswer hash_command(Services& services) {
     constexpr int kDigestVersion = 2;
-    auto query = [](QueryContext& context) { return context.core().inspect().digests(); };
+    auto query = [](server::QueryContext& context) { return context.core().inspect().digests(); };
     const auto samples = co_await ask(services.queries, std::move(query));
     auto digests = CommandJson::array();
     for (const auto& sample : samples) {
@@ -181,7 +183,7 @@ CommandAnswer leader_command(Services& services) {
 }
 
 CommandAnswer observers_command(Services& services) {
-    auto query = [](QueryContext& context) { return context.core().inspect().learners(); };
+    auto query = [](server::QueryContext& context) { return context.core().inspect().learners(); };
     const auto learners = co_await ask(services.queries, std::move(query));
     auto observers = CommandJson::array();
     for (const auto& learner : learners) {
@@ -242,4 +244,4 @@ CommandAnswer zab_state_command(Services& services) {
 CommandAnswer stat_reset_command(Services& services) { return reset(services, false); }
 CommandAnswer connection_stat_reset_command(Services& services) { return reset(services, true); }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

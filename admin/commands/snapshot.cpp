@@ -9,7 +9,7 @@
 
 #include <spdlog/spdlog.h>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::size_t kSnapshotPieceBytes = 256 << 10;
@@ -21,7 +21,7 @@ public:
     CommandGate(std::string name, bool enabled, milliseconds interval)
         : name_(std::move(name)), enabled_(enabled), interval_(interval) {}
 
-    [[nodiscard]] std::optional<net::HttpResponse> refusal(const Call& call) {
+    [[nodiscard]] std::optional<http::Response> refusal(const Call& call) {
         if (!enabled_) return reply("this is disabled by admin." + name_ + ".enabled=false", 503);
         const auto now = std::chrono::steady_clock::now();
         if (passed_ && now - *passed_ < interval_)
@@ -32,7 +32,7 @@ public:
         return std::nullopt;
     }
 
-    [[nodiscard]] net::HttpResponse failed(const Error& error) {
+    [[nodiscard]] http::Response failed(const Error& error) {
         passed_.reset();
         return reply(error.where, status_of(error));
     }
@@ -41,7 +41,7 @@ public:
     void count_call_at(std::chrono::steady_clock::time_point time) { passed_ = time; }
 
 private:
-    [[nodiscard]] net::HttpResponse reply(std::string why, unsigned status) const {
+    [[nodiscard]] http::Response reply(std::string why, unsigned status) const {
         return command_reply(command_error(std::move(why)), name_, status);
     }
 
@@ -52,10 +52,11 @@ private:
 };
 
 struct SnapshotCommands {
-    explicit SnapshotCommands(const Config& config)
+    explicit SnapshotCommands(const server::Config& config)
         : snapshot("snapshot", config.backup.snapshot_enabled, config.backup.command_interval),
           restore("restore", config.backup.restore_enabled, config.backup.command_interval) {
-        if (const auto age = time_since_restore(config)) restore.count_call_at(std::chrono::steady_clock::now() - *age);
+        if (const auto age = server::time_since_restore(config))
+            restore.count_call_at(std::chrono::steady_clock::now() - *age);
     }
 
     CommandGate snapshot;
@@ -63,7 +64,7 @@ struct SnapshotCommands {
     DataJobs jobs;
 };
 
-boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, TakenSnapshot snapshot, net::HttpStream& out) {
+boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, server::TakenSnapshot snapshot, http::Stream& out) {
     for (std::uint64_t at = 0; at < snapshot.bytes; at += kSnapshotPieceBytes) {
         const auto read = [file = snapshot.file, at] {
             std::string piece(kSnapshotPieceBytes, '\0');
@@ -77,9 +78,9 @@ boost::asio::awaitable<void> write_snapshot(DataJobs& jobs, TakenSnapshot snapsh
     }
 }
 
-boost::asio::awaitable<net::HttpResponse> snapshot_command(Services& services, SnapshotCommands& commands, Call call) {
+boost::asio::awaitable<http::Response> snapshot_command(Services& services, SnapshotCommands& commands, Call call) {
     if (auto refusal = commands.snapshot.refusal(call)) co_return std::move(*refusal);
-    const auto take = [&services] { return take_snapshot(services.config, services.data); };
+    const auto take = [&services] { return server::take_snapshot(services.config, services.data); };
     const auto taken = co_await commands.jobs.run(take);
     if (!taken) co_return commands.snapshot.failed(taken.error());
 
@@ -88,23 +89,23 @@ boost::asio::awaitable<net::HttpResponse> snapshot_command(Services& services, S
     response.headers.emplace_back("snapshot_size", std::to_string(taken->bytes));
     if (!equal_but_for_case(call.request.parameter("streaming").value_or("true"), "true")) co_return response;
     response.content_type = "application/octet-stream";
-    response.stream = [&commands, snapshot = *taken](net::HttpStream& out) {
+    response.stream = [&commands, snapshot = *taken](http::Stream& out) {
         return write_snapshot(commands.jobs, snapshot, out);
     };
     co_return response;
 }
 
-boost::asio::awaitable<net::HttpResponse> restore_command(Services& services, SnapshotCommands& commands, Call call) {
+boost::asio::awaitable<http::Response> restore_command(Services& services, SnapshotCommands& commands, Call call) {
     if (auto refusal = commands.restore.refusal(call)) co_return std::move(*refusal);
     auto restore = [&services, body = std::move(call.request.body)]() mutable {
-        return restore_snapshot(services.config, services.data, std::move(body));
+        return server::restore_snapshot(services.config, services.data, std::move(body));
     };
     const auto restored = co_await commands.jobs.run(std::move(restore));
     CommandResult result;
     result.fields["last_zxid"] = restored.zxid.value_or(Zxid{}).value;
     auto response = restored.zxid ? command_reply(std::move(result), "restore", 200)
                                   : commands.restore.failed(restored.zxid.error());
-    response.stream = [body = response.body, pause = restored.pause](net::HttpStream& out) { return out.write(body); };
+    response.stream = [body = response.body, pause = restored.pause](http::Stream& out) { return out.write(body); };
     co_return response;
 }
 
@@ -128,4 +129,4 @@ void add_snapshot_routes(Router& router, Services& services) {
     }
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

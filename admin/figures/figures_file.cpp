@@ -11,7 +11,7 @@
 #include <system_error>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::size_t kPointBytes = sizeof(Point);
@@ -104,4 +104,4 @@ void FiguresFile::write_now(const PastFigures::Placed& placed) {
     failing_ = !written;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -20,7 +20,7 @@ namespace zabd::storage {
 class File;
 }
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class FiguresFile {
 public:
@@ -45,4 +45,4 @@ private:
     bool failing_ = false;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <limits>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -33,7 +33,7 @@ void set_delays(const Delay& before, const Delay& now, std::uint64_t max_recent,
     max = std::max(static_cast<double>(max_recent), *average);
 }
 
-Reading read(const QueryContext& context) {
+Reading read(const server::QueryContext& context) {
     using std::chrono::milliseconds;
     const auto wall = std::chrono::system_clock::now().time_since_epoch();
     return {.taken = steady_clock::now(),
@@ -64,7 +64,7 @@ Sample sample_of(const Reading& before, const Reading& now) {
         return static_cast<double>(increase(from, to)) / seconds;
     };
     const auto delay = [](const core::Traffic& traffic) { return Delay{traffic.requests, traffic.latency_ms_sum}; };
-    const auto sync = [](const ServerFigures& figures) { return Delay{figures.syncs, figures.sync_us_sum}; };
+    const auto sync = [](const server::ServerFigures& figures) { return Delay{figures.syncs, figures.sync_us_sum}; };
     Sample sample;
     sample.at = now.at;
     sample.state = is.state;
@@ -133,7 +133,7 @@ Point point_of(const Sample& sample) {
             .watches = count(sample.watches)};
 }
 
-History::History(asio::io_context& io, Queries& queries, FiguresFile& file, const StageHistograms& stages,
+History::History(asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages,
                  ServerId self)
     : io_(io),
       queries_(queries),
@@ -171,7 +171,7 @@ void History::wait() {
 
 void History::take_reading() {
     if (std::exchange(asking_, true)) return;  // the server has not answered the last query yet: leave a gap
-    queries_.ask([this, alive = alive_, executor = io_.get_executor()](QueryContext& context) {
+    queries_.ask([this, alive = alive_, executor = io_.get_executor()](server::QueryContext& context) {
         asio::post(executor, [this, alive, reading = read(context)]() mutable {
             if (*alive) add_reading(std::move(reading));
         });
@@ -200,4 +200,4 @@ std::vector<RoleChange> History::roles() const {
     return {roles_.rbegin(), roles_.rend()};
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -26,7 +26,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Figures of one second. Rates and averages cover the second, the rest are values at its end.
 struct Sample {
@@ -55,7 +55,7 @@ struct Reading {
     std::chrono::steady_clock::time_point taken{};
     WallTime at{};
     core::Status status;
-    ServerFigures figures;
+    server::ServerFigures figures;
     std::array<core::PeriodLoads, 2> loads{};
 };
 [[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);
@@ -76,7 +76,7 @@ public:
     static constexpr std::size_t kRolesMax = 100;
 
     /// `self` is this server's id, and the leader in the role changes in which it leads.
-    History(boost::asio::io_context& io, Queries& queries, FiguresFile& file, const StageHistograms& stages,
+    History(boost::asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages,
             ServerId self);
     ~History();
     History(const History&) = delete;
@@ -102,7 +102,7 @@ private:
     void add_reading(Reading now);
 
     boost::asio::io_context& io_;
-    Queries& queries_;
+    server::Queries& queries_;
     const ServerId self_;
     boost::asio::steady_timer timer_;
     bool running_ = false;
@@ -118,4 +118,4 @@ private:
     std::deque<RoleChange> roles_;  // oldest first
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

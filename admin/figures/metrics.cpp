@@ -25,7 +25,7 @@
 #include <variant>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -122,7 +122,7 @@ private:
     std::vector<MetricFamily> families_;
 };
 
-double as_double(const Figure& figure) {
+double as_double(const server::Figure& figure) {
     if (const auto* one = std::get_if<double>(&figure.value)) return *one;
     if (const auto* one = std::get_if<std::int64_t>(&figure.value)) return static_cast<double>(*one);
     if (const auto* one = std::get_if<std::uint64_t>(&figure.value)) return static_cast<double>(*one);
@@ -132,7 +132,7 @@ double as_double(const Figure& figure) {
 void add_zookeeper(Families& out, const Services& services, const ServerState& state) {
     const auto& ensemble = services.config.ensemble;
     const auto voters = ensemble ? ensemble->membership.voters().size() : 1;
-    for (const auto& figure : monitor_figures(state.status, state.figures, voters)) {
+    for (const auto& figure : server::monitor_figures(state.status, state.figures, voters)) {
         const auto known = std::ranges::find(kKnown, figure.name, &Known::name);
         if (known == kKnown.end()) continue;
         const auto value = as_double(figure);
@@ -142,7 +142,7 @@ void add_zookeeper(Families& out, const Services& services, const ServerState& s
     const auto& figures = state.figures;
     out.summary("fsynctime", "Duration of an fsync of the log, in ms", figures.syncs,
                 static_cast<double>(figures.sync_us_sum) / kMillisPerSecond);
-    for (const auto& [name, values, help] : monitor_summaries(state.status, figures))
+    for (const auto& [name, values, help] : server::monitor_summaries(state.status, figures))
         out.summary(name, help, values.count, static_cast<double>(values.sum));
 }
 
@@ -152,13 +152,13 @@ void add_server(Families& out, const core::Status& status) {
         out.family("zabd_server_state", "1 for the current state of the server, 0 for the others", MetricType::Gauge);
     for (const auto state : {kStandalone, kLooking, kLeading, kFollowing, kObserving, kReadOnly}) {
         auto& metric = states.metric.emplace_back();
-        metric.label.push_back({"state", std::string(state_name(state))});
+        metric.label.push_back({"state", std::string(server::state_name(state))});
         metric.gauge.value = state == status.state ? 1 : 0;
     }
     auto& info = out.family("zabd_info", "Always 1; the labels contain the version", MetricType::Gauge);
     auto& metric = info.metric.emplace_back();
-    metric.label.push_back({"version", std::string(zabd_version())});
-    metric.label.push_back({"zookeeper_version", std::string(kZooKeeperVersion)});
+    metric.label.push_back({"version", std::string(server::zabd_version())});
+    metric.label.push_back({"zookeeper_version", std::string(server::kZooKeeperVersion)});
     metric.gauge.value = 1;
 
     const auto& traffic = status.traffic;
@@ -176,7 +176,7 @@ void add_server(Families& out, const core::Status& status) {
                 static_cast<double>(status.writes_refused));
 }
 
-void add_limits(Families& out, const core::Status& status, const ServerFigures& figures) {
+void add_limits(Families& out, const core::Status& status, const server::ServerFigures& figures) {
     out.gauge("zabd_memory_max_bytes", "The memory limit that this server goes by",
               static_cast<double>(figures.memory_bytes_max));
     out.gauge("zabd_tree_memory_bytes", "Memory of tree, ACLs and sessions, by estimate",
@@ -198,7 +198,7 @@ void add_limits(Families& out, const core::Status& status, const ServerFigures& 
     }
 }
 
-void add_checks(Families& out, const core::Status& status, const CheckFigures& checks) {
+void add_checks(Families& out, const core::Status& status, const server::CheckFigures& checks) {
     out.counter("zabd_scrubs_total", "Times that the scrubber has read log and checkpoint",
                 static_cast<double>(checks.scrubs));
     out.gauge("zabd_data_damaged", "1 if the scrubber found damage the last time", checks.damaged ? 1 : 0);
@@ -210,7 +210,7 @@ void add_checks(Families& out, const core::Status& status, const CheckFigures& c
                 static_cast<double>(checks.repairs));
 }
 
-void add_archive(Families& out, const ArchiveFigures& archive) {
+void add_archive(Families& out, const server::ArchiveFigures& archive) {
     out.gauge("zabd_archive_lag_seconds", "Time since the archive last had every transaction",
               static_cast<double>(archive.lag_ms) / kMillisPerSecond);
     out.gauge("zabd_archive_base_timestamp_seconds", "Time of the archive's newest base, 0 if there is none",
@@ -220,7 +220,7 @@ void add_archive(Families& out, const ArchiveFigures& archive) {
                 static_cast<double>(archive.gaps));
 }
 
-void add_storage(Families& out, const Config& config, const ServerFigures& figures) {
+void add_storage(Families& out, const server::Config& config, const server::ServerFigures& figures) {
     const auto seconds = [](std::uint64_t us) { return static_cast<double>(us) / kMicrosPerSecond; };
     out.summary("zabd_log_sync_seconds", "Duration of an fsync of the log", figures.syncs,
                 seconds(figures.sync_us_sum));
@@ -260,7 +260,7 @@ void add_stages(Families& out, const StageHistograms& stages) {
     }
 }
 
-void add_certificates(Families& out, const Services& services, const ServerFigures& figures) {
+void add_certificates(Families& out, const Services& services, const server::ServerFigures& figures) {
     auto ends = figures.certificates_expire;
     for (const auto& [port, endpoint] : services.https) ends[port] = endpoint->expires();
     if (ends.empty()) return;
@@ -273,21 +273,21 @@ void add_certificates(Families& out, const Services& services, const ServerFigur
     }
 }
 
-void add_process(Families& out, const ServerFigures& figures) {
+void add_process(Families& out, const server::ServerFigures& figures) {
     rusage usage{};
     ::getrusage(RUSAGE_SELF, &usage);
     const auto seconds = [](const timeval& time) {
         return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / kMicrosPerSecond;
     };
     out.counter("process_cpu_seconds_total", "Processor time used", seconds(usage.ru_utime) + seconds(usage.ru_stime));
-    out.gauge("process_resident_memory_bytes", "Memory in use", static_cast<double>(resident_bytes()));
+    out.gauge("process_resident_memory_bytes", "Memory in use", static_cast<double>(server::resident_bytes()));
     out.gauge("process_open_fds", "Open file descriptors", static_cast<double>(figures.descriptors_open));
     out.gauge("process_max_fds", "Limit of open file descriptors", static_cast<double>(figures.descriptors_max));
 }
 
 }  // namespace
 
-asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
+asio::awaitable<http::Response> metrics_reply(Services& services) {
     const auto state = co_await state_of(services);
     Families out;
     add_zookeeper(out, services, state);
@@ -307,7 +307,7 @@ asio::awaitable<net::HttpResponse> metrics_reply(Services& services) {
                 static_cast<double>(state.figures.server_log_lines_dropped));
     add_certificates(out, services, state.figures);
     add_process(out, state.figures);
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = out.text();
     co_return response;
@@ -317,4 +317,4 @@ void add_metric_routes(Router& router, Services& services) {
     router.add({"GET", "/metrics", Role::kReader, [&services](const Call&) { return metrics_reply(services); }});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -6,10 +6,10 @@
 
 #include <boost/asio/awaitable.hpp>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// Runs on the admin thread. The metrics contain no secrets, paths or user names; labels have fixed values. `services`
 /// must outlive the coroutine.
-[[nodiscard]] boost::asio::awaitable<net::HttpResponse> metrics_reply(Services& services);
+[[nodiscard]] boost::asio::awaitable<http::Response> metrics_reply(Services& services);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

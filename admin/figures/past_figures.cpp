@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// The average of two averages, each over `weight` of what it counts. An average over nothing does not count.
@@ -91,4 +91,4 @@ std::optional<Point> PastFigures::find_hour(std::int64_t begin) const {
     return hour;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -14,7 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// The figures of a second or a longer interval, in the form in which figures_file.hpp stores them.
 struct Point {
@@ -75,4 +75,4 @@ private:
     std::unordered_map<std::size_t, Point> points_;  // by place
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

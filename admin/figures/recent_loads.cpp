@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 std::int64_t period_of(WallTime time, std::int64_t length_ms) {
@@ -90,4 +90,4 @@ SpanLoad RecentLoads::between(WallTime from, WallTime until) const {
     return sum_of(touched);
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -17,7 +17,7 @@
 #include <optional>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct SpanLoad {
     std::vector<core::ClientLoad> clients{};  // each session once
@@ -51,4 +51,4 @@ private:
     std::optional<WallTime> known_from_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::size_t kFileBytesMax = 512 << 10;
@@ -110,4 +110,4 @@ std::vector<SlowRequest> SlowRequests::until(WallTime time, std::size_t limit) c
     return found;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

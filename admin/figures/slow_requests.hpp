@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct SlowRequest {
     WallTime at{};  // when it was answered
@@ -53,4 +53,4 @@ private:
     std::deque<SlowRequest> kept_;  // oldest first
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

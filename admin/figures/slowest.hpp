@@ -13,7 +13,7 @@
 #include <span>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct StageAverage {
     ServerId server{};
@@ -31,4 +31,4 @@ struct StageAverage {
     return waits_for_others && 2 * fsync_us(disk) >= longest.avg_us ? disk : longest;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// Not an atomic increment: only one thread writes.
@@ -57,7 +57,7 @@ void StageHistograms::Histogram::add(std::chrono::microseconds time) {
     max_us.store(std::max(max_us.load(std::memory_order_relaxed), us), std::memory_order_relaxed);
 }
 
-void StageHistograms::add(const StageTimes& times) {
+void StageHistograms::add(const server::StageTimes& times) {
     const std::array in_order{times.queue, times.prepare, times.fsync, times.quorum, times.apply, times.reply};
     static_assert(std::tuple_size_v<decltype(in_order)> == kStages.size());
     for (std::size_t stage = 0; stage < kStages.size(); ++stage) histograms_[stage].add(in_order[stage]);
@@ -81,4 +81,4 @@ AllStages StageHistograms::all() const {
     return stages;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// The stages, in the order of the fields of StageTimes.
 inline constexpr std::array<std::string_view, 6> kStages{"queue", "prepare", "fsync", "quorum", "apply", "reply"};
@@ -41,7 +41,7 @@ using AllStages = std::array<StageCounts, kStages.size()>;
 
 class StageHistograms {
 public:
-    void add(const StageTimes& times);
+    void add(const server::StageTimes& times);
     /// `stage`: index into kStages.
     [[nodiscard]] StageCounts counts(std::size_t stage) const;
     [[nodiscard]] AllStages all() const;
@@ -57,4 +57,4 @@ private:
     std::array<Histogram, kStages.size()> histograms_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -6,7 +6,7 @@
 #include <ctime>
 #include <iterator>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 namespace {
 
 /// Day and month names are English in every locale.
@@ -34,13 +34,13 @@ bool is_header_name(std::string_view name) {
 
 }  // namespace
 
-bool valid_http_headers(const HttpResponse& response) {
+bool valid_http_headers(const Response& response) {
     return is_header_value(response.content_type) && std::ranges::all_of(response.headers, [](const auto& header) {
                return is_header_name(header.first) && is_header_value(header.second);
            });
 }
 
-std::string http_head(const HttpResponse& response, std::optional<std::size_t> length, bool chunked) {
+std::string http_head(const Response& response, std::optional<std::size_t> length, bool chunked) {
     std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
     head.append(boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(response.status)));
     head.append("\r\nDate: ").append(http_date());
@@ -52,4 +52,4 @@ std::string http_head(const HttpResponse& response, std::optional<std::size_t> l
     return head + "\r\n";
 }
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

@@ -6,10 +6,10 @@
 //           where a proxy and this server disagree about where a request ends.
 // Strict    Ambiguous requests are refused with 400: a repeated header, no Host header, a target that does not begin
 //           with /, a % without two hexadecimal digits, a NUL in the path.
-// Bounds    HttpOptions limits the size of head and body and the number of connections (431, 413, 503). A request that
+// Bounds    Options limits the size of head and body and the number of connections (431, 413, 503). A request that
 //           is not complete in time, or a client that does not accept data in time, is disconnected. A body needs
 //           Content-Length: Transfer-Encoding is refused with 411, and with 400 if Content-Length is present too.
-// Errors    An exception of the handler is answered with 500 and reported to HttpOptions::on_failure. If the client
+// Errors    An exception of the handler is answered with 500 and reported to Options::on_failure. If the client
 //           disconnects, the handler's coroutine ends at its next write.
 #pragma once
 
@@ -34,9 +34,9 @@ namespace boost::asio {
 class io_context;
 }
 
-namespace zabd::net {
+namespace zabd::admin::http {
 
-struct HttpRequest {
+struct Request {
     std::string method;                             // "GET"
     std::string path;                               // percent-decoded; begins with /, contains no NUL
     std::multimap<std::string, std::string> query;  // percent-decoded
@@ -55,31 +55,31 @@ struct HttpRequest {
 };
 
 /// Writes the body of a response piece by piece.
-class HttpStream {
+class Stream {
 public:
-    virtual ~HttpStream() = default;
+    virtual ~Stream() = default;
     /// Sends the bytes as one chunk and returns when the socket has accepted them. Throws system_error if the client is
-    /// gone, or accepts nothing for HttpOptions::write_timeout.
+    /// gone, or accepts nothing for Options::write_timeout.
     virtual boost::asio::awaitable<void> write(std::string_view bytes) = 0;
 };
 
-struct HttpResponse {
+struct Response {
     unsigned status = 200;
     std::string content_type = "application/json";
     std::string body;
     std::vector<std::pair<std::string, std::string>> headers;  // besides Content-Type, Content-Length, Connection, Date
     /// If set, it writes the body in chunks, and `body` is ignored.
-    std::function<boost::asio::awaitable<void>(HttpStream&)> stream;
+    std::function<boost::asio::awaitable<void>(Stream&)> stream;
 };
 
-using HttpHandler = std::function<boost::asio::awaitable<HttpResponse>(HttpRequest)>;
+using Handler = std::function<boost::asio::awaitable<Response>(Request)>;
 
-struct HttpOptions {
+struct Options {
     std::size_t head_bytes_max = 8 << 10;
     std::size_t body_bytes_max = 2 << 20;
     /// Gets the head of a request with a larger body, and returns the limit for it. Such a body may take as long as
     /// bytes keep coming. May be empty.
-    std::function<std::size_t(const HttpRequest&)> file_bytes_max;
+    std::function<std::size_t(const Request&)> file_bytes_max;
     std::size_t connections_max = 256;
     /// Further connections are closed at once. One takes two descriptors during its TLS handshake.
     std::size_t descriptors_max = 640;
@@ -92,11 +92,11 @@ struct HttpOptions {
     std::function<void(std::string_view)> on_failure;
 };
 
-class HttpServer {
+class Server {
 public:
     /// `io` must outlive the server and run on one thread.
-    HttpServer(boost::asio::io_context& io, HttpOptions options, HttpHandler handler);
-    ~HttpServer();
+    Server(boost::asio::io_context& io, Options options, Handler handler);
+    ~Server();
 
     /// Binds and listens; `port` 0 selects a free port. Call it again to serve a further address with the same handler.
     /// ErrorKind::kIo names the address and the cause, ErrorKind::kBadConfig the certificate or key file and the cause.
@@ -113,4 +113,4 @@ private:
     std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

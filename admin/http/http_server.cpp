@@ -11,7 +11,7 @@
 #include <exception>
 #include <utility>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -22,13 +22,12 @@ constexpr std::size_t kRefusedMax = 64;
 
 }  // namespace
 
-struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
-    Impl(asio::io_context& context, HttpOptions options, HttpHandler handler)
+struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
+    Impl(asio::io_context& context, Options options, Handler handler)
         : io(context),
-          shared(
-              std::make_shared<HttpShared>(HttpShared{.options = std::move(options), .handler = std::move(handler)})) {}
+          shared(std::make_shared<Shared>(Shared{.options = std::move(options), .handler = std::move(handler)})) {}
 
-    void handle_connection(const Accepted& accepted) {
+    void handle_connection(const net::Accepted& accepted) {
         const auto descriptors = shared->sessions.size() + 2 * shaking_hands + (tls ? 2 : 1);
         if (shared->sessions.size() + shaking_hands >= shared->options.connections_max + kRefusedMax ||
             descriptors > shared->options.descriptors_max)
@@ -37,7 +36,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
         ++shaking_hands;
         const tls::HandshakeOptions options{.timeout = shared->options.request_timeout,
                                             .plain_too = shared->options.plain_too};
-        const auto socket = std::make_shared<Descriptor>(accepted.descriptor);
+        const auto socket = std::make_shared<net::Descriptor>(accepted.descriptor);
         tls->accept(socket->get(), options,
                     [weak = weak_from_this(), &io = io, accepted, socket](const tls::Handshake& handshake) {
                         asio::post(io, [weak, accepted, socket, handshake] {
@@ -46,7 +45,7 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
                     });
     }
 
-    void on_handshake(Accepted accepted, Descriptor& socket, const tls::Handshake& handshake) {
+    void on_handshake(net::Accepted accepted, net::Descriptor& socket, const tls::Handshake& handshake) {
         --shaking_hands;
         if (listeners.empty() || (!handshake.stream && !handshake.plain)) return;
         accepted.descriptor = socket.release();
@@ -54,9 +53,9 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
         serve(accepted);
     }
 
-    void serve(const Accepted& accepted) {
+    void serve(const net::Accepted& accepted) {
         const bool refused = shared->sessions.size() >= shared->options.connections_max;
-        const auto session = std::make_shared<HttpSession>(io, shared, accepted);
+        const auto session = std::make_shared<Session>(io, shared, accepted);
         auto task = session->run(refused);
         auto done = [session, shared = shared](const std::exception_ptr& exception) {
             if (!exception || !shared->options.on_failure) return;
@@ -70,41 +69,41 @@ struct HttpServer::Impl : std::enable_shared_from_this<HttpServer::Impl> {
     }
 
     asio::io_context& io;
-    std::shared_ptr<HttpShared> shared;
+    std::shared_ptr<Shared> shared;
     std::unique_ptr<tls::Endpoint> tls;
     std::size_t shaking_hands = 0;
-    std::vector<std::unique_ptr<Listener>> listeners;
+    std::vector<std::unique_ptr<net::Listener>> listeners;
 };
 
-HttpServer::HttpServer(asio::io_context& io, HttpOptions options, HttpHandler handler)
+Server::Server(asio::io_context& io, Options options, Handler handler)
     : impl_(std::make_shared<Impl>(io, std::move(options), std::move(handler))) {}
 
-HttpServer::~HttpServer() { stop(); }
+Server::~Server() { stop(); }
 
-Result<void> HttpServer::listen(const std::string& address, std::uint16_t port) {
+Result<void> Server::listen(const std::string& address, std::uint16_t port) {
     const auto& options = impl_->shared->options;
     if (!impl_->tls && options.tls) {
         auto endpoint = tls::Endpoint::open(*options.tls);
         if (!endpoint) return std::unexpected(endpoint.error());
         impl_->tls = std::move(*endpoint);
     }
-    auto on_accept = [weak = impl_->weak_from_this()](const Accepted& accepted) {
+    auto on_accept = [weak = impl_->weak_from_this()](const net::Accepted& accepted) {
         if (const auto self = weak.lock()) return self->handle_connection(accepted);
         ::close(accepted.descriptor);
     };
-    auto listener = Listener::open(impl_->io, address, port, kBacklog, std::move(on_accept));
+    auto listener = net::Listener::open(impl_->io, address, port, kBacklog, std::move(on_accept));
     if (!listener) return std::unexpected(listener.error());
     impl_->listeners.push_back(std::move(*listener));
     return {};
 }
 
-std::uint16_t HttpServer::port() const { return impl_->listeners.empty() ? 0 : impl_->listeners.front()->port(); }
+std::uint16_t Server::port() const { return impl_->listeners.empty() ? 0 : impl_->listeners.front()->port(); }
 
-const tls::Endpoint* HttpServer::tls() const { return impl_->tls.get(); }
+const tls::Endpoint* Server::tls() const { return impl_->tls.get(); }
 
-void HttpServer::stop() {
+void Server::stop() {
     impl_->listeners.clear();
     for (auto* session : impl_->shared->sessions) session->close();
 }
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

@@ -11,15 +11,15 @@
 #include <algorithm>
 #include <limits>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 namespace {
 
-namespace http = boost::beast::http;
+namespace beast = boost::beast;
 
-HttpParser::Refusal refusal_of(const boost::beast::error_code& error) {
-    if (error == http::error::header_limit) return {431, "the head of the request is too large"};
-    if (error == http::error::bad_version) return {505, "only HTTP/1.0 and HTTP/1.1 are supported"};
-    if (error == http::error::bad_transfer_encoding) return {400, "Transfer-Encoding is not supported"};
+Parser::Refusal refusal_of(const boost::beast::error_code& error) {
+    if (error == beast::http::error::header_limit) return {431, "the head of the request is too large"};
+    if (error == beast::http::error::bad_version) return {505, "only HTTP/1.0 and HTTP/1.1 are supported"};
+    if (error == beast::http::error::bad_transfer_encoding) return {400, "Transfer-Encoding is not supported"};
     return {400, "this is not a valid HTTP/1.1 request"};
 }
 
@@ -64,43 +64,43 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_b
     return decoded;
 }
 
-std::optional<std::string> HttpRequest::parameter(std::string_view name) const {
+std::optional<std::string> Request::parameter(std::string_view name) const {
     const auto [first, last] = query.equal_range(std::string(name));
     return first == last ? std::nullopt : std::optional(first->second);
 }
 
-std::string_view HttpRequest::header(std::string_view lower_case_name) const {
+std::string_view Request::header(std::string_view lower_case_name) const {
     const auto found = headers.find(std::string(lower_case_name));
     return found == headers.end() ? std::string_view{} : std::string_view{found->second};
 }
 
-struct HttpParser::Impl {
-    http::request_parser<http::string_body> parser;
+struct Parser::Impl {
+    beast::http::request_parser<beast::http::string_body> parser;
     std::string unparsed;  // an incomplete line that the Beast parser did not accept yet
 };
 
-HttpParser::HttpParser(Limits limits, FileLimit file_bytes_max)
+Parser::Parser(Limits limits, FileLimit file_bytes_max)
     : impl_(std::make_unique<Impl>()), limits_(limits), file_bytes_max_(std::move(file_bytes_max)) {
     ZABD_ASSERT(limits.head_bytes_max <= std::numeric_limits<std::uint32_t>::max());
     impl_->parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max));
     impl_->parser.body_limit(boost::none);  // examine_head() checks it
 }
 
-HttpParser::~HttpParser() = default;
+Parser::~Parser() = default;
 
-HttpParser::State HttpParser::refuse(unsigned status, std::string_view why) {
+Parser::State Parser::refuse(unsigned status, std::string_view why) {
     refusal_ = {.status = status, .why = why};
     return state_ = State::kRefused;
 }
 
-HttpParser::State HttpParser::feed(std::string_view bytes) {
+Parser::State Parser::feed(std::string_view bytes) {
     auto& [parser, unparsed] = *impl_;
     unparsed.append(bytes);
     while (state_ == State::kHead || state_ == State::kBody) {
         boost::beast::error_code error;
         const auto taken = parser.put(boost::asio::buffer(unparsed), error);
         unparsed.erase(0, taken);
-        if (error == http::error::need_more) {
+        if (error == beast::http::error::need_more) {
             // Beast's limit counts complete lines only.
             if (!parser.is_header_done() && unparsed.size() > limits_.head_bytes_max) {
                 return refuse(431, "the head of the request is too large");
@@ -122,7 +122,7 @@ HttpParser::State HttpParser::feed(std::string_view bytes) {
     return state_;
 }
 
-HttpParser::State HttpParser::examine_head() {
+Parser::State Parser::examine_head() {
     const auto& message = impl_->parser.get();
     for (const auto& field : message) {
         const auto name = lowered({field.name_string().data(), field.name_string().size()});
@@ -155,9 +155,9 @@ HttpParser::State HttpParser::examine_head() {
     return state_ = State::kBody;
 }
 
-HttpRequest HttpParser::take_request() {
+Request Parser::take_request() {
     ZABD_ASSERT(state_ == State::kComplete);
     return std::move(request_);
 }
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 
-class HttpParser {
+class Parser {
 public:
     struct Limits {
         std::size_t head_bytes_max = 0;
@@ -23,11 +23,11 @@ public:
         std::string_view why;
     };
 
-    /// See HttpOptions::file_bytes_max.
-    using FileLimit = std::function<std::size_t(HttpRequest& head)>;
+    /// See Options::file_bytes_max.
+    using FileLimit = std::function<std::size_t(Request& head)>;
 
-    explicit HttpParser(Limits limits, FileLimit file_bytes_max = {});
-    ~HttpParser();
+    explicit Parser(Limits limits, FileLimit file_bytes_max = {});
+    ~Parser();
 
     /// Parses the next bytes of the connection. Bytes after the end of the request are ignored.
     State feed(std::string_view bytes);
@@ -38,7 +38,7 @@ public:
     [[nodiscard]] bool continue_wanted() const { return continue_wanted_; }
 
     /// Valid in state kComplete, and only once. The caller fills in remote_address and tls.
-    HttpRequest take_request();
+    Request take_request();
     /// True for HTTP/1.1; HTTP/1.0 has no chunked responses. Valid from state kBody on.
     [[nodiscard]] bool accepts_chunks() const { return accepts_chunks_; }
     /// Valid from state kBody on.
@@ -57,7 +57,7 @@ private:
     bool has_file_ = false;
     State state_ = State::kHead;
     Refusal refusal_;
-    HttpRequest request_;
+    Request request_;
     bool continue_wanted_ = false;
     bool accepts_chunks_ = false;
     bool is_head_ = false;
@@ -67,4 +67,4 @@ private:
 /// query.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank = false);
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

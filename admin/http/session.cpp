@@ -7,7 +7,7 @@
 #include <exception>
 #include <utility>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -28,12 +28,12 @@ std::string chunk_size(std::size_t bytes) {
 
 }  // namespace
 
-HttpSession::HttpSession(asio::io_context& io, std::shared_ptr<HttpShared> shared, const Accepted& accepted)
+Session::Session(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
     : shared_(std::move(shared)),
       transport_(io, accepted),
       deadline_(io),
       parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max},
-              [this](HttpRequest& head) {
+              [this](Request& head) {
                   add_client(head);
                   return shared_->options.file_bytes_max ? shared_->options.file_bytes_max(head) : 0;
               }),
@@ -41,9 +41,9 @@ HttpSession::HttpSession(asio::io_context& io, std::shared_ptr<HttpShared> share
     shared_->sessions.insert(this);
 }
 
-HttpSession::~HttpSession() { shared_->sessions.erase(this); }
+Session::~Session() { shared_->sessions.erase(this); }
 
-asio::awaitable<void> HttpSession::run(bool refused) {
+asio::awaitable<void> Session::run(bool refused) {
     expire_after(shared_->options.request_timeout);
     if (refused) {
         co_await send_refusal(503, "too many connections");
@@ -58,19 +58,19 @@ asio::awaitable<void> HttpSession::run(bool refused) {
 }
 
 /// True: a whole request was read. False: the connection broke, or a refusal was sent.
-asio::awaitable<bool> HttpSession::read_request() {
+asio::awaitable<bool> Session::read_request() {
     std::array<char, kHttpReadBytes> buffer{};
     bool continue_sent = false;
-    while (parser_.state() != HttpParser::State::kComplete) {
+    while (parser_.state() != Parser::State::kComplete) {
         const auto size = co_await transport_.read_some(buffer);
         if (size == 0) co_return false;
         const auto state = parser_.feed({buffer.data(), size});
-        if (state == HttpParser::State::kRefused) {
+        if (state == Parser::State::kRefused) {
             co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
             co_return false;
         }
         if (parser_.has_file()) expire_after(shared_->options.request_timeout);
-        if (state == HttpParser::State::kBody && parser_.continue_wanted() && !std::exchange(continue_sent, true)) {
+        if (state == Parser::State::kBody && parser_.continue_wanted() && !std::exchange(continue_sent, true)) {
             if (!co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
             expire_after(shared_->options.request_timeout);
         }
@@ -78,13 +78,13 @@ asio::awaitable<bool> HttpSession::read_request() {
     co_return true;
 }
 
-void HttpSession::add_client(HttpRequest& request) {
+void Session::add_client(Request& request) {
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
 }
 
-asio::awaitable<void> HttpSession::answer() {
+asio::awaitable<void> Session::answer() {
     expire_after(kNoTimeout);
     auto request = parser_.take_request();
     add_client(request);
@@ -92,7 +92,7 @@ asio::awaitable<void> HttpSession::answer() {
         const auto self = weak.lock();
         return self && self->transport_.peer_has_closed();
     };
-    HttpResponse response;
+    Response response;
     try {
         response = co_await shared_->handler(std::move(request));
     } catch (const std::exception& exception) {
@@ -117,22 +117,22 @@ asio::awaitable<void> HttpSession::answer() {
     }
 }
 
-asio::awaitable<void> HttpSession::send(const HttpResponse& response) {
+asio::awaitable<void> Session::send(const Response& response) {
     const auto head = http_head(response, response.body.size(), false);
     if (!co_await send_bytes(head) || parser_.is_head()) co_return;
     co_await send_bytes(response.body);
 }
 
 /// `why` is written into JSON without escaping.
-asio::awaitable<void> HttpSession::send_refusal(unsigned status, std::string_view why) {
-    HttpResponse response;
+asio::awaitable<void> Session::send_refusal(unsigned status, std::string_view why) {
+    Response response;
     response.status = status;
     response.body = R"({"error":{"code":"Refused","message":")" + std::string(why) + "\"}}\n";
     response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
     co_await send(response);
 }
 
-asio::awaitable<void> HttpSession::send_stream(const HttpResponse& response) {
+asio::awaitable<void> Session::send_stream(const Response& response) {
     const auto head = http_head(response, std::nullopt, parser_.accepts_chunks());
     if (!co_await send_bytes(head) || parser_.is_head()) co_return;
     bool whole = false;
@@ -152,7 +152,7 @@ asio::awaitable<void> HttpSession::send_stream(const HttpResponse& response) {
     if (!whole) transport_.close();
 }
 
-asio::awaitable<void> HttpSession::write(std::string_view bytes) {
+asio::awaitable<void> Session::write(std::string_view bytes) {
     if (bytes.empty()) co_return;  // a chunk of size 0 would end the body
     expire_after(shared_->options.write_timeout);
     const auto size = parser_.accepts_chunks() ? chunk_size(bytes.size()) : std::string{};
@@ -165,7 +165,7 @@ asio::awaitable<void> HttpSession::write(std::string_view bytes) {
 }
 
 /// True if all bytes were written.
-asio::awaitable<bool> HttpSession::send_bytes(std::string_view bytes) {
+asio::awaitable<bool> Session::send_bytes(std::string_view bytes) {
     while (!bytes.empty()) {
         const auto piece = bytes.substr(0, kPieceBytes);
         bytes.remove_prefix(piece.size());
@@ -176,7 +176,7 @@ asio::awaitable<bool> HttpSession::send_bytes(std::string_view bytes) {
     co_return true;
 }
 
-void HttpSession::expire_after(milliseconds timeout) {
+void Session::expire_after(milliseconds timeout) {
     if (timeout == kNoTimeout) {
         deadline_.cancel();
         return;
@@ -188,8 +188,8 @@ void HttpSession::expire_after(milliseconds timeout) {
     });
 }
 
-void HttpSession::report_failure(std::string_view why) const {
+void Session::report_failure(std::string_view why) const {
     if (shared_->options.on_failure) shared_->options.on_failure(why);
 }
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

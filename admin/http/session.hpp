@@ -14,23 +14,23 @@
 #include <string>
 #include <string_view>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 
-class HttpSession;
+class Session;
 
 /// Shared by all connections of a server.
-struct HttpShared {
-    HttpOptions options;
-    HttpHandler handler;
-    std::set<HttpSession*> sessions{};
+struct Shared {
+    Options options;
+    Handler handler;
+    std::set<Session*> sessions{};
 };
 
-class HttpSession final : public HttpStream, public std::enable_shared_from_this<HttpSession> {
+class Session final : public Stream, public std::enable_shared_from_this<Session> {
 public:
-    HttpSession(boost::asio::io_context& io, std::shared_ptr<HttpShared> shared, const Accepted& accepted);
-    ~HttpSession() override;
-    HttpSession(const HttpSession&) = delete;
-    HttpSession& operator=(const HttpSession&) = delete;
+    Session(boost::asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted);
+    ~Session() override;
+    Session(const Session&) = delete;
+    Session& operator=(const Session&) = delete;
 
     /// Serves the connection until it is closed. `refused`: the limit on connections is reached, so the only answer is
     /// 503.
@@ -39,27 +39,27 @@ public:
 
 private:
     boost::asio::awaitable<bool> read_request();
-    void add_client(HttpRequest& request);
+    void add_client(Request& request);
     boost::asio::awaitable<void> answer();
-    boost::asio::awaitable<void> send(const HttpResponse& response);
+    boost::asio::awaitable<void> send(const Response& response);
     boost::asio::awaitable<void> send_refusal(unsigned status, std::string_view why);
-    boost::asio::awaitable<void> send_stream(const HttpResponse& response);
+    boost::asio::awaitable<void> send_stream(const Response& response);
     boost::asio::awaitable<bool> send_bytes(std::string_view bytes);
     boost::asio::awaitable<void> write(std::string_view bytes) override;
     void expire_after(std::chrono::milliseconds timeout);
     void report_failure(std::string_view why) const;
 
-    std::shared_ptr<HttpShared> shared_;
-    HttpTransport transport_;
+    std::shared_ptr<Shared> shared_;
+    Transport transport_;
     boost::asio::steady_timer deadline_;
-    HttpParser parser_;
+    Parser parser_;
     std::string remote_address_;
 };
 
 /// The status line and headers including the empty line, without a body. `length` nullopt: the body is chunked, or ends
 /// with the connection.
-[[nodiscard]] std::string http_head(const HttpResponse& response, std::optional<std::size_t> length, bool chunked);
+[[nodiscard]] std::string http_head(const Response& response, std::optional<std::size_t> length, bool chunked);
 /// False if a header name or value contains characters that could end its line and add another header.
-[[nodiscard]] bool valid_http_headers(const HttpResponse& response);
+[[nodiscard]] bool valid_http_headers(const Response& response);
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

@@ -5,7 +5,7 @@
 
 #include <array>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -14,7 +14,7 @@ constexpr std::size_t kDrainedBytesMax = 16 << 20;
 
 }  // namespace
 
-asio::awaitable<std::size_t> HttpTransport::read_some(std::span<char> buffer) {
+asio::awaitable<std::size_t> Transport::read_some(std::span<char> buffer) {
     for (;;) {
         if (tls() == nullptr || !tls()->more())
             co_await socket_.tcp().async_wait(asio::socket_base::wait_read, kAsValue);
@@ -26,7 +26,7 @@ asio::awaitable<std::size_t> HttpTransport::read_some(std::span<char> buffer) {
 }
 
 /// Waits before each write, so that other connections get their turn.
-asio::awaitable<bool> HttpTransport::write(std::string_view bytes) {
+asio::awaitable<bool> Transport::write(std::string_view bytes) {
     while (!bytes.empty()) {
         co_await socket_.tcp().async_wait(asio::socket_base::wait_write, kAsValue);
         if (!socket_.tcp().is_open()) co_return false;
@@ -37,7 +37,7 @@ asio::awaitable<bool> HttpTransport::write(std::string_view bytes) {
     co_return true;
 }
 
-bool HttpTransport::peer_has_closed() {
+bool Transport::peer_has_closed() {
     if (peer_closed_ || !socket_.tcp().is_open()) return peer_closed_;
     std::array<char, 1024> discarded{};
     boost::system::error_code error;
@@ -46,7 +46,7 @@ bool HttpTransport::peer_has_closed() {
     return peer_closed_;
 }
 
-asio::awaitable<void> HttpTransport::finish() {
+asio::awaitable<void> Transport::finish() {
     if (!socket_.tcp().is_open()) co_return;
     boost::system::error_code ignored;
     socket_.finish_sending(ignored);
@@ -58,4 +58,4 @@ asio::awaitable<void> HttpTransport::finish() {
     }
 }
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

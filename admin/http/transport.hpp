@@ -9,12 +9,12 @@
 #include <span>
 #include <string_view>
 
-namespace zabd::net {
+namespace zabd::admin::http {
 
-class HttpTransport {
+class Transport {
 public:
     /// Takes ownership of the descriptor.
-    HttpTransport(boost::asio::io_context& io, const Accepted& accepted) : socket_(io, accepted) {}
+    Transport(boost::asio::io_context& io, const net::Accepted& accepted) : socket_(io, accepted) {}
 
     /// The number of bytes; 0: the connection has ended.
     boost::asio::awaitable<std::size_t> read_some(std::span<char> buffer);
@@ -31,8 +31,8 @@ public:
     [[nodiscard]] const tls::Stream* tls() const { return socket_.tls(); }
 
 private:
-    StreamSocket socket_;
+    net::StreamSocket socket_;
     bool peer_closed_ = false;
 };
 
-}  // namespace zabd::net
+}  // namespace zabd::admin::http

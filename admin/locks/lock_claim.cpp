@@ -13,7 +13,7 @@
 #include <initializer_list>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -192,4 +192,4 @@ asio::awaitable<bool> release_lock(client::Handle owner, std::string path, std::
     throw_out_of_attempts();
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

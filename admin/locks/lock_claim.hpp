@@ -22,7 +22,7 @@
 #include <string>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 class LockClaim {
 public:
@@ -71,4 +71,4 @@ private:
 [[nodiscard]] boost::asio::awaitable<bool> release_lock(client::Handle owner, std::string path,
                                                         std::optional<Zxid> token);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

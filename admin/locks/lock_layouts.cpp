@@ -12,7 +12,7 @@
 #include <unordered_set>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using recipes::Contender;
@@ -408,4 +408,4 @@ std::vector<LockView> LockFinder::find(const std::map<std::string, std::size_t>&
     return found;
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -27,7 +27,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// If the caller may not read it, only the path is set.
 struct LockNode {
@@ -89,4 +89,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// Locks point to their holders, and sessions to the locks that they wait for. The first vertices are the locks.
@@ -101,4 +101,4 @@ private:
 
 std::vector<WaitRing> wait_rings(const std::vector<LockView>& locks) { return WaitGraph(locks).rings(); }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 /// The session of the next step holds `lock`; after the last step, that of the first.
 struct WaitStep {
@@ -26,4 +26,4 @@ using WaitRing = std::vector<WaitStep>;
 
 [[nodiscard]] std::vector<WaitRing> wait_rings(const std::vector<LockView>& locks);
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
@@ -30,11 +30,11 @@ std::string_view type_of(std::string_view name) {
     return "image/svg+xml";
 }
 
-net::HttpResponse file_reply(std::string_view name) {
+http::Response file_reply(std::string_view name) {
     const auto files = page_files();
     const auto file = std::ranges::find(files, name, &PageFile::name);
     if (file == files.end()) return error_reply(404, "NotFound", "no such file");
-    net::HttpResponse response;
+    http::Response response;
     response.content_type = type_of(name);
     response.body = file->content;
     response.headers.emplace_back("Content-Security-Policy", kPolicy);
@@ -44,9 +44,9 @@ net::HttpResponse file_reply(std::string_view name) {
     return response;
 }
 
-asio::awaitable<net::HttpResponse> start_page(Call) { co_return file_reply("index.html"); }
+asio::awaitable<http::Response> start_page(Call) { co_return file_reply("index.html"); }
 
-asio::awaitable<net::HttpResponse> page_file(Call call) { co_return file_reply(call.rest); }
+asio::awaitable<http::Response> page_file(Call call) { co_return file_reply(call.rest); }
 
 }  // namespace
 
@@ -55,4 +55,4 @@ void add_page_routes(Router& router, Services&) {
     router.add({.method = "GET", .pattern = "/ui/*", .needs = Role::kNobody, .handler = page_file});
 }
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

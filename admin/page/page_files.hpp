@@ -4,7 +4,7 @@
 #include <span>
 #include <string_view>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 struct PageFile {
     std::string_view name;  // "main.js"
@@ -14,4 +14,4 @@ struct PageFile {
 /// Sorted by name. The memory is static.
 [[nodiscard]] std::span<const PageFile> page_files();
 
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -13,7 +13,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 namespace {
 
 using nlohmann::json;
@@ -194,4 +194,4 @@ Result<std::vector<ExportedNode>> read_export(std::string_view text) {
     return nodes;
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -20,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 
 struct ExportedNode {
     std::string path;                 // below the exported root: "" for the root itself, otherwise a valid path
@@ -56,4 +56,4 @@ private:
 /// All nodes of a whole export, in its order.
 [[nodiscard]] Result<std::vector<ExportedNode>> read_export(std::string_view text);
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

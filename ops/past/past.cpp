@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <deque>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 namespace {
 
 using znode::is_at_or_below;
@@ -53,9 +53,10 @@ bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& t
 
 class LookBack {
 public:
-    LookBack(const PastQuery& query, Zxid target, Source* server) : query_(query), target_(target), server_(server) {}
+    LookBack(const PastQuery& query, Zxid target, backup::Source* server)
+        : query_(query), target_(target), server_(server) {}
 
-    Result<void> read_archive(const Line& archive) {
+    Result<void> read_archive(const backup::Line& archive) {
         const auto end = archive.names().back().zxid;
         const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
         if (auto read = replay_.read_to(archive, zxid); !read) return read;
@@ -69,13 +70,14 @@ public:
         if (!present) return std::unexpected(present.error());
         if (!passed_) past_.history = present->lineage.id;
         if (replay_.zxid_seen() < present->log_begin)
-            return passed_ || target_ == replay_.zxid_seen() ? Result<void>() : log_begins_later(present->log_begin);
-        return read_server_log(*server_, replay_.zxid_seen(), present->point.zxid,
-                               [this](const Transaction& transaction) -> Result<bool> {
-                                   if (auto applied = replay_.apply(transaction); !applied)
-                                       return std::unexpected(applied.error());
-                                   return !done();
-                               });
+            return passed_ || target_ == replay_.zxid_seen() ? Result<void>()
+                                                             : backup::log_begins_later(present->log_begin);
+        return backup::read_server_log(*server_, replay_.zxid_seen(), present->point.zxid,
+                                       [this](const backup::Transaction& transaction) -> Result<bool> {
+                                           if (auto applied = replay_.apply(transaction); !applied)
+                                               return std::unexpected(applied.error());
+                                           return !done();
+                                       });
     }
 
     Result<Past> finish() {
@@ -121,7 +123,7 @@ private:
         return needed;
     }
 
-    Result<bool> wants(const Transaction& transaction) {
+    Result<bool> wants(const backup::Transaction& transaction) {
         const auto& header = transaction.header;
         const auto& tree = replay_.state().state().tree;
         if (auto fits = check_size(tree.node_count() * kPastNodeBytes + tree.approximate_bytes()); !fits)
@@ -183,9 +185,10 @@ private:
 
     const PastQuery& query_;
     const Zxid target_;
-    Source* server_;
-    Replay replay_{{.node = [this](const wire::SnapshotNode& node) { return wants(node); },
-                    .transaction = [this](const Transaction& transaction) { return wants(transaction); }}};
+    backup::Source* server_;
+    backup::Replay replay_{
+        {.node = [this](const wire::SnapshotNode& node) { return wants(node); },
+         .transaction = [this](const backup::Transaction& transaction) { return wants(transaction); }}};
     bool passed_ = false;  // the moment
     std::size_t base_bytes_ = 0;
     std::size_t checks_ = 0;
@@ -210,11 +213,11 @@ std::optional<Past> Past::parse(std::string bytes) {
     return past && wire::encoded(*past).size() == bytes.size() ? past : std::nullopt;
 }
 
-Result<Past> look_back(const PastQuery& query, const Line* archive, Source* server) {
+Result<Past> look_back(const PastQuery& query, const backup::Line* archive, backup::Source* server) {
     if (!znode::valid_path(query.path))
         return failure(ErrorKind::kBadConfig, printable(query.path) + ": not a valid path");
     const auto& [zxid, time_ms] = query.target;
-    const auto target = zxid ? *zxid : zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
+    const auto target = zxid ? *zxid : backup::zxid_at(time_ms.value_or(INT64_MAX / 2), archive, server);
     if (!target) return std::unexpected(target.error());
     LookBack look(query, *target, server);
     auto read = archive != nullptr ? look.read_archive(*archive) : Result<void>();
@@ -245,4 +248,4 @@ std::vector<Difference> differences(const std::vector<PastNode>& then, const std
     return found;
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 
 inline constexpr std::size_t kPastChangesMax = 1000;
 
@@ -74,14 +74,14 @@ struct Past {
 
 struct PastQuery {
     std::string path;
-    Target target{};
+    backup::Target target{};
     bool shallow = false;              // only the node and its children
     bool with_changes = true;          // false: nothing after the moment is read
     std::size_t bytes_max = SIZE_MAX;  // of memory for the subtree, roughly
 };
 
 /// `archive` or `server` may be nullptr.
-Result<Past> look_back(const PastQuery& query, const Line* archive, Source* server);
+Result<Past> look_back(const PastQuery& query, const backup::Line* archive, backup::Source* server);
 
 /// A node that differs between two lists.
 struct Difference {
@@ -98,4 +98,4 @@ struct Difference {
 /// Ordered by path. Points into the lists.
 [[nodiscard]] std::vector<Difference> differences(const std::vector<PastNode>& then, const std::vector<PastNode>& now);
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

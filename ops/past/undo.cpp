@@ -8,7 +8,7 @@
 
 #include <span>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 namespace {
 
 namespace asio = boost::asio;
@@ -161,4 +161,4 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
     co_return outcome;
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -16,7 +16,7 @@ namespace zabd::client {
 class Client;
 }
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 
 struct UndoFailure {
     std::error_code error;  // of the client
@@ -34,4 +34,4 @@ enum class UndoMode : std::uint8_t { kWhole, kInParts };  // the second for more
 boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,
                                                               UndoMode mode);
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <set>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 namespace {
 
 using Action = UndoStep::Action;
@@ -135,4 +135,4 @@ UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
     return plan;
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -10,7 +10,7 @@
 
 #include "ops/past/past.hpp"
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 
 struct UndoStep {
     enum class Action : std::uint8_t { kSetAcl, kDelete, kCreate, kAdvance, kSetData };  // in this order
@@ -42,4 +42,4 @@ struct UndoPlan {
 [[nodiscard]] UndoPlan plan_undo(std::vector<PastNode> then, const std::vector<PastNode>& now,
                                  const std::vector<PastCounter>& counters);
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -14,7 +14,7 @@
 #include <set>
 #include <utility>
 
-namespace zabd::scaling {
+namespace zabd::ops::scaling {
 namespace {
 
 namespace asio = boost::asio;
@@ -251,4 +251,4 @@ asio::awaitable<std::string> carry_out(client::Client& session, Change change, O
     co_return lines_text_of(steps->back().after.lines);
 }
 
-}  // namespace zabd::scaling
+}  // namespace zabd::ops::scaling

@@ -17,7 +17,7 @@
 #include <stdexcept>
 #include <string>
 
-namespace zabd::scaling {
+namespace zabd::ops::scaling {
 
 /// A check has failed. Errors of requests are client::Failure instead.
 class Obstacle : public std::runtime_error {
@@ -34,4 +34,4 @@ struct Options {
 /// `session` has no chroot. Returns the lines of the members afterwards.
 boost::asio::awaitable<std::string> carry_out(client::Client& session, Change change, Options options);
 
-}  // namespace zabd::scaling
+}  // namespace zabd::ops::scaling

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace zabd::scaling {
+namespace zabd::ops::scaling {
 namespace {
 
 constexpr std::string_view kServerPrefix = "server.";
@@ -74,4 +74,4 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change&
     return steps;
 }
 
-}  // namespace zabd::scaling
+}  // namespace zabd::ops::scaling

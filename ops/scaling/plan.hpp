@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::scaling {
+namespace zabd::ops::scaling {
 
 struct Newcomer {
     ServerId id{};
@@ -39,4 +39,4 @@ struct Step {
 /// Empty: the members are as wished.
 Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change);
 
-}  // namespace zabd::scaling
+}  // namespace zabd::ops::scaling

@@ -8,12 +8,12 @@
 
 namespace {
 
-using namespace zabd::net;
-using State = HttpParser::State;
+using namespace zabd::admin::http;
+using State = Parser::State;
 
-constexpr HttpParser::Limits kLimits{.head_bytes_max = 256, .body_bytes_max = 64};
+constexpr Parser::Limits kLimits{.head_bytes_max = 256, .body_bytes_max = 64};
 
-void check(const HttpRequest& request) {
+void check(const Request& request) {
     ZABD_ASSERT(!request.method.empty());
     ZABD_ASSERT(request.path.starts_with('/') && request.path.find('\0') == request.path.npos);
     ZABD_ASSERT(request.body.size() <= kLimits.body_bytes_max);
@@ -30,8 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (size == 0) return 0;
     const std::string_view text(reinterpret_cast<const char*>(data) + 1, size - 1);
     const std::size_t piece = 1 + data[0] % 16;
-    HttpParser whole{kLimits};
-    HttpParser cut{kLimits};
+    Parser whole{kLimits};
+    Parser cut{kLimits};
     whole.feed(text);
     for (std::size_t at = 0; at < text.size(); at += piece) {
         const auto state = cut.feed(text.substr(at, piece));

@@ -11,6 +11,7 @@
 #include <set>
 #include <sstream>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -168,6 +169,20 @@ void check_words(const std::string& path, const std::string& text, Findings& fin
     }
 }
 
+/// A file's namespace is the name of its top folder, or of a folder below that. What `base` has is for all, and
+/// `zabd::zabd` would hide the name `zabd`.
+void check_namespace(const std::string& path, const std::string& text, Findings& findings) {
+    static const std::map<std::string, std::string> kOthers{{"base", ""}, {"zabd", "::program"}};
+    constexpr std::string_view kEnd = "\n}  // namespace zabd";
+    const auto end = text.rfind(kEnd);
+    if (end == std::string::npos) return;
+    const auto name = text.substr(end + kEnd.size(), text.find('\n', end + 1) - end - kEnd.size());
+    const auto other = kOthers.find(path.substr(0, path.find('/')));
+    const auto as_path = std::regex_replace(name, std::regex("::"), "/") + "/";
+    if (other != kOthers.end() ? name != other->second : name.empty() || !("/" + path).starts_with(as_path))
+        findings.push_back(path + ": the namespace zabd" + name + " is not its folder's");
+}
+
 /// Depth first over the includes; a file met again while it is still open closes a cycle.
 void check_cycles(const Sources& sources, Findings& findings) {
     std::set<std::string> open;
@@ -195,6 +210,7 @@ Findings check(const Sources& sources) {
         }
         check_includes(path, text, sources, findings);
         check_words(path, text, findings);
+        check_namespace(path, text, findings);
     }
     check_cycles(sources, findings);
     return findings;
@@ -248,6 +264,8 @@ TEST_CASE("a breach of the layers is told with file and line", "[layering]") {
         {"core/a.cpp", "\n\nrand();", "core/a.cpp:3: rand is not for a pure folder"},
         {"core/clients/a.cpp", "rand();", "core/clients/a.cpp:1: rand is not for a pure folder"},
         {"wire/a.hpp", "#include \"wire/a.hpp\"", "wire/a.hpp:1: wire/a.hpp closes a cycle"},
+        {"admin/http/a.hpp", "\n}  // namespace zabd::admin::http\n", ""},
+        {"admin/a.hpp", "\n}  // namespace zabd::net\n", "admin/a.hpp: the namespace zabd::net is not its folder's"},
         {"misc/a.hpp", "", "misc/a.hpp: its folder is not in the table of layers"},
     }));
     CAPTURE(c.path, c.text);

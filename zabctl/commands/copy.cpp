@@ -151,7 +151,7 @@ private:
     void add(WholeNode node) {
         if (node.error == Errc::kNoNode && node.path != from) return;
         if (node.error) throw failure_of(node.error, node.path);
-        if (backup::hides_digests(node.acl)) {
+        if (ops::past::hides_digests(node.acl)) {
             throw Failure(kNotAllowed, fmt::format("the server hides the password digests in the ACL of {}, because "
                                                    "this session may not change that ACL",
                                                    node.path));

@@ -29,11 +29,11 @@ class MembersCommand : public Command {
             ->type_name(kTimeType);
     }
 
-    [[nodiscard]] Result<scaling::Change> change() const {
-        if (action_ == "add" && servers_.size() == 1) return scaling::Change::parse(servers_[0], "");
-        if (action_ == "remove" && servers_.size() == 1) return scaling::Change::parse("", servers_[0]);
+    [[nodiscard]] Result<ops::scaling::Change> change() const {
+        if (action_ == "add" && servers_.size() == 1) return ops::scaling::Change::parse(servers_[0], "");
+        if (action_ == "remove" && servers_.size() == 1) return ops::scaling::Change::parse("", servers_[0]);
         if (action_ == "replace" && servers_.size() == 2 && !servers_[0].empty() && !servers_[1].empty())
-            return scaling::Change::parse(servers_[1], servers_[0]);
+            return ops::scaling::Change::parse(servers_[1], servers_[0]);
         throw Failure(kUsage,
                       "write members list, members add SERVER, members remove ID, or members replace ID SERVER");
     }
@@ -75,7 +75,7 @@ class MembersCommand : public Command {
             members.pop_back();
             context.output.show({{"steps", steps}, {"members", members}},
                                 (dry_run_ ? "the members would be:\n" : "the members are:\n") + members);
-        } catch (const scaling::Obstacle& obstacle) {
+        } catch (const ops::scaling::Obstacle& obstacle) {
             throw Failure(kFailed, obstacle.what());
         }
     }

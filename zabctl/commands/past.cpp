@@ -43,7 +43,7 @@ struct PastArguments {
             ->needs(files);
     }
 
-    [[nodiscard]] backup::PastQuery query(const Context& context) const {
+    [[nodiscard]] ops::past::PastQuery query(const Context& context) const {
         const auto target = backup::parse_target(moment, backup::wall_clock());
         if (!target) throw Failure(kUsage, target.error().where);
         if (!path.starts_with('/')) throw Failure(kUsage, "a path begins with /");
@@ -51,9 +51,9 @@ struct PastArguments {
         return {.path = path == "/" && !chroot.empty() ? chroot : chroot + path, .target = *target};
     }
 
-    asio::awaitable<backup::Past> read(Context& context, const backup::PastQuery& query) const {
+    asio::awaitable<ops::past::Past> read(Context& context, const ops::past::PastQuery& query) const {
         if (query.target.time_ms) context.output.message("zabctl: the moment is " + query.target.text_with_zone());
-        backup::Past past;
+        ops::past::Past past;
         if (archive.empty()) past = co_await ask_server(context, query);
         if (!archive.empty()) past = read_archive(context, query);
         const auto of = past.history == HistoryId::kNone ? "" : " of history=" + history_text(past.history);
@@ -83,15 +83,15 @@ struct PastArguments {
     }
 
 private:
-    [[nodiscard]] backup::Past read_archive(const Context& context, const backup::PastQuery& query) const {
+    [[nodiscard]] ops::past::Past read_archive(const Context& context, const ops::past::PastQuery& query) const {
         const auto catalog = or_throw(backup::Catalog::open(storage::real_file_system(), archive));
         const auto line = or_throw(backup::Line::choose(catalog, parse_history(history), query.target));
         if (const auto end = line.names().back().time_ms; query.target.time_ms > end)
             context.output.message("zabctl: the archive ends at " + backup::time_text(end));
-        return or_throw(backup::look_back(query, &line, nullptr));
+        return or_throw(ops::past::look_back(query, &line, nullptr));
     }
 
-    asio::awaitable<backup::Past> ask_server(Context& context, const backup::PastQuery& query) const {
+    asio::awaitable<ops::past::Past> ask_server(Context& context, const ops::past::PastQuery& query) const {
         auto endpoint = co_await http_endpoint(context, http);
         endpoint.timeout = std::max(endpoint.timeout, kReplayTimeMax);
         const auto target =
@@ -100,7 +100,7 @@ private:
         std::string bytes;
         auto reading = http_read(endpoint, target, [&bytes](std::string_view piece) { bytes += piece; });
         co_await std::move(reading);
-        auto past = backup::Past::parse(std::move(bytes));
+        auto past = ops::past::Past::parse(std::move(bytes));
         if (!past) throw Failure(kFailed, "the server's answer is incomplete");
         co_return std::move(*past);
     }
@@ -112,7 +112,7 @@ std::string data_excerpt(const std::string& data) {
     return "'" + printable(data.substr(0, kShown)) + (data.size() > kShown ? "'..." : "'");
 }
 
-std::string data_change(const backup::PastNode& from, const backup::PastNode& to) {
+std::string data_change(const ops::past::PastNode& from, const ops::past::PastNode& to) {
     return data_excerpt(from.data) + " -> " + data_excerpt(to.data);
 }
 
@@ -146,20 +146,20 @@ class At : public Command {
         context.output.show(paths, query.shallow ? text_of(paths) : fmt::format("{}", fmt::join(paths, "\n")));
     }
 
-    static void show_node(const backup::PastNode& node, const Output& output) {
+    static void show_node(const ops::past::PastNode& node, const Output& output) {
         Json value{{"path", node.path}, {"stat", json_of(node.stat)}, {"acl", json_of(node.acl)}};
         put_data(value, node.data);
         output.show(value, node.data);
     }
 
-    static void show_differences(const backup::Past& past, const Output& output) {
+    static void show_differences(const ops::past::Past& past, const Output& output) {
         Json value{{"zxid", hex(past.zxid)},
                    {"zxid_end", hex(past.zxid_end)},
                    {"differences", Json::array()},
                    {"changes", Json::array()},
                    {"changes_total", past.changes_total}};
         auto text = fmt::format("from {} to {}: {} changes", hex(past.zxid), hex(past.zxid_end), past.changes_total);
-        for (const auto& one : backup::differences(past.nodes, past.nodes_end)) {
+        for (const auto& one : ops::past::differences(past.nodes, past.nodes_end)) {
             value["differences"].push_back({{"path", one.path()}, {"what", one.what()}});
             text += fmt::format("\n{:10}{}{}", one.what(), one.path(),
                                 one.data ? "  " + data_change(*one.then, *one.now) : "");
@@ -201,7 +201,7 @@ class Undo : public Command {
         const auto query = arguments_.query(context);
         const auto past = co_await arguments_.read(context, query);
         auto* client = co_await context.root_client();
-        auto plan = co_await backup::prepare_undo(*client, query.path, past);
+        auto plan = co_await ops::past::prepare_undo(*client, query.path, past);
         if (!plan) throw failure(plan.error());
         if (arguments_.archive.empty()) co_await arguments_.check_same_ensemble(context, client->session_id());
         if (!arguments_.archive.empty()) check_counters(*plan, past);
@@ -210,14 +210,14 @@ class Undo : public Command {
         if (!confirmed_ && !plan->steps.empty()) {
             co_await ask(context);
             // Versions do not show a node that was deleted and created again meanwhile.
-            const auto again = co_await backup::prepare_undo(*client, query.path, past);
+            const auto again = co_await ops::past::prepare_undo(*client, query.path, past);
             if (!again) throw failure(again.error());
             if (const auto path = again->first_not_in(*plan).value_or(plan->first_not_in(*again).value_or(""));
                 !path.empty())
-                throw failure(backup::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
+                throw failure(ops::past::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
         }
-        const auto failed = co_await backup::write_undo(
-            *client, *plan, in_parts_ ? backup::UndoMode::kInParts : backup::UndoMode::kWhole);
+        const auto failed = co_await ops::past::write_undo(
+            *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole);
         if (failed) throw failure(*failed);
         context.output.show(
             {{"zxid", hex(past.zxid)}, {"steps", steps}, {"notes", plan->notes}},
@@ -225,22 +225,22 @@ class Undo : public Command {
     }
 
     /// For a past that may end before the present.
-    void check_counters(backup::UndoPlan& plan, const backup::Past& past) const {
+    void check_counters(ops::past::UndoPlan& plan, const ops::past::Past& past) const {
         const auto doubt = "sequence numbers that were given out after zxid=" + hex(past.zxid_end) + " may come again";
-        if (const auto path = backup::first_with_unknown_counter(plan, past); path && !resets_counters_)
+        if (const auto path = ops::past::first_with_unknown_counter(plan, past); path && !resets_counters_)
             throw Failure(kFailed, fmt::format("{} was deleted after the archive's end, so {}. Use a newer archive or "
                                                "the server's past, or add --reset-counters; nothing was changed",
                                                printable(*path), doubt));
-        const auto creates = [](const auto& step) { return step.action == backup::UndoStep::Action::kCreate; };
+        const auto creates = [](const auto& step) { return step.action == ops::past::UndoStep::Action::kCreate; };
         if (std::ranges::any_of(plan.steps, creates)) plan.notes.push_back(doubt);
     }
 
-    static Json show(const backup::UndoPlan& plan, const Output& output) {
+    static Json show(const ops::past::UndoPlan& plan, const Output& output) {
         auto steps = Json::array();
         for (const auto& step : plan.steps) {
             steps.push_back({{"operation", step.operation()}, {"path", step.then.path}});
             auto data =
-                step.action == backup::UndoStep::Action::kSetData ? "  " + data_change(step.now, step.then) : "";
+                step.action == ops::past::UndoStep::Action::kSetData ? "  " + data_change(step.now, step.then) : "";
             if (step.padding != 0)
                 data = fmt::format("  its counter by {}, with a child that is deleted at once", step.padding);
             output.message(fmt::format("{:9}{}{}", step.operation(), step.then.path, data));
@@ -260,7 +260,7 @@ class Undo : public Command {
             throw Failure(kFailed, "nothing was changed");
     }
 
-    static Failure failure(const backup::UndoFailure& failed) {
+    static Failure failure(const ops::past::UndoFailure& failed) {
         if (failed.error == client::Errc::kRequestTooLarge)
             return {kFailed,
                     "this is too much for one transaction: add --in-parts, or leave out advances of counters, if there "

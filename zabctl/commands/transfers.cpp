@@ -106,7 +106,7 @@ class Export : public Command {
             if (node.error || node.stat.ephemeral_owner != 0) continue;
             const auto line = exported_line(node, relative(node.path)).dump();
             out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
-            acls_hidden_ += backup::hides_digests(node.acl) ? 1 : 0;
+            acls_hidden_ += ops::past::hides_digests(node.acl) ? 1 : 0;
             ++written;
         }
         co_return written;
@@ -132,7 +132,7 @@ class Export : public Command {
 enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
 
 /// Returns whether the node was written; false if it was skipped.
-asio::awaitable<bool> import_node(client::Client& client, std::string path, backup::ExportedNode node,
+asio::awaitable<bool> import_node(client::Client& client, std::string path, ops::past::ExportedNode node,
                                   Existing existing) {
     client::CreateOptions options{.ttl = client::Millis(node.ttl_ms), .acl = &node.acl, .null_data = !node.data};
     if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
@@ -171,7 +171,7 @@ public:
     }
 
     /// nullopt: the end.
-    std::optional<backup::ExportedNode> next() {
+    std::optional<ops::past::ExportedNode> next() {
         for (std::string line; std::getline(*in_, line);) {
             auto node = reader_.read_line(line);
             if (!node) refuse(node.error().where);
@@ -191,7 +191,7 @@ private:
     std::ifstream file_;
     std::stringstream copy_;
     std::istream* in_ = nullptr;
-    backup::ExportReader reader_;
+    ops::past::ExportReader reader_;
     bool checked_ = false;
 };
 
@@ -252,7 +252,7 @@ class Import : public Command {
                 ++ephemerals_;
                 continue;
             }
-            acls_hidden_ += backup::hides_digests(node->acl) ? 1 : 0;
+            acls_hidden_ += ops::past::hides_digests(node->acl) ? 1 : 0;
             const auto path = node->path_below(path_);
             batch.push_back(import_node(client, path, std::move(*node), existing_));
         }

@@ -7,10 +7,8 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::server;
-using namespace zabd::server::admin;
+using namespace zabd::admin;
 using namespace std::chrono_literals;
-using net::HttpRequest;
 
 namespace {
 
@@ -21,10 +19,10 @@ constexpr auto kSuper = "super:lK75jTNcA+U9vtVEw5vB51mj/w4=";  // super:secret
 constexpr auto kOperatorToken = "an-operators-token";
 constexpr auto kReaderToken = "a-readers-token-----";
 
-Config open_config() { return {}; }
+server::Config open_config() { return {}; }
 
-Config guarded_config() {
-    Config config;
+server::Config guarded_config() {
+    server::Config config;
     config.admin.operator_token = kOperatorToken;
     config.admin.reader_token = kReaderToken;
     config.admin.operators = {kAnn};
@@ -33,8 +31,8 @@ Config guarded_config() {
     return config;
 }
 
-HttpRequest request(std::string method = "GET", std::map<std::string, std::string> headers = {}) {
-    HttpRequest made;
+http::Request request(std::string method = "GET", std::map<std::string, std::string> headers = {}) {
+    http::Request made;
     made.method = std::move(method);
     made.path = "/api/v1/tree";
     made.remote_address = "127.0.0.1";
@@ -43,7 +41,7 @@ HttpRequest request(std::string method = "GET", std::map<std::string, std::strin
     return made;
 }
 
-HttpRequest with(const std::string& authorization) { return request("GET", {{"authorization", authorization}}); }
+http::Request with(const std::string& authorization) { return request("GET", {{"authorization", authorization}}); }
 
 const Refused& refused(const std::variant<Caller, Refused>& decision) {
     REQUIRE(std::holds_alternative<Refused>(decision));
@@ -86,7 +84,7 @@ TEST_CASE("a request has to be for this server", "[admin][access]") {
         {"", "", "evil.example", false},
     }));
     CAPTURE(c.address, c.hosts, c.host);
-    Config config;
+    server::Config config;
     config.admin.address = c.address;
     if (!c.hosts.empty()) config.admin.hosts = {c.hosts};
     const Access access{config};
@@ -96,13 +94,14 @@ TEST_CASE("a request has to be for this server", "[admin][access]") {
 }
 
 TEST_CASE("a member answers to the names in its own server line", "[admin][access]") {
-    Config config;
+    server::Config config;
     config.admin.address = "0.0.0.0";
-    config.ensemble = Ensemble{.self = ServerId{1},
-                               .servers = {{ServerId{1}, *wire::parse_server("zk1.inside:2888:3888;zk1.example:2181")},
-                                           {ServerId{2}, *wire::parse_server("zk2.inside:2888:3888")}},
-                               .membership = zab::Membership({ServerId{1}, ServerId{2}}),
-                               .config_text = {}};
+    config.ensemble =
+        server::Ensemble{.self = ServerId{1},
+                         .servers = {{ServerId{1}, *wire::parse_server("zk1.inside:2888:3888;zk1.example:2181")},
+                                     {ServerId{2}, *wire::parse_server("zk2.inside:2888:3888")}},
+                         .membership = zab::Membership({ServerId{1}, ServerId{2}}),
+                         .config_text = {}};
     const Access access{config};
     CHECK_FALSE(access.check_site(request("GET", {{"host", "zk1.inside:8080"}})));
     CHECK_FALSE(access.check_site(request("GET", {{"host", "zk1.example:8080"}})));
@@ -153,7 +152,7 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     const std::string address = GENERATE("127.0.0.1", "::1", "0.0.0.0", "");
     const unsigned given = GENERATE(range(0u, 32u));
     const bool readers = (given & 3u) != 0;
-    Config config;
+    server::Config config;
     config.admin.address = address;
     if ((given & 1u) != 0) config.admin.reader_token = kReaderToken;
     if ((given & 2u) != 0) config.admin.readers = {kBen};

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <random>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 /// A member's log, newest first. A search looks at four lines at most, and finds those that are wanted.
@@ -60,4 +60,4 @@ TEST_CASE("a member that is missing keeps its place, but does not keep the pages
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 namespace fs = std::filesystem;
@@ -49,14 +49,14 @@ core::Audited set_data(const std::string& path, std::int64_t at_ms = 1'700'000'0
 
 json parsed(const core::Audited& audited) { return json::parse(audit_line(audited)); }
 
-Config config_in(const fs::path& directory) {
-    Config config;
+server::Config config_in(const fs::path& directory) {
+    server::Config config;
     config.data_dir = directory;
     config.audit.enabled = true;
     return config;
 }
 
-void write_all(const Config& config, const std::vector<core::Audited>& records) {
+void write_all(const server::Config& config, const std::vector<core::Audited>& records) {
     auto log = AuditLog::open(config);
     REQUIRE(log);
     for (const auto& record : records) (*log)->write(record);
@@ -309,4 +309,4 @@ TEST_CASE("what there is no room for is counted and told", "[admin][audit]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using Catch::Matchers::ContainsSubstring;
@@ -102,7 +102,7 @@ TEST_CASE("data and ACLs that are none are refused", "[admin][body]") {
 }
 
 TEST_CASE("parameters are checked like members", "[admin][body]") {
-    net::HttpRequest request;
+    http::Request request;
     request.query = {{"yes", "true"}, {"bare", ""}, {"no", "false"}, {"n", "17"},
                      {"bad", "1x"},   {"two", "1"}, {"two", "2"}};
     Parameters parameters(request);
@@ -121,4 +121,4 @@ TEST_CASE("parameters are checked like members", "[admin][body]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

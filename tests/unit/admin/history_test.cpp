@@ -6,7 +6,7 @@
 
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using namespace std::chrono_literals;
@@ -102,7 +102,7 @@ TEST_CASE("a change of role is taken apart", "[admin][history]") {
 }
 
 /// Fails the test if a query is made.
-class NoQueries final : public Queries {
+class NoQueries final : public server::Queries {
 public:
     void ask(Query) override { FAIL("no query is expected"); }
 };
@@ -130,4 +130,4 @@ TEST_CASE("the last changes of role are kept, newest first", "[admin][history]")
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -4,12 +4,12 @@
 #include <functional>
 #include <string>
 
-using namespace zabd::net;
+using namespace zabd::admin::http;
 
 namespace {
 
-constexpr HttpParser::Limits kLimits{.head_bytes_max = 512, .body_bytes_max = 32};
-using State = HttpParser::State;
+constexpr Parser::Limits kLimits{.head_bytes_max = 512, .body_bytes_max = 32};
+using State = Parser::State;
 
 std::string get(const std::string& target, const std::string& headers = "") {
     return "GET " + target + " HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n";
@@ -23,7 +23,7 @@ std::string post(const std::string& headers, const std::string& body) {
 TEST_CASE("a request's parts", "[net][http]") {
     struct Case {
         std::string bytes;
-        std::function<bool(const HttpRequest&)> holds;
+        std::function<bool(const Request&)> holds;
     };
     const auto c = GENERATE(values<Case>({
         {get("/a/b"),
@@ -45,7 +45,7 @@ TEST_CASE("a request's parts", "[net][http]") {
     }));
     CAPTURE(c.bytes);
     const auto size = GENERATE_COPY(std::size_t{1}, std::size_t{7}, c.bytes.size());  // of what comes at a time
-    HttpParser parser{kLimits};
+    Parser parser{kLimits};
     for (std::size_t at = 0; at < c.bytes.size() && parser.state() != State::kComplete; at += size) {
         parser.feed(std::string_view{c.bytes}.substr(at, size));
     }
@@ -92,7 +92,7 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
     }));
     CAPTURE(c.bytes);
     const auto size = GENERATE_COPY(std::size_t{1}, c.bytes.size());
-    HttpParser parser{kLimits};
+    Parser parser{kLimits};
     for (std::size_t at = 0; at < c.bytes.size() && parser.state() != State::kRefused; at += size) {
         parser.feed(std::string_view{c.bytes}.substr(at, size));
     }
@@ -101,7 +101,7 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
 }
 
 TEST_CASE("a head that never ends is refused at its bound", "[net][http]") {
-    HttpParser parser{kLimits};
+    Parser parser{kLimits};
     std::size_t fed = 0;
     for (; parser.state() == State::kHead && fed < 10'000; ++fed) parser.feed("x");
     CHECK(parser.state() == State::kRefused);
@@ -109,7 +109,7 @@ TEST_CASE("a head that never ends is refused at its bound", "[net][http]") {
 }
 
 TEST_CASE("a client that waits to be told to go on is seen to", "[net][http]") {
-    HttpParser parser{kLimits};
+    Parser parser{kLimits};
     CHECK(parser.feed(post("Content-Length: 2\r\nExpect: 100-Continue\r\n", "")) == State::kBody);
     CHECK(parser.continue_wanted());
     CHECK(parser.feed("ab") == State::kComplete);

@@ -18,7 +18,7 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::net;
+using namespace zabd::admin::http;
 using namespace std::chrono_literals;
 namespace asio = boost::asio;
 using asio::ip::tcp;
@@ -27,8 +27,8 @@ namespace {
 
 constexpr auto kGet = "GET /a HTTP/1.1\r\nHost: a\r\n\r\n";
 
-HttpResponse text(std::string body) {
-    HttpResponse response;
+Response text(std::string body) {
+    Response response;
     response.content_type = "text/plain";
     response.body = std::move(body);
     return response;
@@ -36,7 +36,7 @@ HttpResponse text(std::string body) {
 
 class Loopback {
 public:
-    explicit Loopback(HttpHandler handler, HttpOptions options = {})
+    explicit Loopback(admin::http::Handler handler, Options options = {})
         : server(io, with_log(std::move(options)), std::move(handler)) {
         REQUIRE(server.listen("127.0.0.1", 0));
     }
@@ -82,16 +82,16 @@ public:
     asio::io_context io{1};
     asio::io_context clients;
     std::vector<std::string> failures;
-    HttpServer server;
+    Server server;
 
 private:
-    HttpOptions with_log(HttpOptions options) {
+    Options with_log(Options options) {
         options.on_failure = [this](std::string_view why) { failures.emplace_back(why); };
         return options;
     }
 };
 
-asio::awaitable<HttpResponse> echo(HttpRequest request) {
+asio::awaitable<Response> echo(Request request) {
     co_return text(request.method + " " + request.path + " " + request.remote_address + " " + request.body);
 }
 
@@ -135,9 +135,9 @@ TEST_CASE("a client that asks whether it may go on is told so", "[net][http]") {
 }
 
 TEST_CASE("what a handler throws is answered with 500 and told to the log, not to the client", "[net][http]") {
-    Loopback loopback{[](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[](Request) -> asio::awaitable<Response> {
         throw std::runtime_error("the details");
-        co_return HttpResponse{};
+        co_return Response{};
     }};
     const auto answer = loopback.ask(kGet);
     CHECK(status_line(answer) == "HTTP/1.1 500 Internal Server Error");
@@ -147,10 +147,10 @@ TEST_CASE("what a handler throws is answered with 500 and told to the log, not t
 
 TEST_CASE("so it is with what is thrown and is no exception", "[net][http]") {
     struct Whatever {};
-    Loopback loopback{[](HttpRequest request) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[](Request request) -> asio::awaitable<Response> {
         if (request.path == "/now") throw Whatever{};
         auto response = text("");
-        response.stream = [](HttpStream& out) -> asio::awaitable<void> {
+        response.stream = [](Stream& out) -> asio::awaitable<void> {
             co_await out.write("half");
             throw Whatever{};
         };
@@ -162,7 +162,7 @@ TEST_CASE("so it is with what is thrown and is no exception", "[net][http]") {
 }
 
 TEST_CASE("a header that would break out of its line is never sent", "[net][http]") {
-    Loopback loopback{[](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[](Request) -> asio::awaitable<Response> {
         auto response = text("");
         response.headers.emplace_back("X-Name", "a\r\nSet-Cookie: b");
         co_return response;
@@ -173,9 +173,9 @@ TEST_CASE("a header that would break out of its line is never sent", "[net][http
 }
 
 TEST_CASE("a body that is written as it comes goes out in chunks", "[net][http]") {
-    Loopback loopback{[](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[](Request) -> asio::awaitable<Response> {
         auto response = text("");
-        response.stream = [](HttpStream& out) -> asio::awaitable<void> {
+        response.stream = [](Stream& out) -> asio::awaitable<void> {
             co_await out.write("first ");
             co_await out.write("");
             const std::string second(17, 'x');
@@ -192,9 +192,9 @@ TEST_CASE("a body that is written as it comes goes out in chunks", "[net][http]"
 }
 
 TEST_CASE("a stream that breaks off has no end", "[net][http]") {
-    Loopback loopback{[](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[](Request) -> asio::awaitable<Response> {
         auto response = text("");
-        response.stream = [](HttpStream& out) -> asio::awaitable<void> {
+        response.stream = [](Stream& out) -> asio::awaitable<void> {
             co_await out.write("half");
             throw std::runtime_error("broke");
         };
@@ -207,9 +207,9 @@ TEST_CASE("a stream that breaks off has no end", "[net][http]") {
 TEST_CASE("a stream is held back by a client that does not read, and ends when it goes", "[net][http]") {
     std::size_t written = 0;
     bool ended = false;
-    Loopback loopback{[&](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[&](Request) -> asio::awaitable<Response> {
         auto response = text("");
-        response.stream = [&](HttpStream& out) -> asio::awaitable<void> {
+        response.stream = [&](Stream& out) -> asio::awaitable<void> {
             struct End {
                 bool& flag;
                 ~End() { flag = true; }
@@ -236,7 +236,7 @@ TEST_CASE("a stream is held back by a client that does not read, and ends when i
 }
 
 TEST_CASE("who takes too long is cut off", "[net][http]") {
-    HttpOptions options;
+    Options options;
     options.request_timeout = 150ms;
     options.write_timeout = 150ms;
     SECTION("with its request") {
@@ -260,8 +260,8 @@ TEST_CASE("who takes too long is cut off", "[net][http]") {
     }
     SECTION("with reading the answer") {
         bool done = false;
-        Loopback loopback{
-            [](HttpRequest) -> asio::awaitable<HttpResponse> { co_return text(std::string(64 << 20, 'x')); }, options};
+        Loopback loopback{[](Request) -> asio::awaitable<Response> { co_return text(std::string(64 << 20, 'x')); },
+                          options};
         auto client = loopback.connect(kGet);
         std::string received;
         loopback.io.restart();
@@ -273,7 +273,7 @@ TEST_CASE("who takes too long is cut off", "[net][http]") {
 }
 
 TEST_CASE("a body that is too large is refused so that the client can read why", "[net][http]") {
-    HttpOptions options;
+    Options options;
     options.body_bytes_max = 1000;
     Loopback loopback{echo, options};
     auto client = loopback.connect("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 100000\r\n\r\n");
@@ -284,7 +284,7 @@ TEST_CASE("a body that is too large is refused so that the client can read why",
 }
 
 TEST_CASE("beyond the number of connections, one more is told so", "[net][http]") {
-    HttpOptions options;
+    Options options;
     options.connections_max = 2;
     Loopback loopback{echo, options};
     auto one = loopback.connect();
@@ -298,9 +298,9 @@ TEST_CASE("beyond the number of connections, one more is told so", "[net][http]"
 
 TEST_CASE("stop ends what there is", "[net][http]") {
     bool ended = false;
-    Loopback loopback{[&](HttpRequest) -> asio::awaitable<HttpResponse> {
+    Loopback loopback{[&](Request) -> asio::awaitable<Response> {
         auto response = text("");
-        response.stream = [&](HttpStream& out) -> asio::awaitable<void> {
+        response.stream = [&](Stream& out) -> asio::awaitable<void> {
             struct End {
                 bool& flag;
                 ~End() { flag = true; }
@@ -330,17 +330,17 @@ TEST_CASE("stop ends what there is", "[net][http]") {
 
 TEST_CASE("an address or certificate that cannot be used is told", "[net][http]") {
     asio::io_context io{1};
-    HttpServer one{io, {}, echo};
+    Server one{io, {}, echo};
     REQUIRE(one.listen("127.0.0.1", 0));
-    HttpServer two{io, {}, echo};
+    Server two{io, {}, echo};
     const auto taken = two.listen("127.0.0.1", one.port());
     REQUIRE_FALSE(taken);
     CHECK(taken.error().code == ErrorKind::kIo);
     CHECK(taken.error().where.find(std::to_string(one.port())) != std::string::npos);
 
-    HttpOptions options;
+    Options options;
     options.tls.emplace().tls.key_store.location = "/nowhere.pem";
-    HttpServer three{io, options, echo};
+    Server three{io, options, echo};
     const auto no_key = three.listen("127.0.0.1", 0);
     REQUIRE_FALSE(no_key);
     CHECK(no_key.error().code == ErrorKind::kBadConfig);

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using Lines = std::vector<std::string>;
@@ -175,4 +175,4 @@ TEST_CASE("a node that may not be read still has its place in the queue", "[admi
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

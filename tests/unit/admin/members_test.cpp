@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using namespace std::chrono_literals;
@@ -64,19 +64,19 @@ TEST_CASE("what is no answer of srvr's is none, and foreign text stays harmless"
 }
 
 TEST_CASE("a member's clients connect where its line says, or as ours do", "[admin][members]") {
-    EnsembleServer member{"zk2", 1, 2, false, std::nullopt};
+    wire::EnsembleServer member{"zk2", 1, 2, false, std::nullopt};
     CHECK(client_endpoint(member, 2181).host == "zk2");
     CHECK(client_endpoint(member, 2181).port == 2181);
-    member.client = Endpoint{"0.0.0.0", 2182};
+    member.client = wire::Endpoint{"0.0.0.0", 2182};
     CHECK(client_endpoint(member, 2181).host == "zk2");
     CHECK(client_endpoint(member, 2181).port == 2182);
-    member.client = Endpoint{"10.0.0.2", 2182};
+    member.client = wire::Endpoint{"10.0.0.2", 2182};
     CHECK(client_endpoint(member, 2181).host == "10.0.0.2");
 }
 
 /// server.1 is this server; its client port is 2181.
-std::map<ServerId, Endpoint> endpoints_of(const std::vector<std::string>& lines) {
-    EnsembleLines parsed;
+std::map<ServerId, wire::Endpoint> endpoints_of(const std::vector<std::string>& lines) {
+    wire::EnsembleLines parsed;
     for (const auto& line : lines)
         parsed.servers.emplace(ServerId{static_cast<std::uint32_t>(parsed.servers.size() + 1)},
                                *wire::parse_server(line));
@@ -127,4 +127,4 @@ TEST_CASE("the times of proposals are bounded", "[admin][members]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -8,7 +8,7 @@
 #include <ostream>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 
 static std::ostream& operator<<(std::ostream& out, const NodeEvent& event) {
     return out << event.path << " " << name_of(event.type);
@@ -193,4 +193,4 @@ TEST_CASE("a sweep whose tree was replaced begins anew", "[admin][events]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

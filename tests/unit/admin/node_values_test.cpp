@@ -8,7 +8,7 @@
 
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::size_t kAll = 1 << 20;
@@ -119,4 +119,4 @@ TEST_CASE("permissions are letters", "[admin][values]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

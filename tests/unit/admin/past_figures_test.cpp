@@ -5,7 +5,7 @@
 #include <cmath>
 #include <vector>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::int64_t kHour = 3600;
@@ -107,4 +107,4 @@ TEST_CASE("stored points go back to their places, and to no other", "[admin][his
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

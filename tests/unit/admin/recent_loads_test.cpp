@@ -3,7 +3,7 @@
 #include "admin/figures/slowest.hpp"
 #include "tests/catch.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 constexpr std::int64_t kMinuteMs = 60'000;
@@ -65,4 +65,4 @@ TEST_CASE("a slow disk is named, and not the servers that wait for it", "[admin]
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 using namespace zabd;
-using namespace zabd::server::admin;
+using namespace zabd::admin;
 using nlohmann::json;
 using wire::ErrorCode;
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-using namespace zabd::server::admin;
+using namespace zabd::admin;
 using Strings = std::vector<std::string>;
 
 namespace {

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <string>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 TEST_CASE("patterns find what they say", "[admin][search]") {
@@ -69,4 +69,4 @@ TEST_CASE("a pattern that backtracks elsewhere takes no time here", "[admin][sea
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

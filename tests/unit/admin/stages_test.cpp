@@ -2,7 +2,7 @@
 
 #include "tests/catch.hpp"
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 using std::chrono::microseconds;
@@ -11,15 +11,15 @@ constexpr std::size_t kFsync = 2;
 static_assert(kStages[kFsync] == "fsync");
 
 /// Of which only this stage took any time.
-StageTimes fsync_of(std::int64_t us) {
-    StageTimes times;
+server::StageTimes fsync_of(std::int64_t us) {
+    server::StageTimes times;
     times.fsync = microseconds{us};
     return times;
 }
 
 TEST_CASE("each stage has a histogram of its own", "[admin][stages]") {
     StageHistograms histograms;
-    StageTimes times;
+    server::StageTimes times;
     times.queue = microseconds{1};
     times.prepare = microseconds{20};
     times.fsync = microseconds{300};
@@ -72,4 +72,4 @@ TEST_CASE("what is longer than the last bound counts", "[admin][stages]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

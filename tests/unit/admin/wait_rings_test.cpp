@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-namespace zabd::server::admin {
+namespace zabd::admin {
 namespace {
 
 LockView contested(std::string path, const std::vector<int>& holders, const std::vector<int>& waiting,
@@ -51,4 +51,4 @@ TEST_CASE("a ring of 50,000 sessions needs no deep stack", "[admin][locks]") {
 }
 
 }  // namespace
-}  // namespace zabd::server::admin
+}  // namespace zabd::admin

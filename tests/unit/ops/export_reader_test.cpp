@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace zabd::backup {
+namespace zabd::ops::past {
 namespace {
 
 /// A line of the HTTP export. A member in `more` replaces the usual one.
@@ -104,4 +104,4 @@ TEST_CASE("a faulty export is refused with its line", "[export]") {
     CHECK(nodes.error().where.substr(0, c.error.size()) == c.error);
 }
 
-}  // namespace zabd::backup
+}  // namespace zabd::ops::past

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace zabd::zab {
+namespace zabd::ops {
 namespace {
 
 using Level = EnsembleHealth::Level;
@@ -35,7 +35,7 @@ struct HealthCase {
     std::string text;
 };
 
-void check(const Membership& membership, const HealthCase& c) {
+void check(const zab::Membership& membership, const HealthCase& c) {
     CAPTURE(c.members);
     const auto health = ensemble_health(membership, members(c.members));
     CHECK(health.level == c.level);
@@ -54,7 +54,7 @@ TEST_CASE("the health of an ensemble says who is missing and what the next loss 
         {"ssssssssuuuuuuu", Level::kWarning,
          "servers 9, 10, 11, 12, 13 and 2 more are unreachable: one more loss stops writes"},
     }));
-    check(Membership(servers(1, static_cast<std::uint32_t>(c.members.size()))), c);
+    check(zab::Membership(servers(1, static_cast<std::uint32_t>(c.members.size()))), c);
 }
 
 TEST_CASE("without a quorum the health says whether an election can help", "[zab][health]") {
@@ -64,7 +64,7 @@ TEST_CASE("without a quorum the health says whether an election can help", "[zab
         {"nnn", Level::kCritical, "no leader yet: writes wait for an election"},
         {"n--", Level::kCritical, "no quorum: writes are refused, the state of servers 2 and 3 is unknown"},
     }));
-    check(Membership(servers(1, 3)), c);
+    check(zab::Membership(servers(1, 3)), c);
 }
 
 TEST_CASE("a server that serves has a quorum, whatever can be asked", "[zab][health]") {
@@ -74,11 +74,11 @@ TEST_CASE("a server that serves has a quorum, whatever can be asked", "[zab][hea
          "server 3 is unreachable, the state of server 2 is unknown: one more loss stops writes"},
         {"suu", Level::kWarning, "servers 2 and 3 are unreachable: writes may wait"},
     }));
-    check(Membership(servers(1, 3)), c);
+    check(zab::Membership(servers(1, 3)), c);
 }
 
 TEST_CASE("an observer is missed, but no vote of its", "[zab][health]") {
-    const Membership membership(servers(1, 3), servers(4, 4));
+    const zab::Membership membership(servers(1, 3), servers(4, 4));
     check(membership, {"ssss", Level::kOk, "all 4 servers serve"});
     check(membership, {"sssu", Level::kWarning, "server 4 is unreachable: writes continue"});
     check(membership,
@@ -86,8 +86,8 @@ TEST_CASE("an observer is missed, but no vote of its", "[zab][health]") {
 }
 
 TEST_CASE("the next loss counts by groups and weights", "[zab][health]") {
-    const Membership weighted({{ServerId{1}, 1}, {ServerId{2}, 1}, {ServerId{3}, 1}, {ServerId{4}, 1}},
-                              {{ServerId{1}, 3}});
+    const zab::Membership weighted({{ServerId{1}, 1}, {ServerId{2}, 1}, {ServerId{3}, 1}, {ServerId{4}, 1}},
+                                   {{ServerId{1}, 3}});
     check(weighted, {"ssss", Level::kOk, "all 4 servers serve: one loss can stop writes"});
     check(weighted, {"sssu", Level::kWarning, "server 4 is unreachable: one more loss can stop writes"});
     check(weighted, {"ssuu", Level::kWarning, "servers 3 and 4 are unreachable: one more loss stops writes"});
@@ -95,4 +95,4 @@ TEST_CASE("the next loss counts by groups and weights", "[zab][health]") {
 }
 
 }  // namespace
-}  // namespace zabd::zab
+}  // namespace zabd::ops

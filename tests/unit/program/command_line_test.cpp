@@ -11,7 +11,7 @@
 #include <vector>
 
 using namespace zabd;
-using namespace zabd::server;
+using namespace zabd::program;
 
 namespace {
 
@@ -56,7 +56,7 @@ TEST_CASE("a configuration can be asked for without serving it", "[server][comma
 }
 
 TEST_CASE("help and version are answers", "[server][command_line]") {
-    CHECK(parse({"--version"})->answer == "zabd " + zabd_version_text() + "\n");
+    CHECK(parse({"--version"})->answer == "zabd " + server::zabd_version_text() + "\n");
     const auto help = parse({"--help"})->answer;
     for (const auto* part : {"zoo.cfg", "--port", "--data-dir", "--log-level", "Exit codes:"}) {
         CAPTURE(part);
@@ -81,7 +81,7 @@ TEST_CASE("bad arguments are errors", "[server][command_line]") {
 }
 
 TEST_CASE("the greeting says where it listens, where its data are and how to try it", "[server][command_line]") {
-    Config config;
+    server::Config config;
     config.data_dir = "/var/lib/zabd";
     const auto text = greeting(config, 4711);
     for (const auto* part : {"127.0.0.1:4711", "/var/lib/zabd", "echo srvr | nc 127.0.0.1 4711", "kazoo"}) {
@@ -94,12 +94,12 @@ TEST_CASE("the greeting says where it listens, where its data are and how to try
     config.client_address = "127.0.0.1";
     config.file = "zoo.cfg";
     CHECK(greeting(config, 4711) ==
-          "zabd " + std::string(zabd_version()) + " listens on 127.0.0.1:4711, data directory /var/lib/zabd\n");
+          "zabd " + std::string(server::zabd_version()) + " listens on 127.0.0.1:4711, data directory /var/lib/zabd\n");
 }
 
 TEST_CASE("endpoints that only this machine reaches are named", "[server][command_line]") {
     using Notes = std::vector<std::string>;
-    Config config;
+    server::Config config;
     config.admin.address = "127.0.0.1";
     config.metrics.address = "::1";
     CHECK(loopback_notes(config, 8080, 7000).empty());  // without a file nobody expects anything else
@@ -117,19 +117,19 @@ TEST_CASE("endpoints that only this machine reaches are named", "[server][comman
 TEST_CASE("import and export are commands of their own", "[server][command_line]") {
     const auto import = parse({"import", "--from", "/java", "--log-from", "/logs", "--to", "/zabd"});
     REQUIRE(import);
-    REQUIRE(std::holds_alternative<ImportOptions>(import->conversion));
-    const auto& options = std::get<ImportOptions>(import->conversion);
+    REQUIRE(std::holds_alternative<server::ImportOptions>(import->conversion));
+    const auto& options = std::get<server::ImportOptions>(import->conversion);
     CHECK(options.from == "/java");
     CHECK(options.log_from == "/logs");
     CHECK(options.to == "/zabd");
     CHECK(options.check_digests);
     const auto lenient = parse({"import", "--from", "/java", "--to", "/zabd", "--ignore-digests"});
-    CHECK_FALSE(std::get<ImportOptions>(lenient->conversion).check_digests);
+    CHECK_FALSE(std::get<server::ImportOptions>(lenient->conversion).check_digests);
 
     const auto exported = parse({"export", "--from", "/zabd", "--to", "/java"});
     REQUIRE(exported);
-    CHECK(std::get<ExportOptions>(exported->conversion).from == "/zabd");
-    CHECK(std::get<ExportOptions>(exported->conversion).to == "/java");
+    CHECK(std::get<server::ExportOptions>(exported->conversion).from == "/zabd");
+    CHECK(std::get<server::ExportOptions>(exported->conversion).to == "/java");
     CHECK(parse({})->conversion.index() == 0);
 }
 
