@@ -1,7 +1,8 @@
 #include "admin/body.hpp"
 
+#include "base/number.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -46,10 +47,8 @@ std::optional<std::size_t> count_in(const http::Request& request, std::string_vi
                                     std::size_t max) {
     const auto text = request.parameter(name);
     if (!text) return missing;
-    std::size_t number = 0;
-    const auto* const end = text->data() + text->size();
-    const auto parsed = std::from_chars(text->data(), end, number);
-    if (parsed.ec != std::errc{} || parsed.ptr != end || number == 0) return std::nullopt;
+    const auto number = parse_number<std::size_t>(*text).value_or(0);
+    if (number == 0) return std::nullopt;
     return std::min(number, max);
 }
 
@@ -62,24 +61,17 @@ std::optional<std::string> Parameters::text(const std::string& name) {
 std::optional<std::int64_t> Parameters::number(const std::string& name, std::int64_t min, std::int64_t max) {
     const auto value = text(name);
     if (!value) return std::nullopt;
-    std::int64_t number = 0;
-    const auto* end = value->data() + value->size();
-    const auto [stopped, error] = std::from_chars(value->data(), end, number);
-    if (error != std::errc() || stopped != end || number < min || number > max)
-        throw BadRequest{"the parameter " + name + outside(min, max)};
+    const auto number = parse_number<std::int64_t>(*value);
+    if (!number || *number < min || *number > max) throw BadRequest{"the parameter " + name + outside(min, max)};
     return number;
 }
 
 std::optional<Zxid> Parameters::zxid(const std::string& name) {
     const auto value = text(name);
     if (!value) return std::nullopt;
-    const auto digits = std::string_view(*value).substr(value->starts_with("0x") ? 2 : value->size());
-    Zxid zxid;
-    const auto* end = digits.data() + digits.size();
-    const auto [stopped, error] = std::from_chars(digits.data(), end, zxid.value, 16);
-    if (error != std::errc() || stopped != end)
-        throw BadRequest{"the parameter " + name + " must be a zxid such as 0x100000002"};
-    return zxid;
+    const auto zxid = parse_hex(*value);
+    if (!zxid) throw BadRequest{"the parameter " + name + " must be a zxid such as 0x100000002"};
+    return Zxid{*zxid};
 }
 
 bool Parameters::flag(const std::string& name) {

@@ -1,12 +1,12 @@
 #include "backup/format.hpp"
 
 #include "backup/moment.hpp"
+#include "base/number.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <ctime>
 
 namespace zabd::backup {
@@ -47,11 +47,10 @@ std::optional<Name> Name::parse(const std::string& text) {
     std::tm fields{};
     if (text.size() <= kServerAt || ::strptime(text.c_str(), "%Y%m%dT%H%M%S", &fields) == nullptr) return std::nullopt;
     Name name{.kind = text.ends_with(".base") ? Kind::kBase : Kind::kLog};
-    const auto* const end = text.data() + text.size();
-    std::uint16_t millis = 0;
-    std::from_chars(text.data() + kMillisAt, end, millis);
-    std::from_chars(text.data() + kZxidAt, end, name.zxid.value, 16);
-    std::from_chars(text.data() + kServerAt, end, name.server);
+    const std::string_view all = text;
+    const auto millis = leading_number<std::uint16_t>(all.substr(kMillisAt)).value_or(0);
+    name.zxid.value = leading_number<std::uint64_t>(all.substr(kZxidAt), 16).value_or(0);
+    name.server = leading_number<decltype(name.server)>(all.substr(kServerAt)).value_or(0);
     name.time_ms = ::timegm(&fields) * 1000 + millis;
     return name.text() == text ? std::optional(name) : std::nullopt;
 }

@@ -1,12 +1,12 @@
 #include "backup/moment.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 #include <tuple>
 
@@ -35,13 +35,11 @@ std::optional<WallTime> existing_time(const std::tm& written, bool utc) {
     return time;
 }
 
-std::optional<WallTime> parse_number(const std::string& text) {
+std::optional<WallTime> parse_ms_since_1970(const std::string& text) {
     constexpr std::size_t kDigits = 13;  // from 2001 to 2286
-    std::uint64_t ms = 0;
-    const auto* const end = text.data() + text.size();
-    if (text.size() != kDigits || text.front() == '0' || std::from_chars(text.data(), end, ms).ptr != end)
-        return std::nullopt;
-    return WallTime{static_cast<std::int64_t>(ms)};
+    const auto ms = parse_number<std::uint64_t>(text);
+    if (!ms || text.size() != kDigits || text.front() == '0') return std::nullopt;
+    return WallTime{static_cast<std::int64_t>(*ms)};
 }
 
 /// Removes the fraction of the seconds, and returns it in ms.
@@ -57,11 +55,11 @@ std::int64_t cut_fraction(std::string& text) {
 
 std::optional<Millis> parse_age(const std::string& text) {
     constexpr std::pair<char, std::int64_t> kSeconds[] = {{'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86'400}};
-    std::uint32_t count = 0;
-    const auto [unit, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-    if (error != std::errc{} || unit + 1 != text.data() + text.size()) return std::nullopt;
+    std::string_view unit = text;
+    const auto count = take_number<std::uint32_t>(unit);
+    if (!count || unit.size() != 1) return std::nullopt;
     for (const auto& [letter, seconds] : kSeconds)
-        if (letter == *unit) return Millis(count * seconds * kMs);
+        if (letter == unit.front()) return Millis(*count * seconds * kMs);
     return std::nullopt;
 }
 
@@ -84,14 +82,11 @@ std::optional<WallTime> parse_moment(const std::string& text, WallTime now) {
         }
         return existing_time(fields, utc);
     }
-    return utc ? std::nullopt : parse_number(written);
+    return utc ? std::nullopt : parse_ms_since_1970(written);
 }
 
 Result<Target> parse_target(const std::string& text, WallTime now) {
-    if (Zxid zxid; text.starts_with("0x")) {
-        const auto [end, error] = std::from_chars(text.data() + 2, text.data() + text.size(), zxid.value, 16);
-        if (error == std::errc{} && end == text.data() + text.size()) return Target{.zxid = zxid};
-    }
+    if (const auto zxid = parse_hex(text)) return Target{.zxid = Zxid{*zxid}};
     if (const auto age = parse_age(text))
         return Target{.time_ms = std::max<std::int64_t>(static_cast<std::int64_t>(now) - age->count(), 0)};
     auto plain = text;

@@ -1,6 +1,6 @@
 #include "base/config_number.hpp"
 
-#include <charconv>
+#include "base/number.hpp"
 
 namespace zabd {
 namespace {
@@ -21,11 +21,9 @@ std::optional<std::int64_t> config_number(std::string_view value, Octal octal) {
     const bool negative = value.starts_with('-');
     if (negative || value.starts_with('+')) value.remove_prefix(1);
     const int base = base_of(value, octal);
-    std::int64_t result = 0;
-    const auto* end = value.data() + value.size();
-    const auto [stopped, code] = std::from_chars(value.data(), end, result, base);
-    if (value.empty() || value.front() == '-' || code != std::errc() || stopped != end) return std::nullopt;
-    return negative ? -result : result;
+    const auto number = parse_number<std::int64_t>(value, base);
+    if (!number || value.starts_with('-')) return std::nullopt;
+    return negative ? -*number : *number;
 }
 
 }  // namespace zabd

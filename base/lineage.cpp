@@ -1,8 +1,7 @@
 #include "base/lineage.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
-
-#include <charconv>
 
 namespace zabd {
 namespace {
@@ -17,10 +16,9 @@ std::string history_text(HistoryId id) {
 }
 
 std::optional<HistoryId> parse_history(std::string_view text) {
-    std::uint64_t number = 0;
-    const auto* const end = text.data() + text.size();
-    if (text.size() != kHistoryDigits || std::from_chars(text.data(), end, number, 16).ptr != end) return std::nullopt;
-    return static_cast<HistoryId>(number);
+    const auto number = parse_number<std::uint64_t>(text, 16);
+    if (!number || text.size() != kHistoryDigits) return std::nullopt;
+    return static_cast<HistoryId>(*number);
 }
 
 }  // namespace zabd

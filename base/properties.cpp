@@ -1,8 +1,8 @@
 #include "base/properties.hpp"
 
+#include "base/number.hpp"
 #include "base/utf8.hpp"
 
-#include <charconv>
 #include <optional>
 
 namespace zabd {
@@ -68,13 +68,10 @@ bool unescape_one(std::string_view& rest, std::string& text) {
     const char escaped = rest.front();
     rest.remove_prefix(1);
     if (escaped == 'u') {
-        unsigned code = 0;
-        const auto digits = rest.substr(0, kUnicodeDigits);
-        const auto end = digits.data() + digits.size();
-        const auto [stopped, error] = std::from_chars(digits.data(), end, code, 16);
-        if (error != std::errc() || stopped != end || digits.size() != kUnicodeDigits) return false;
+        const auto code = parse_number<unsigned>(rest.substr(0, kUnicodeDigits), 16);
+        if (!code || rest.size() < kUnicodeDigits) return false;
         rest.remove_prefix(kUnicodeDigits);
-        append_utf8(text, code);
+        append_utf8(text, *code);
         return true;
     }
     const auto name = kNames.find(escaped);

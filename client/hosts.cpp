@@ -1,10 +1,10 @@
 #include "client/hosts.hpp"
 
 #include "base/host_port.hpp"
+#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace zabd::client {
 namespace {
@@ -47,9 +47,8 @@ Result<Host> parse_host(std::string_view text) {
     if (name.find_first_of(kBlanks) != std::string_view::npos) return refuse("has a blank in the host name");
     Host host{.name = std::string(name)};
     if (!port.empty()) {
-        const auto* end = port.data() + port.size();
-        const auto [stop, error] = std::from_chars(port.data(), end, host.port);
-        if (error != std::errc() || stop != end || host.port == 0) return refuse("has no port from 1 to 65535");
+        host.port = parse_number<std::uint16_t>(port).value_or(0);
+        if (host.port == 0) return refuse("has no port from 1 to 65535");
     }
     return host;
 }

@@ -1,13 +1,12 @@
 #include "recipes/contenders.hpp"
 
 #include "base/assert.hpp"
+#include "base/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <span>
-#include <system_error>
 #include <tuple>
 #include <utility>
 
@@ -46,18 +45,14 @@ std::size_t uuid_prefix(std::string_view text) {
     return std::ranges::equal(text.substr(0, kForm.size()), kForm, fits) ? kForm.size() : 0;
 }
 
-std::optional<std::int32_t> parse_number(std::string_view text) {
-    std::int32_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, number);
-    if (error != std::errc{} || stop != end || text.size() < kNumberDigits) return std::nullopt;
-    return number;
+std::optional<std::int32_t> parse_sequence(std::string_view text) {
+    return text.size() < kNumberDigits ? std::nullopt : parse_number<std::int32_t>(text);
 }
 
 std::optional<Contender> parse_base(std::string_view text, Dialect dialect, std::span<const Base> bases) {
     for (const auto& base : bases) {
         if (!text.starts_with(base.text)) continue;
-        if (const auto number = parse_number(text.substr(base.text.size()))) {
+        if (const auto number = parse_sequence(text.substr(base.text.size()))) {
             return Contender{.name = {}, .dialect = dialect, .share = base.share, .number = *number};
         }
     }

@@ -1,10 +1,9 @@
 #include "recipes/number_form.hpp"
 
 #include "base/big_endian.hpp"
+#include "base/number.hpp"
 
-#include <charconv>
 #include <concepts>
-#include <system_error>
 #include <type_traits>
 #include <utility>
 
@@ -26,14 +25,6 @@ std::optional<std::int64_t> decode_bytes(std::string_view data) {
     return static_cast<Number>(load_big_endian<std::make_unsigned_t<Number>>(data.data()));
 }
 
-std::optional<std::int64_t> decode_text(std::string_view data) {
-    std::int64_t number = 0;
-    const char* const end = data.data() + data.size();
-    const auto [stop, error] = std::from_chars(data.data(), end, number);
-    if (error != std::errc{} || stop != end) return std::nullopt;
-    return number;
-}
-
 }  // namespace
 
 std::optional<std::string> encode_number(NumberForm form, std::int64_t number) {
@@ -50,7 +41,7 @@ std::optional<std::int64_t> decode_number(NumberForm form, std::string_view data
     switch (form) {
         case NumberForm::kLong: return decode_bytes<std::int64_t>(data);
         case NumberForm::kInt: return decode_bytes<std::int32_t>(data);
-        case NumberForm::kText: return decode_text(data);
+        case NumberForm::kText: return parse_number<std::int64_t>(data);
     }
     return std::nullopt;
 }

@@ -2,13 +2,12 @@
 
 #include "base/assert.hpp"
 #include "base/big_endian.hpp"
+#include "base/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <limits>
-#include <system_error>
 #include <tuple>
 
 namespace zabd::recipes {
@@ -22,15 +21,6 @@ constexpr std::size_t kPriorityDigits = 8;
 constexpr std::uint32_t kVersion = 0x00010001;
 constexpr char kMessage = 0x01;
 constexpr char kEnd = 0x02;
-
-template <class Number>
-std::optional<Number> parse_number(std::string_view text, int base) {
-    Number number{};
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, number, base);
-    if (error != std::errc{} || stop != end) return std::nullopt;
-    return number;
-}
 
 /// Parses the rank at the front of `text` (the name after "queue-"), and removes it from `text`.
 std::optional<std::int64_t> parse_rank(QueueForm form, std::string_view& text) {
@@ -118,7 +108,7 @@ std::optional<QueueEntry> parse_entry(QueueForm form, std::string_view name) {
     if (!name.starts_with(kBase)) return std::nullopt;
     auto rest = name.substr(kBase.size());
     const auto rank = parse_rank(form, rest);
-    const auto number = parse_number<std::int32_t>(rest, 10);
+    const auto number = parse_number<std::int32_t>(rest);
     if (!rank || !number || rest.size() < kNumberDigits) return std::nullopt;
     return QueueEntry{.name = std::string(name), .rank = *rank, .number = *number};
 }

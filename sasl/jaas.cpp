@@ -1,12 +1,12 @@
 #include "sasl/jaas.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <fstream>
 #include <optional>
@@ -75,11 +75,10 @@ private:
     char unescaped(std::size_t& at) const {
         constexpr std::string_view kEscaped = "abfnrtv", kMeant = "\a\b\f\n\r\t\v";
         const auto digits = rest_.substr(at, rest_[at] <= '3' ? 3 : 2);
-        unsigned code = 0;
-        if (const auto octal = std::from_chars(digits.data(), digits.data() + digits.size(), code, 8);
-            octal.ec == std::errc()) {
-            at += static_cast<std::size_t>(octal.ptr - digits.data()) - 1;
-            return static_cast<char>(code);
+        auto after = digits;
+        if (const auto code = take_number<unsigned>(after, 8)) {
+            at += digits.size() - after.size() - 1;
+            return static_cast<char>(*code);
         }
         return kEscaped.contains(rest_[at]) ? kMeant[kEscaped.find(rest_[at])] : rest_[at];
     }

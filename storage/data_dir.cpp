@@ -1,5 +1,6 @@
 #include "storage/data_dir.hpp"
 
+#include "base/number.hpp"
 #include "storage/data_dir_check.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
@@ -13,7 +14,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <cstring>
 #include <optional>
@@ -136,9 +136,7 @@ Result<void> check_access(const fs::path& root) {
 pid_t noted_process(int descriptor) {
     char text[24] = "";
     (void)!::pread(descriptor, text, sizeof text, 0);
-    pid_t process = 0;
-    (void)std::from_chars(std::begin(text), std::end(text), process);
-    return std::max(process, 0);
+    return std::max(leading_number<pid_t>({text, sizeof text}).value_or(0), 0);
 }
 
 /// Locks the file DIR/zabd/lock.
@@ -160,9 +158,8 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
         return failure(ErrorKind::kUnsupported, path.string() + ": version '" + version + "', but this zabd reads " +
                                                     std::string(kVersion) + ": use the version of zabd that wrote it");
     }
-    Format format{.holds = value_of(*text, "holds"), .identity = 0};
-    const auto identity = value_of(*text, "identity");
-    (void)std::from_chars(identity.data(), identity.data() + identity.size(), format.identity, 16);
+    Format format{.holds = value_of(*text, "holds"),
+                  .identity = leading_number<std::uint64_t>(value_of(*text, "identity"), 16).value_or(0)};
     if (written(format) != *text ||
         (format.holds != kHoldsAll && format.holds != kHoldsState && format.holds != kHoldsLog))
         return failure(ErrorKind::kDamaged, path.string() + ": is damaged");

@@ -1,11 +1,11 @@
 #include "storage/generations.hpp"
 
+#include "base/number.hpp"
 #include "storage/checkpoint/spare_directory.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/log/format.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace zabd::storage {
 
@@ -32,9 +32,8 @@ std::string generation_name(std::string_view kind, std::uint64_t generation) {
 std::optional<std::uint64_t> generation_of(const std::string& name) {
     for (const auto kind : {kLogDirectory, kCheckpointDirectory}) {
         if (!name.starts_with(kind)) continue;
-        std::uint64_t generation = 0;
         const auto digits = std::string_view(name).substr(std::min(name.size(), kind.size() + 1));
-        (void)std::from_chars(digits.data(), digits.data() + digits.size(), generation);
+        const auto generation = leading_number<std::uint64_t>(digits).value_or(0);
         if (generation_name(kind, generation) == name) return generation;
     }
     return std::nullopt;

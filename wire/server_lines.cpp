@@ -2,10 +2,10 @@
 
 #include "base/config_number.hpp"
 #include "base/host_port.hpp"
+#include "base/number.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <limits>
 #include <utility>
@@ -251,10 +251,8 @@ std::string config_text_of(const EnsembleLines& lines) {
 std::string version_text(Zxid version) { return hex(version).substr(2); }
 
 std::optional<Zxid> parse_version(std::string_view text) {
-    std::int64_t version = 0;
-    const auto* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, version, 16);
-    if (error != std::errc() || stop != end || version < 0) return std::nullopt;
+    const auto version = parse_number<std::int64_t>(text, 16).value_or(-1);
+    if (version < 0) return std::nullopt;
     return Zxid{static_cast<std::uint64_t>(version)};
 }
 

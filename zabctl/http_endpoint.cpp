@@ -1,4 +1,5 @@
 // Finds a server's HTTP endpoint: from --http, or with the four-letter word `admn` on its client port.
+#include "base/number.hpp"
 #include "client/four_letter_word.hpp"
 #include "zabctl/context.hpp"
 #include "zabctl/http_get.hpp"
@@ -7,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -61,9 +61,8 @@ HttpEndpoint told_endpoint(const Context& context, const client::Host& server, c
                                   "that of another member with --http",
                                   text_of(server)));
     }
-    HttpEndpoint endpoint{.host = {server.name, kHttpPort}, .timeout = context.settings.timeout};
-    const auto& port = fields["Port"];
-    std::from_chars(port.data(), port.data() + port.size(), endpoint.host.port);
+    const auto port = parse_number<std::uint16_t>(fields["Port"]).value_or(kHttpPort);
+    HttpEndpoint endpoint{.host = {server.name, port}, .timeout = context.settings.timeout};
     const auto tls = context.client_options().tls;
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";

@@ -1,20 +1,16 @@
 #include "zabctl/quota.hpp"
 
-#include <fmt/format.h>
+#include "base/number.hpp"
 
-#include <charconv>
+#include <fmt/format.h>
 
 namespace zabd::zabctl {
 namespace {
 
 std::int64_t number_after(std::string_view text, std::string_view key) {
-    std::int64_t number = Quota::kUnset;
     const auto found = text.find(key);
-    if (found != std::string_view::npos) {
-        const auto* begin = text.data() + found + key.size();
-        std::from_chars(begin, text.data() + text.size(), number);
-    }
-    return number;
+    if (found == std::string_view::npos) return Quota::kUnset;
+    return leading_number<std::int64_t>(text.substr(found + key.size())).value_or(Quota::kUnset);
 }
 
 std::string below_root(std::string_view path, std::string_view name) {

@@ -1,12 +1,12 @@
 #include "zabctl/zkcli_syntax.hpp"
 
+#include "base/number.hpp"
 #include "zabctl/command_failure.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <map>
 #include <numeric>
 #include <utility>
@@ -37,11 +37,7 @@ const std::map<std::string_view, std::string_view> kOtherShellsCommands{
     {"copy", "cp"},     {"move", "mv"},    {"rename", "mv"},     {"auth", "addauth"},  {"dump", "export"},
     {"load", "import"}, {"bye", "quit"}};
 
-bool is_number(std::string_view text) {
-    int number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    return error == std::errc() && end == text.data() + text.size();
-}
+bool is_number(std::string_view text) { return parse_number<int>(text).has_value(); }
 
 /// Old forms of zkCli.sh have the flag's value as the last argument: "get /a watch", "delete /a 3".
 void translate_last_argument(WordList& words) {

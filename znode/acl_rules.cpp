@@ -2,13 +2,13 @@
 
 #include "base/assert.hpp"
 #include "base/base64.hpp"
+#include "base/number.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <set>
 
@@ -40,11 +40,8 @@ struct Address {
 
 /// nullopt unless the whole text is a number from 0 to `max`, without sign or spaces.
 std::optional<int> number(std::string_view text, int base, int max) {
-    int value = 0;
-    if (text.empty() || text.front() == '-') return std::nullopt;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
-    if (error != std::errc() || end != text.data() + text.size() || value > max) return std::nullopt;
-    return value;
+    const auto value = parse_number<int>(text, base);
+    return value && !text.starts_with('-') && *value <= max ? value : std::nullopt;
 }
 
 std::optional<Address> parse_ipv4(std::string_view text) {

@@ -1,12 +1,11 @@
 #include "znode/limit_rules.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
-#include <system_error>
 #include <utility>
 
 namespace zabd::znode {
@@ -46,13 +45,11 @@ Result<void> set_limit(LimitRule& rule, std::string_view word) {
         return bad_rule("'" + printable(word) +
                         "' is none of requests=N, bytes=N, sessions=N, watches=N, ephemerals=N");
     if (rule.*field->value) return bad_rule(std::string(name) + " is given twice");
-    const auto digits = word.substr(name.size() + 1);
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-    if (error != std::errc() || end != digits.data() + digits.size() || number < field->min || number > kLimitMax)
+    const auto number = parse_number<std::uint64_t>(word.substr(name.size() + 1));
+    if (!number || *number < field->min || *number > kLimitMax)
         return bad_rule("'" + printable(word) + "' needs a number from " + std::to_string(field->min) + " to " +
                         std::to_string(kLimitMax));
-    rule.*field->value = number;
+    rule.*field->value = *number;
     return {};
 }
 

@@ -1,12 +1,11 @@
 #include "znode/quota.hpp"
 
 #include "base/assert.hpp"
+#include "base/number.hpp"
 #include "znode/path.hpp"
 #include "znode/tree.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <system_error>
 
 namespace zabd::znode {
 
@@ -16,12 +15,7 @@ constexpr std::string_view kLimitsName = "/zookeeper_limits";
 constexpr std::string_view kStatsName = "/zookeeper_stats";
 
 /// -1 if the text is not a number.
-std::int64_t number_or_unset(std::string_view text) {
-    std::int64_t number = -1;
-    const auto* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, number);
-    return error == std::errc() && stopped == end ? number : -1;
-}
+std::int64_t number_or_unset(std::string_view text) { return parse_number<std::int64_t>(text).value_or(-1); }
 
 bool can_have_quota(std::string_view path) {
     return path.size() > 1 && path != kSystemPath && !path.starts_with("/zookeeper/");

@@ -6,11 +6,11 @@
 #include "admin/data_jobs.hpp"
 #include "admin/reply.hpp"
 #include "admin/sight.hpp"
+#include "base/number.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -88,9 +88,8 @@ AuditQuery audit_query_of(const http::Request& request) {
     query.limit = static_cast<std::int64_t>(*limit);
     if (const auto since = request.parameter("since_ms")) {
         constexpr std::int64_t kYear9999 = 253'402'300'799'999;
-        const auto* const end = since->data() + since->size();
-        const auto [stop, error] = std::from_chars(since->data(), end, query.since_ms);
-        if (error != std::errc{} || stop != end || query.since_ms < 0 || query.since_ms > kYear9999)
+        query.since_ms = parse_number<std::int64_t>(*since).value_or(-1);
+        if (query.since_ms < 0 || query.since_ms > kYear9999)
             throw BadRequest{"since_ms must be a time in ms since 1970"};
     }
     return query;

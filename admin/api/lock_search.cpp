@@ -2,10 +2,10 @@
 
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
+#include "base/number.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -28,11 +28,7 @@ LockNode lock_node_of(core::NodeView&& node) {
 std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodeGlimpse>& nodes) {
     std::map<std::string, std::size_t> limits;
     for (const auto& [path, node] : nodes) {
-        const auto text = node.data.value_or("");
-        std::size_t limit = 0;
-        const auto* const end = text.data() + text.size();
-        const auto [stop, error] = std::from_chars(text.data(), end, limit);
-        if (error == std::errc{} && stop == end) limits.emplace(path, limit);
+        if (const auto limit = parse_number<std::size_t>(node.data.value_or(""))) limits.emplace(path, *limit);
     }
     return limits;
 }

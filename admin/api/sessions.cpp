@@ -8,6 +8,7 @@
 #include "admin/clients.hpp"
 #include "admin/reply.hpp"
 #include "base/host_port.hpp"
+#include "base/number.hpp"
 #include "base/time.hpp"
 
 #include <fmt/format.h>
@@ -15,7 +16,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -238,15 +238,6 @@ asio::awaitable<http::Response> close_session(Services& services, Call call) {
 }
 
 }  // namespace
-
-std::optional<std::uint64_t> parse_hex(std::string_view text) {
-    if (!text.starts_with("0x") || text.size() > 18) return std::nullopt;
-    std::uint64_t value = 0;
-    const auto* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data() + 2, end, value, 16);
-    if (error != std::errc{} || stop != end) return std::nullopt;
-    return value;
-}
 
 SessionId session_parameter(std::string_view text) {
     const auto id = parse_hex(text);

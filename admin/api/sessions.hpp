@@ -5,14 +5,9 @@
 #include "admin/services.hpp"
 #include "base/ids.hpp"
 
-#include <cstdint>
-#include <optional>
 #include <string_view>
 
 namespace zabd::admin {
-
-/// Parses an id such as "0x1a2b", with at most 16 digits. nullopt: invalid.
-[[nodiscard]] std::optional<std::uint64_t> parse_hex(std::string_view text);
 
 /// The parameter `session`. Throws BadRequest.
 [[nodiscard]] SessionId session_parameter(std::string_view text);

@@ -2,10 +2,10 @@
 
 #include "admin/reply.hpp"
 #include "base/assert.hpp"
+#include "base/number.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <compare>
 #include <utility>
 #include <vector>
@@ -44,11 +44,10 @@ std::strong_ordering compare_keys(const ChildKey& one, const ChildKey& other) {
 std::optional<ChildKey> key_in(std::string_view cursor) {
     if (cursor.empty()) return std::nullopt;
     ChildKey key;
-    const auto [stopped, error] = std::from_chars(cursor.data(), cursor.data() + cursor.size(), key.figure);
-    cursor.remove_prefix(static_cast<std::size_t>(stopped - cursor.data()));
-    if (error != std::errc{} || !cursor.starts_with('/'))
-        throw BadRequest{"invalid cursor: use the value of next from the previous page"};
-    key.name = cursor.substr(1);
+    const auto figure = take_number_before<decltype(key.figure)>('/', cursor);
+    if (!figure) throw BadRequest{"invalid cursor: use the value of next from the previous page"};
+    key.figure = *figure;
+    key.name = cursor;
     return key;
 }
 

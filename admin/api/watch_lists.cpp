@@ -4,12 +4,12 @@
 #include "admin/body.hpp"
 #include "admin/client_facts.hpp"
 #include "admin/reply.hpp"
+#include "base/number.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <charconv>
 #include <map>
 #include <string>
 #include <utility>
@@ -181,18 +181,12 @@ std::string text_of(const WatchPlace& place) {
 }
 
 WatchPlace parse_watch_place(std::string_view text) {
-    WatchPlace place;
-    if (text.empty()) return place;
-    const auto* at = text.data();
-    const auto* const end = at + text.size();
-    for (auto* number : {&place.server, &place.connection, &place.offset}) {
-        const auto [stop, error] = std::from_chars(at, end, *number);
-        const bool last = number == &place.offset;
-        if (error != std::errc{} || *number < 0 || (last ? stop != end : stop == end || *stop != '-'))
-            throw BadRequest{kBadCursor};
-        at = last ? stop : stop + 1;
-    }
-    return place;
+    if (text.empty()) return {};
+    const auto server = take_number_before<std::int64_t>('-', text).value_or(-1);
+    const auto connection = take_number_before<std::int64_t>('-', text).value_or(-1);
+    const auto offset = parse_number<std::int64_t>(text).value_or(-1);
+    if (server < 0 || connection < 0 || offset < 0) throw BadRequest{kBadCursor};
+    return {.server = server, .connection = connection, .offset = offset};
 }
 
 struct WatchingSession {

@@ -1,9 +1,10 @@
 #include "admin/audit/audit_pages.hpp"
 
+#include "base/number.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
 namespace zabd::admin {
@@ -30,13 +31,11 @@ struct AuditRest {
 std::optional<AuditPlaces> parse_audit_cursor(std::string_view cursor) {
     AuditPlaces places;
     while (!cursor.empty()) {
-        const auto entry = cursor.substr(0, cursor.find(','));
+        auto entry = cursor.substr(0, cursor.find(','));
         cursor.remove_prefix(std::min(entry.size() + 1, cursor.size()));
-        std::uint32_t server = 0;
-        const auto* const end = entry.data() + entry.size();
-        const auto [stop, error] = std::from_chars(entry.data(), end, server);
-        if (error != std::errc{} || stop == end || *stop != '@') return std::nullopt;
-        places[ServerId{server}].assign(stop + 1, end);
+        const auto server = take_number_before<std::uint32_t>('@', entry);
+        if (!server) return std::nullopt;
+        places[ServerId{*server}] = entry;
     }
     return places;
 }

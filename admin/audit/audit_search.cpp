@@ -3,6 +3,7 @@
 // Cursor    "<inode>:<offset>": all lines that begin at this offset or later were searched. A rotated file keeps its
 //           inode. If the file no longer exists, older records do not exist either.
 #include "admin/audit/audit_log.hpp"
+#include "base/number.hpp"
 #include "znode/path.hpp"
 
 #include <fcntl.h>
@@ -12,7 +13,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -83,13 +83,10 @@ struct Place {
 };
 
 std::optional<Place> parse_place(std::string_view text) {
-    Place place;
-    const auto* const end = text.data() + text.size();
-    const auto inode = std::from_chars(text.data(), end, place.inode);
-    if (inode.ec != std::errc{} || inode.ptr == end || *inode.ptr != ':') return std::nullopt;
-    const auto offset = std::from_chars(inode.ptr + 1, end, place.offset);
-    if (offset.ec != std::errc{} || offset.ptr != end) return std::nullopt;
-    return place;
+    const auto inode = take_number_before<decltype(Place::inode)>(':', text);
+    const auto offset = parse_number<decltype(Place::offset)>(text);
+    if (!inode || !offset) return std::nullopt;
+    return Place{.inode = *inode, .offset = *offset};
 }
 
 bool is_user(std::string_view users, std::string_view wanted) {

@@ -1,11 +1,11 @@
 #include "core/inspect/tree_walk.hpp"
 
+#include "base/number.hpp"
 #include "znode/node.hpp"
 #include "znode/path.hpp"
 #include "znode/tree.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -28,23 +28,16 @@ struct Cursor {
     std::string path;
 };
 
-std::optional<std::uint64_t> parse_number(std::string_view& text, char end) {
-    std::uint64_t number = 0;
-    const auto [stopped, code] = std::from_chars(text.data(), text.data() + text.size(), number, 16);
-    if (code != std::errc() || stopped == text.data() + text.size() || *stopped != end) return std::nullopt;
-    text.remove_prefix(static_cast<std::size_t>(stopped - text.data()) + 1);
-    return number;
-}
-
 std::optional<Cursor> parse(std::string_view text) {
+    const auto take = [&text](char end) { return take_number_before<std::uint64_t>(end, text, 16); };
     Cursor cursor;
-    const auto generation = parse_number(text, ' ');
-    const auto skip = generation ? parse_number(text, ' ') : std::nullopt;
+    const auto generation = take(' ');
+    const auto skip = generation ? take(' ') : std::nullopt;
     if (!skip) return std::nullopt;
     cursor.generation = *generation;
     cursor.skip = *skip;
-    while (const auto id = parse_number(text, '/')) cursor.ids.push_back(*id);
-    const auto last = parse_number(text, ' ');
+    while (const auto id = take('/')) cursor.ids.push_back(*id);
+    const auto last = take(' ');
     if (!last || !text.starts_with('/')) return std::nullopt;
     cursor.ids.push_back(*last);
     cursor.path = text;

@@ -1,10 +1,10 @@
 #include "storage/log/format.hpp"
 
 #include "base/assert.hpp"
+#include "base/number.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"
 
-#include <charconv>
 #include <limits>
 
 namespace zabd::storage {
@@ -55,9 +55,7 @@ std::string segment_name(std::uint64_t number) {
 }
 
 std::optional<std::uint64_t> segment_number(std::string_view name) {
-    std::uint64_t number = 0;
-    const auto digits = name.substr(0, kNumberDigits);
-    (void)std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
+    const auto number = parse_number<std::uint64_t>(name.substr(0, kNumberDigits), 16).value_or(0);
     return number != 0 && segment_name(number) == name ? std::optional(number) : std::nullopt;
 }
 

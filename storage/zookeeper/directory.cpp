@@ -1,12 +1,12 @@
 #include "storage/zookeeper/directory.hpp"
 
+#include "base/number.hpp"
 #include "base/text.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/zookeeper/content.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace zabd::storage {
@@ -36,10 +36,8 @@ Result<std::optional<Epoch>> read_epoch(const fs::path& path) {
     const auto text = read_small_file(path);
     if (!text) return std::unexpected(text.error());
     if (!*text) return std::nullopt;
-    Epoch epoch = 0;
-    const auto* end = (*text)->data() + (*text)->size();
-    const auto [stopped, error] = std::from_chars((*text)->data(), end, epoch);
-    if (error != std::errc() || stopped != end) return damage_of_file(path, 0, "no valid epoch number");
+    const auto epoch = parse_number<Epoch>(**text);
+    if (!epoch) return damage_of_file(path, 0, "no valid epoch number");
     return epoch;
 }
 
@@ -62,11 +60,8 @@ std::optional<Zxid> zxid_of_name(std::string_view kind, std::string_view name) {
     name.remove_prefix(kind.size());
     if (!name.starts_with('.')) return std::nullopt;
     name.remove_prefix(1);
-    const auto digits = name.substr(0, name.find('.'));
-    Zxid zxid;
-    const auto [stopped, error] = std::from_chars(digits.data(), digits.data() + digits.size(), zxid.value, 16);
-    if (error != std::errc() || stopped != digits.data() + digits.size()) return std::nullopt;
-    return zxid;
+    const auto zxid = parse_number<std::uint64_t>(name.substr(0, name.find('.')), 16);
+    return zxid ? std::optional(Zxid{*zxid}) : std::nullopt;
 }
 
 std::string name_of_file(std::string_view kind, Zxid zxid) { return std::string(kind) + "." + hex(zxid).substr(2); }

@@ -1,3 +1,4 @@
+#include "base/number.hpp"
 #include "client/as_value.hpp"
 #include "client/four_letter_word.hpp"
 #include "wire/server_lines.hpp"
@@ -192,7 +193,11 @@ class ReconfigCommand : public Command {
         if (change_.joining.empty() && change_.leaving.empty() && change_.members.empty()) {
             throw Failure(kUsage, "reconfig needs --add, --remove, --members or --file");
         }
-        if (!version_.empty()) change_.version = std::stoll(version_, nullptr, 16);
+        if (!version_.empty()) {
+            const auto version = parse_number<std::int64_t>(version_.substr(version_.starts_with("0x") ? 2 : 0), 16);
+            if (!version) throw Failure(kUsage, fmt::format("--version {} is not a hexadecimal number", version_));
+            change_.version = *version;
+        }
         auto* client = co_await context.root_client();
         const auto [error, node] = co_await client->reconfig(change_, kAsValue);
         if (error == client::Errc::kBadArguments)
