@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
+#include "wire/acl_text.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -91,9 +92,6 @@ std::optional<std::string> from_hex(std::string_view text) {
     return data;
 }
 
-constexpr std::array<std::pair<char, std::int32_t>, 5> kPermissions{
-    {{'c', wire::kCreate}, {'d', wire::kDelete}, {'r', wire::kRead}, {'w', wire::kWrite}, {'a', wire::kAdmin}}};
-
 }  // namespace
 
 std::optional<Format> format_of(std::string_view name) {
@@ -135,27 +133,15 @@ std::optional<std::string> bytes_of(std::string_view value, Format format) {
     return std::string(value);
 }
 
-std::string perms_of(std::int32_t permissions) {
-    std::string perms;
-    for (const auto& [letter, bit] : kPermissions)
-        if ((permissions & bit) != 0) perms.push_back(letter);
-    return perms;
-}
-
 std::optional<std::int32_t> permissions_of(std::string_view perms) {
-    std::int32_t permissions = 0;
-    for (const char c : perms) {
-        const auto* known = std::ranges::find(kPermissions, c, [](const auto& entry) { return entry.first; });
-        if (known == kPermissions.end() || (permissions & known->second) != 0) return std::nullopt;
-        permissions |= known->second;
-    }
-    return permissions;
+    const auto permissions = wire::parse_permissions(perms);
+    return permissions && wire::permission_letters(*permissions).size() == perms.size() ? permissions : std::nullopt;
 }
 
 json json_of(const wire::AclList& acl) {
     auto list = json::array();
     for (const auto& [permissions, id] : acl)
-        list.push_back({{"scheme", id.scheme}, {"id", id.id}, {"perms", perms_of(permissions)}});
+        list.push_back({{"scheme", id.scheme}, {"id", id.id}, {"perms", wire::permission_letters(permissions)}});
     return list;
 }
 

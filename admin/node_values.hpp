@@ -37,8 +37,6 @@ struct Shown {
 /// Converts a value back to bytes. nullopt: invalid hex, base64 (padding is required) or JSON, or kAuto.
 [[nodiscard]] std::optional<std::string> bytes_of(std::string_view value, Format format);
 
-/// Letters in the order "cdrwa". Unknown bits are ignored.
-[[nodiscard]] std::string perms_of(std::int32_t permissions);
 /// nullopt: an unknown or repeated letter.
 [[nodiscard]] std::optional<std::int32_t> permissions_of(std::string_view perms);
 [[nodiscard]] nlohmann::json json_of(const wire::AclList& acl);

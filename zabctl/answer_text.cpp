@@ -3,7 +3,7 @@
 #include "base/base64.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
-#include "zabctl/acl_text.hpp"
+#include "wire/acl_text.hpp"
 #include "zabctl/output.hpp"
 
 #include <boost/locale/utf.hpp>
@@ -45,7 +45,7 @@ Json json_of(const client::Stat& stat) {
 
 Json json_of(const client::AclList& acl) {
     auto words = Json::array();
-    for (const auto& entry : acl) words.push_back(acl_word(entry));
+    for (const auto& entry : acl) words.push_back(wire::acl_word(entry));
     return words;
 }
 
@@ -79,7 +79,7 @@ std::string text_of(const client::AclList& acl) {
     for (const auto& entry : acl) {
         if (!text.empty()) text += '\n';
         text += fmt::format("'{},'{}\n: {}", one_line(entry.id.scheme), one_line(entry.id.id),
-                            permission_letters(entry.permissions));
+                            wire::permission_letters(entry.permissions));
     }
     return text;
 }

@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/text.hpp"
+#include "wire/acl_text.hpp"
 #include "znode/path.hpp"
 
 #include <boost/algorithm/hex.hpp>
@@ -52,23 +53,15 @@ std::string decoded(const std::string& value, std::string_view format) {
 }
 
 std::int32_t permissions_in(std::string_view letters) {
-    constexpr std::string_view kByBit = "rwcda";
-    std::int32_t permissions = 0;
-    for (const char letter : letters) {
-        if (!kByBit.contains(letter))
-            throw BadLine(fmt::format("'{}' are not permissions of cdrwa", printable(letters)));
-        permissions |= 1 << kByBit.find(letter);
-    }
-    return permissions;
+    const auto permissions = wire::parse_permissions(letters);
+    if (!permissions) throw BadLine(fmt::format("'{}' are not permissions of cdrwa", printable(letters)));
+    return *permissions;
 }
 
-/// "scheme:id:cdrwa". The id may contain colons and commas.
 wire::Acl acl_of_word(const json& entry) {
-    const auto word = entry.is_string() ? entry.get<std::string>() : std::string();
-    const auto first = word.find(':');
-    const auto last = word.rfind(':');
-    if (first == last) throw BadLine("an entry of the ACL is not scheme:id:cdrwa");
-    return {permissions_in(word.substr(last + 1)), {word.substr(0, first), word.substr(first + 1, last - first - 1)}};
+    const auto word = wire::split_acl_word(entry.is_string() ? entry.get<std::string>() : std::string());
+    if (!word) throw BadLine("an entry of the ACL is not scheme:id:cdrwa");
+    return {permissions_in(word->letters), word->id};
 }
 
 wire::Acl acl_of_object(const json& entry) {

@@ -1,5 +1,6 @@
 #include "zabctl/commands/operations.hpp"
 
+#include "wire/acl_text.hpp"
 #include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/command_failure.hpp"

@@ -3,6 +3,7 @@
 
 #include "client/multi.hpp"
 #include "client/types.hpp"
+#include "wire/acl_text.hpp"
 
 #include <CLI/CLI.hpp>
 

@@ -106,11 +106,7 @@ TEST_CASE("a document that is cut is still called one", "[admin][values]") {
     CHECK(value.truncated);
 }
 
-TEST_CASE("permissions are letters", "[admin][values]") {
-    CHECK(perms_of(wire::kAllPermissions) == "cdrwa");
-    CHECK(perms_of(wire::kRead | wire::kAdmin) == "ra");
-    CHECK(perms_of(0).empty());
-    CHECK(perms_of(64 | wire::kRead) == "r");
+TEST_CASE("the API takes each letter of the permissions once", "[admin][values]") {
     CHECK(permissions_of("arw") == (wire::kRead | wire::kWrite | wire::kAdmin));
     CHECK(permissions_of("") == 0);
     CHECK_FALSE(permissions_of("rr"));
