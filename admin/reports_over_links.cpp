@@ -37,15 +37,14 @@ void serve_own_report(MemberQueries& members, server::Queries& queries) {
         [&queries, self = members.self()](StateQuestion) { return answer_state(queries, self); });
 }
 
-boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
-    MemberQueries& members, std::map<ServerId, MemberReport> reports) {
+boost::asio::awaitable<ops::Sightings> completed_over_links(MemberQueries& members, ops::Sightings reports) {
     auto silent = members.named("all");
     std::erase_if(silent,
                   [&](ServerId id) { return id == members.self() || (reports.contains(id) && reports.at(id).answer); });
-    auto asking = members.ask(std::move(silent), StateQuestion(), Members::kAnswerTimeout);
+    auto asking = members.ask(std::move(silent), StateQuestion(), ops::MemberProbes::kAnswerTimeout);
     const auto gathered = co_await std::move(asking);
     for (const auto& [id, answer] : gathered.answers)
-        reports[id] = {.checked = Members::Clock::now(), .answer = parse_srvr(answer.srvr)};
+        reports[id] = {.checked = ops::MemberProbes::Clock::now(), .answer = ops::parse_srvr(answer.srvr)};
     co_return reports;
 }
 

@@ -3,12 +3,10 @@
 #pragma once
 
 #include "admin/member_queries.hpp"
-#include "admin/members.hpp"
+#include "ops/member_probes.hpp"
 #include "server/queries.hpp"
 
 #include <boost/asio/awaitable.hpp>
-
-#include <map>
 
 namespace zabd::admin {
 
@@ -16,7 +14,7 @@ namespace zabd::admin {
 void serve_own_report(MemberQueries& members, server::Queries& queries);
 
 /// Asks the other members of which `reports` has no answer, and adds those that answer now.
-[[nodiscard]] boost::asio::awaitable<std::map<ServerId, MemberReport>> completed_over_links(
-    MemberQueries& members, std::map<ServerId, MemberReport> reports);
+[[nodiscard]] boost::asio::awaitable<ops::Sightings> completed_over_links(MemberQueries& members,
+                                                                          ops::Sightings reports);
 
 }  // namespace zabd::admin

@@ -222,12 +222,16 @@ Result<EnsembleLines> parse_server_lines(std::string_view text) {
 
 std::string server_key(ServerId id) { return "server." + id_text(id); }
 
-std::string server_line(ServerId id, const EnsembleServer& server) {
-    auto text = server_key(id) + "=";
+std::string addresses_text(const EnsembleServer& server) {
+    std::string text;
     for (const auto& [host, quorum_port, election_port] : server.addresses())
         text += host_port_text(host, quorum_port) + ":" + std::to_string(election_port) + "|";
-    text.back() = ':';
-    text += server.observer ? "observer" : "participant";
+    text.pop_back();
+    return text;
+}
+
+std::string server_line(ServerId id, const EnsembleServer& server) {
+    const auto text = server_key(id) + "=" + addresses_text(server) + (server.observer ? ":observer" : ":participant");
     return server.client ? text + ";" + host_port_text(server.client->host, server.client->port) : text;
 }
 

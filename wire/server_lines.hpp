@@ -62,6 +62,8 @@ Result<EnsembleServer> parse_server(std::string_view text);
 [[nodiscard]] std::optional<ServerId> parse_server_number(std::string_view text);
 /// "server.2"
 [[nodiscard]] std::string server_key(ServerId id);
+/// "zk2:2888:3888", with | between several addresses
+[[nodiscard]] std::string addresses_text(const EnsembleServer& server);
 /// "server.2=zk2:2888:3888:participant;0.0.0.0:2181"
 [[nodiscard]] std::string server_line(ServerId id, const EnsembleServer& server);
 

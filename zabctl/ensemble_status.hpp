@@ -4,37 +4,36 @@
 #include "client/hosts.hpp"
 #include "client/options.hpp"
 #include "client/types.hpp"
-#include "zabctl/ensemble_configuration.hpp"
+#include "ops/probe.hpp"
+#include "wire/server_lines.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace zabd::zabctl {
 
-/// A text is empty if the server did not report it.
 struct ServerStatus {
     client::Host host;
     std::string problem;  // empty: the server serves requests
     bool alive = false;   // it accepted a connection and replied
-    std::string role;     // leader, follower, observer, standalone, read-only
-    std::string zxid;
-    std::string epoch;
-    std::string latency;  // min/avg/max ms
-    std::string connections;
-    std::string nodes;
-    std::string outstanding;
-    std::string version;
-    std::string id;  // of a member of an ensemble; ZooKeeper does not report it
+    ops::SrvrAnswer told;
 };
 
 boost::asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeout,
                                                std::optional<client::Tls> tls);
 
-/// The line that the servers' pages show too, from the states of the servers that were asked. Empty if the configuration
-/// does not tell which servers are a quorum.
-[[nodiscard]] std::string health_text(const EnsembleConfiguration& configuration,
-                                      const std::vector<ServerStatus>& servers);
+/// The members in the text of /zookeeper/config. None: the server is standalone, or the text is invalid.
+[[nodiscard]] wire::EnsembleLines members_in(std::string_view config_text);
+/// nullopt: the member's line has no client port.
+[[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member);
+[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);
+
+/// The line that the servers' pages show too, from the states of the servers that were asked. Empty if `members` does
+/// not tell which servers are a quorum.
+[[nodiscard]] std::string health_text(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);
 
 }  // namespace zabd::zabctl

@@ -2,13 +2,15 @@
 // this server. POST /api/v1/step-down: makes the leader hand over.
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/client_endpoints.hpp"
 #include "admin/figures/history.hpp"
-#include "admin/members.hpp"
+#include "admin/figures/proposal_times.hpp"
 #include "admin/reply.hpp"
 #include "admin/reports_over_links.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"
 #include "ops/health.hpp"
+#include "ops/member_probes.hpp"
 #include "server/config/server_list.hpp"
 #include "server/version.hpp"
 
@@ -49,7 +51,7 @@ struct OwnState {
 /// Shared by the routes and their running coroutines.
 struct Overview : std::enable_shared_from_this<Overview> {
     explicit Overview(Services& given)
-        : services(given), members(given.io, others_of(given.config)), sample_timer(given.io) {}
+        : services(given), probes(given.io, others_of(given.config)), sample_timer(given.io) {}
 
     static std::map<ServerId, wire::Endpoint> others_of(const server::Config& config) {
         if (!config.ensemble) return {};
@@ -88,7 +90,7 @@ struct Overview : std::enable_shared_from_this<Overview> {
     }
 
     Services& services;
-    Members members;
+    ops::MemberProbes probes;
     ProposalTimes proposals;
     // If this server leads: the last zxid that each learner acknowledged, also of disconnected ones.
     std::map<ServerId, Zxid> acked;
@@ -154,7 +156,7 @@ void set_own_state(json& row, const core::Status& status) {
     row["checked_ms_ago"] = 0;
 }
 
-void set_report(json& row, const MemberReport& report) {
+void set_report(json& row, const ops::Sighting& report) {
     row["checked_ms_ago"] = std::chrono::duration_cast<milliseconds>(Clock::now() - report.checked).count();
     if (!report.answer) {
         row["problem"] = report.other_answers ? "another server answers there" : "no answer";
@@ -205,22 +207,21 @@ void set_lag(json& row, ServerId id, const OwnState& own, const Overview& overvi
     row["lag_ms"] = overview.proposals.lag(Clock::now(), acked->second).count();
 }
 
-using Reports = std::map<ServerId, MemberReport>;
-
 /// The member itself is at the client port that the configuration gives, if anybody is.
-bool can_be_asked(const Reports& reports, ServerId id) {
+bool can_be_asked(const ops::Sightings& reports, ServerId id) {
     const auto report = reports.find(id);
     return report != reports.end() && !report->second.other_answers;
 }
 
-std::optional<Zxid> reported_zxid(const Reports& reports, ServerId server) {
+std::optional<Zxid> reported_zxid(const ops::Sightings& reports, ServerId server) {
     const auto report = reports.find(server);
     if (report == reports.end() || !report->second.answer) return std::nullopt;
     return report->second.answer->zxid;
 }
 
 /// If this server does not lead, the lag is an estimate, because the servers reported their zxids at different times.
-void estimate_lags(json& rows, const server::Config& config, const core::Status& status, const Reports& reports) {
+void estimate_lags(json& rows, const server::Config& config, const core::Status& status,
+                   const ops::Sightings& reports) {
     if (!status.leader) return;
     const auto ahead = reported_zxid(reports, *status.leader);
     if (!ahead) return;
@@ -231,7 +232,7 @@ void estimate_lags(json& rows, const server::Config& config, const core::Status&
     }
 }
 
-json rows_of(const Overview& overview, const OwnState& own, const Reports& reports) {
+json rows_of(const Overview& overview, const OwnState& own, const ops::Sightings& reports) {
     const auto& config = overview.services.config;
     auto rows = json::array();
     const bool leading = leads(own.status);
@@ -270,7 +271,7 @@ json standalone_row(const server::Config& config, const core::Status& status) {
 
 // --- health ----------------------------------------------------------------------------------------------------------
 
-ops::MemberHealth health_of_member(ServerId id, const OwnState& own, const Reports& reports) {
+ops::MemberHealth health_of_member(ServerId id, const OwnState& own, const ops::Sightings& reports) {
     using enum ops::MemberHealth;
     if (can_be_asked(reports, id)) {
         const auto& answer = reports.at(id).answer;
@@ -281,7 +282,7 @@ ops::MemberHealth health_of_member(ServerId id, const OwnState& own, const Repor
     return leads(own.status) ? kNotServing : kUnknown;
 }
 
-ops::EnsembleHealth health_of(const server::Config& config, const OwnState& own, const Reports& reports) {
+ops::EnsembleHealth health_of(const server::Config& config, const OwnState& own, const ops::Sightings& reports) {
     if (!config.ensemble) return {.text = std::string(ops::kStandaloneText)};
     std::map<ServerId, ops::MemberHealth> members;
     for (const auto& [id, server] : config.ensemble->servers) members[id] = health_of_member(id, own, reports);
@@ -344,8 +345,8 @@ json elections_of(const History& history) {
 asio::awaitable<http::Response> show(std::shared_ptr<Overview> overview) {
     const auto& config = overview->services.config;
     overview->keep_sampling();
-    overview->members.set_others(Overview::others_of(config));
-    auto reports = co_await overview->members.reports();
+    overview->probes.set_members(Overview::others_of(config));
+    auto reports = co_await overview->probes.sightings();
     if (config.serves_only_tls()) reports = co_await completed_over_links(overview->services.members, reports);
     const auto own = co_await overview->read_state();
     const auto& status = own.status;

@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "client/failure.hpp"
-#include "client/four_letter_word.hpp"
+#include "ops/probe.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -36,26 +36,13 @@ client::Host host_of(const wire::EnsembleServer& server) {
     return {std::move(name), port};
 }
 
-/// A server's answer to srvr.
-struct Probe {
-    std::string error;  // empty: it has answered
-    std::string mode;   // empty: it does not serve
-    std::optional<ServerId> id;
-    Zxid zxid;
+asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server) { return probe(host_of(server), kAnswerMax); }
 
-    [[nodiscard]] bool serves() const { return mode == "follower" || mode == "observer" || mode == "leader"; }
-};
+bool serves(const Probe& found) { return found.answer && found.answer->in_quorum(); }
 
-asio::awaitable<Probe> probe(wire::EnsembleServer server) {
-    auto question = client::ask_word(host_of(server), "srvr", kAnswerMax);
-    const auto answer = co_await std::move(question);
-    auto fields = client::fields_of(answer.text, ": ");
-    Probe found;
-    if (answer.error) found.error = answer.message();
-    found.mode = fields["Mode"];
-    found.id = wire::parse_server_number(fields["Server id"]);
-    found.zxid = wire::parse_version(fields["Zxid"].erase(0, 2)).value_or(Zxid{});
-    co_return found;
+/// `expected`, unless the server tells another id.
+ServerId id_of(const Probe& found, ServerId expected) {
+    return found.answer ? found.answer->id.value_or(expected) : expected;
 }
 
 asio::awaitable<void> pause_a_little() {
@@ -100,17 +87,17 @@ asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::En
 asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::EnsembleLines& members,
                                      const Options& options) {
     const auto name = server_key(newcomer.id) + " at " + text_of(host_of(newcomer.server));
-    const auto found = co_await probe(newcomer.server);
+    const auto found = co_await probe_of(newcomer.server);
     if (!found.error.empty()) throw Obstacle(name + " does not answer: " + found.error + ". Start it first");
-    if (found.id.value_or(newcomer.id) != newcomer.id)
-        throw Obstacle(name + " is " + server_key(*found.id) + ": check myid in its data directory");
-    if (found.mode.empty() || found.mode == "read-only") {
+    if (const auto id = id_of(found, newcomer.id); id != newcomer.id)
+        throw Obstacle(name + " is " + server_key(id) + ": check myid in its data directory");
+    if (!found.answer || found.answer->looking() || found.answer->role == "read-only") {
         options.report(name +
                        " answers, but has not synchronised yet. It never will if it has another ensemble's data");
         co_return;
     }
     const bool other = co_await has_other_members(newcomer, members);
-    if (other || !found.serves())
+    if (other || !serves(found))
         throw Obstacle(name +
                        " serves another ensemble. Start it with an empty data directory, with the server lines "
                        "of this ensemble and with reconfigEnabled=true");
@@ -122,8 +109,8 @@ asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& membe
     std::set<ServerId> away;
     for (const auto& entry : members.servers) {
         if (entry.second.observer || !entry.second.client) continue;
-        const auto found = co_await probe(entry.second);
-        if (!found.serves() || found.id.value_or(entry.first) != entry.first) away.insert(entry.first);
+        const auto found = co_await probe_of(entry.second);
+        if (!serves(found) || id_of(found, entry.first) != entry.first) away.insert(entry.first);
     }
     co_return away;
 }
@@ -167,8 +154,9 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
     const auto name = server_key(newcomer.id);
     const auto began = Clock::now();
     for (auto report_at = began + kReportEvery;;) {
-        const auto found = co_await probe(newcomer.server);
-        if (found.serves() && found.zxid >= version) co_return options.report(name + " has synchronised");
+        const auto found = co_await probe_of(newcomer.server);
+        const auto zxid = serves(found) ? found.answer->zxid.value_or(Zxid{}) : Zxid{};
+        if (serves(found) && zxid >= version) co_return options.report(name + " has synchronised");
         if (Clock::now() - began >= options.patience)
             throw Obstacle(name +
                            " has not synchronised, and stays an observer. Its log says why. Ask for the same "
@@ -176,7 +164,7 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
         if (Clock::now() >= report_at) {
             report_at += kReportEvery;
             options.report("waiting for " + name +
-                           (found.serves() ? ", which is at " + hex(found.zxid) : ", which does not serve yet"));
+                           (serves(found) ? ", which is at " + hex(zxid) : ", which does not serve yet"));
         }
         co_await pause_a_little();
     }

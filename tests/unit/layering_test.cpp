@@ -65,7 +65,7 @@ const std::map<std::string, Folder> kFolders{
     {"admin",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage/disk", "server", "server/config", "client", "recipes",
-                      "admin/http"}}},
+                      "admin/http", "ops"}}},
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin",

@@ -1,4 +1,5 @@
 #include "base/number.hpp"
+#include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "client/four_letter_word.hpp"
 #include "wire/server_lines.hpp"
@@ -18,6 +19,23 @@ namespace asio = boost::asio;
 constexpr const char* kConfigPath = "/zookeeper/config";
 using client::kAsValue;
 
+/// A text is empty if the server did not report it.
+struct StatusTexts {
+    std::string role, zxid, epoch, latency, connections, nodes, outstanding, version;
+};
+
+StatusTexts texts_of(const ops::SrvrAnswer& told) {
+    const auto text = [](const std::optional<std::uint64_t>& count) { return count ? std::to_string(*count) : ""; };
+    return {.role = told.role,
+            .zxid = told.zxid ? hex(*told.zxid) : "",
+            .epoch = told.zxid ? std::to_string(told.zxid->epoch()) : "",
+            .latency = told.latency_ms.value_or(""),
+            .connections = text(told.connections),
+            .nodes = text(told.nodes),
+            .outstanding = text(told.outstanding),
+            .version = told.version.value_or("")};
+}
+
 class Status : public Command {
     bool named_only_ = false;
     client::Millis timeout_{0};
@@ -33,7 +51,7 @@ class Status : public Command {
         const auto tls = context.client_options().tls;
         auto servers = co_await ask(named, tls);
         const bool serving = std::any_of(servers.begin(), servers.end(), serves);
-        EnsembleConfiguration ensemble;
+        wire::EnsembleLines ensemble;
         if (serving && !named_only_) {
             ensemble = co_await read_configuration(context);
             // The configuration names no ports for TLS.
@@ -56,7 +74,7 @@ class Status : public Command {
     }
 
     /// Without members if it cannot be read.
-    asio::awaitable<EnsembleConfiguration> read_configuration(Context& context) {
+    asio::awaitable<wire::EnsembleLines> read_configuration(Context& context) {
         auto options = context.client_options();
         options.operation_timeout = timeout_;
         options.allow_read_only = true;
@@ -65,12 +83,12 @@ class Status : public Command {
         const client::ReadOptions read;
         const auto [error, node] = co_await client.get(kConfigPath, read, kAsValue);
         co_await client.close();
-        co_return parse_configuration(node.data);
+        co_return members_in(node.data);
     }
 
-    static std::vector<client::Host> others(const EnsembleConfiguration& ensemble,
+    static std::vector<client::Host> others(const wire::EnsembleLines& ensemble,
                                             const std::vector<client::Host>& named) {
-        auto members = client_addresses(ensemble);
+        auto members = client_hosts(ensemble);
         std::erase_if(members, [&](const client::Host& member) {
             return wire::is_wildcard(member.name) || std::find(named.begin(), named.end(), member) != named.end();
         });
@@ -83,9 +101,10 @@ class Status : public Command {
             {"SERVER", "ROLE", "ZXID", "EPOCH", "LATENCY ms", "CONNECTIONS", "NODES", "VERSION"}};
         for (const auto& server : servers) {
             values.push_back(json_of(server));
+            const auto told = texts_of(server.told);
             auto row = server.problem.empty()
-                           ? std::vector{text_of(server.host), server.role,        server.zxid,  server.epoch,
-                                         server.latency,       server.connections, server.nodes, server.version}
+                           ? std::vector{text_of(server.host), told.role,        told.zxid,  told.epoch,
+                                         told.latency,         told.connections, told.nodes, told.version}
                            : std::vector{text_of(server.host),
                                          (server.alive ? "NOT SERVING: " : "UNREACHABLE: ") + server.problem};
             rows.push_back(std::move(row));
@@ -96,17 +115,18 @@ class Status : public Command {
     static Json json_of(const ServerStatus& server) {
         Json value{{"server", text_of(server.host)}, {"alive", server.alive}, {"serves", server.problem.empty()}};
         if (!server.problem.empty()) value["problem"] = server.problem;
-        for (const auto& [name, text] : {std::pair{"role", server.role},
-                                         {"zxid", server.zxid},
-                                         {"epoch", server.epoch},
-                                         {"latency_ms", server.latency},
-                                         {"connections", server.connections},
-                                         {"nodes", server.nodes},
-                                         {"outstanding", server.outstanding},
-                                         {"version", server.version}}) {
+        const auto told = texts_of(server.told);
+        for (const auto& [name, text] : {std::pair{"role", told.role},
+                                         {"zxid", told.zxid},
+                                         {"epoch", told.epoch},
+                                         {"latency_ms", told.latency},
+                                         {"connections", told.connections},
+                                         {"nodes", told.nodes},
+                                         {"outstanding", told.outstanding},
+                                         {"version", told.version}}) {
             if (!text.empty()) value[name] = number_or_text(text);
         }
-        if (value.contains("latency_ms")) value["latency_ms"] = latencies(server.latency);
+        if (value.contains("latency_ms")) value["latency_ms"] = latencies(told.latency);
         return value;
     }
 
@@ -160,7 +180,7 @@ class Config : public Command {
 
     static std::string client_form(std::string_view configuration) {
         std::string text;
-        for (const auto& host : client_addresses(parse_configuration(configuration)))
+        for (const auto& host : client_hosts(members_in(configuration)))
             text += (text.empty() ? "" : ",") + text_of(host);
         return text;
     }

@@ -1,6 +1,7 @@
 #include "ops/scaling/carry_out.hpp"
+#include "wire/server_lines.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/ensemble_configuration.hpp"
+#include "zabctl/ensemble_status.hpp"
 #include "zabctl/http_lists.hpp"
 #include "znode/path.hpp"
 
@@ -47,11 +48,12 @@ class MembersCommand : public Command {
         const std::string path(znode::kConfigPath);
         const auto node = co_await at(path, client->get(path));
         auto members = Json::array();
-        for (const auto& [id, member] : parse_configuration(node.data).members) {
+        for (const auto& [id, member] : members_in(node.data).servers) {
+            const auto host = client_host(member);
             members.push_back({{"id", static_cast<std::uint32_t>(id)},
                                {"role", member.observer ? "observer" : "participant"},
-                               {"addresses", member.addresses},
-                               {"client", member.client ? Json(text_of(*member.client)) : Json()}});
+                               {"addresses", wire::addresses_text(member)},
+                               {"client", host ? Json(text_of(*host)) : Json()}});
         }
         const auto table = json_table(
             members, {{"id", "ID"}, {"role", "ROLE"}, {"addresses", "FOR MEMBERS"}, {"client", "FOR CLIENTS"}});

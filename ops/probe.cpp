@@ -1,0 +1,78 @@
+#include "ops/probe.hpp"
+
+#include "base/number.hpp"
+#include "base/text.hpp"
+#include "client/four_letter_word.hpp"
+#include "wire/server_lines.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <system_error>
+#include <utility>
+
+namespace zabd::ops {
+namespace {
+
+constexpr std::size_t kVersionBytesMax = 80;
+constexpr std::array<std::string_view, 5> kModes{"leader", "follower", "observer", "standalone", "read-only"};
+
+/// The average in "min/avg/max", for example 0.4 in "0/0.4/12".
+std::optional<double> parse_average(std::string_view text) {
+    const auto first = text.find('/');
+    if (first == std::string_view::npos) return std::nullopt;
+    const auto second = text.find('/', first + 1);
+    if (second == std::string_view::npos) return std::nullopt;
+    const auto average = text.substr(first + 1, second - first - 1);
+    double value = 0;
+    const auto* const end = average.data() + average.size();
+    const auto [stop, error] = std::from_chars(average.data(), end, value, std::chars_format::fixed);
+    if (error != std::errc{} || stop != end || !std::isfinite(value) || value < 0) return std::nullopt;
+    return value;
+}
+
+void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answer) {
+    if (name == "Zookeeper version") {
+        answer.version = printable(value.substr(0, std::min(value.find(','), kVersionBytesMax)));
+    } else if (name == "Latency min/avg/max") {
+        answer.latency_ms = printable(value);
+        answer.latency_avg_ms = parse_average(value);
+    } else if (name == "Connections") {
+        answer.connections = parse_number<std::uint64_t>(value);
+    } else if (name == "Outstanding") {
+        answer.outstanding = parse_number<std::uint64_t>(value);
+    } else if (name == "Node count") {
+        answer.nodes = parse_number<std::uint64_t>(value);
+    } else if (name == "Zxid") {
+        if (const auto zxid = parse_hex(value)) answer.zxid = Zxid{*zxid};
+    } else if (name == "Mode") {
+        if (std::ranges::find(kModes, value) != kModes.end()) answer.role = value;
+    } else if (name == "Server id") {
+        answer.id = wire::parse_server_number(value);
+    }
+}
+
+}  // namespace
+
+std::optional<SrvrAnswer> parse_srvr(std::string_view text) {
+    if (text.starts_with("This ZooKeeper instance is not currently serving requests"))
+        return SrvrAnswer{.role = "looking"};
+    SrvrAnswer answer;
+    for (const auto& [name, value] : client::fields_of(text, ": ")) parse_field(name, trimmed(value, "\r"), answer);
+    if (answer.role.empty()) return std::nullopt;
+    return answer;
+}
+
+std::optional<ServerId> id_in_conf(std::string_view text) {
+    return wire::parse_server_number(client::fields_of(text, "=")["serverId"]);
+}
+
+boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
+    auto question = client::ask_word(std::move(host), "srvr", timeout, std::move(tls), kProbeBytesMax);
+    const auto reply = co_await std::move(question);
+    if (reply.error) co_return Probe{.error = reply.message()};
+    co_return Probe{.answer = parse_srvr(reply.text)};
+}
+
+}  // namespace zabd::ops

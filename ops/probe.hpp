@@ -1,0 +1,54 @@
+// Asks a server for its state with the four-letter word srvr, which needs no session and no quorum. Every ZooKeeper
+// server answers it, and it cannot be disabled.
+//
+// Bounds    An answer is cut off after kProbeBytesMax. Its texts are untrusted, and are made printable.
+#pragma once
+
+#include "base/ids.hpp"
+#include "client/hosts.hpp"
+#include "client/options.hpp"
+#include "client/types.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::ops {
+
+inline constexpr std::size_t kProbeBytesMax = 4096;
+
+/// A server's answer to srvr. nullopt: the field was missing or invalid.
+struct SrvrAnswer {
+    std::string role;  // "leader", "follower", "observer", "standalone", "read-only"; "looking": does not serve clients
+    std::optional<Zxid> zxid{};
+    std::optional<std::uint64_t> connections{};  // includes the connection of this query
+    std::optional<std::uint64_t> outstanding{};
+    std::optional<std::uint64_t> nodes{};
+    std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"
+    std::optional<double> latency_avg_ms{};
+    std::optional<std::string> version{};  // its first 80 bytes
+    std::optional<ServerId> id{};          // ZooKeeper does not tell it
+
+    [[nodiscard]] bool looking() const { return role == "looking"; }
+    /// It is a member of an ensemble that has a quorum.
+    [[nodiscard]] bool in_quorum() const { return role == "leader" || role == "follower" || role == "observer"; }
+};
+
+/// Parses the answer of zabd or ZooKeeper. nullopt: it is something else.
+[[nodiscard]] std::optional<SrvrAnswer> parse_srvr(std::string_view text);
+/// The id of a server in its answer to conf. nullopt: it has none.
+[[nodiscard]] std::optional<ServerId> id_in_conf(std::string_view text);
+
+struct Probe {
+    std::string error{};                 // why the server was not reached; empty: it has replied
+    std::optional<SrvrAnswer> answer{};  // nullopt: it was not reached, or its reply is not one to srvr
+};
+
+[[nodiscard]] boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout,
+                                                  std::optional<client::Tls> tls = {});
+
+}  // namespace zabd::ops
