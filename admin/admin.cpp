@@ -4,8 +4,9 @@
 #include "admin/audit/audit_log.hpp"
 #include "admin/clients.hpp"
 #include "admin/dispatch.hpp"
-#include "admin/figures/history.hpp"
 #include "admin/figures/metrics.hpp"
+#include "admin/figures/role_changes.hpp"
+#include "admin/figures/sampler.hpp"
 #include "admin/figures/slow_requests.hpp"
 #include "admin/figures/stages.hpp"
 #include "admin/http/http.hpp"
@@ -40,8 +41,6 @@ namespace asio = boost::asio;
 
 constexpr std::chrono::milliseconds kStopMax{200};  // for coroutines to end after their connections are closed
 constexpr std::size_t kMetricsConnectionsMax = 16;
-
-ServerId self_of(const server::Config& config) { return config.ensemble ? config.ensemble->self : ServerId{1}; }
 
 void log_failure(std::string_view why) { spdlog::error("admin: a request failed: {}", printable(why)); }
 
@@ -87,10 +86,10 @@ struct Admin::Impl final : public server::RuntimeObserver {
           clients(io, config.client_address, config.client_port),
           figures_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
-          history(io, queries, figures_file, stages, self_of(config)),
+          sampler(io, queries, figures_file, stages),
           member_queries(io, queries, config),
-          services{io,      config,        queries, data,   clients,       owned_sessions, waiting_locks, waiting_reads,
-                   history, slow_requests, stages,  *audit, member_queries},
+          services{io,      config,       queries,       data,   clients, owned_sessions, waiting_locks, waiting_reads,
+                   sampler, role_changes, slow_requests, stages, *audit,  member_queries},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -186,7 +185,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (endpoint) endpoint->stop();
         if (provider) provider->stop();
         if (secure_provider) secure_provider->stop();
-        history.stop();
+        sampler.stop();
         clients.stop();
         work.reset();
         io.restart();
@@ -207,7 +206,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         clients.set_port(client_port);
         asio::post(io, [this] {
             slow_requests.open();
-            history.start();
+            sampler.start();
         });
         // Blocks signals in the new thread: the main thread waits for them.
         sigset_t all, before;
@@ -225,7 +224,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
 
     // RuntimeObserver
     void on_event(const core::Event& event, WallTime time) override {
-        history.on_event(event, time);
+        role_changes.on_event(event, time);
         slow_requests.on_event(event, time);
     }
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
@@ -253,7 +252,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
     FiguresFile figures_file;
     SlowRequests slow_requests;
     DiskJobs disk_jobs;
-    History history;
+    Sampler sampler;
+    RoleChanges role_changes;
     MemberQueries member_queries;
     Services services;
     Router router;

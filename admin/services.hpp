@@ -18,9 +18,10 @@ namespace zabd::admin {
 
 class AuditLog;         // audit_log.hpp
 class Clients;          // clients.hpp: client sessions with this server, used for writes
-class History;          // history.hpp: role changes, and figures of the last hour and month
 class MemberQueries;    // member_queries.hpp
 class OwnedSessions;    // owned_sessions.hpp: the sessions of POST /api/v1/sessions
+class RoleChanges;      // role_changes.hpp
+class Sampler;          // sampler.hpp: figures of the last hour and month
 class SlowRequests;     // slow_requests.hpp
 class StageHistograms;  // stages.hpp
 class WaitingRoom;      // waiting_room.hpp
@@ -34,7 +35,8 @@ struct Services {
     OwnedSessions& owned_sessions;
     WaitingRoom& waiting_locks;
     WaitingRoom& waiting_reads;
-    History& history;
+    Sampler& sampler;
+    RoleChanges& role_changes;
     SlowRequests& slow_requests;
     StageHistograms& stages;
     AuditLog& audit;

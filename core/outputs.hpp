@@ -5,12 +5,14 @@
 #include "base/limit.hpp"
 #include "base/state_images.hpp"
 #include "base/time.hpp"
+#include "core/status.hpp"
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
 #include "wire/opcodes.hpp"
 #include "zab/events.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -102,6 +104,12 @@ struct DropInstall {};
 
 // --- the operator ----------------------------------------------------------------------------------------------------
 
+struct RoleTaken {
+    ServerState state = ServerState::kLooking;  // a standalone server reports no role
+    std::optional<ServerId> leader{};           // nullopt: it is looking, or read-only
+    Epoch epoch = 0;                            // the leader's
+};
+
 /// Something that an operator may want to know, for the log.
 struct Event {
     enum class Kind {
@@ -127,6 +135,7 @@ struct Event {
     SessionId session = SessionId::kNone;
     Zxid zxid;
     std::string detail;
+    std::optional<RoleTaken> role{};  // of kRole
 };
 /// A client has run into a limit. May come for each of its requests.
 struct LimitHit {

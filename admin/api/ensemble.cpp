@@ -3,8 +3,8 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/client_endpoints.hpp"
-#include "admin/figures/history.hpp"
 #include "admin/figures/proposal_times.hpp"
+#include "admin/figures/role_changes.hpp"
 #include "admin/reply.hpp"
 #include "admin/reports_over_links.hpp"
 #include "admin/services.hpp"
@@ -291,22 +291,22 @@ ops::EnsembleHealth health_of(const server::Config& config, const OwnState& own,
 }
 
 /// When this server stopped serving writes. nullopt: it has had no role since its start.
-std::optional<WallTime> unserved_since(const History& history) {
+std::optional<WallTime> unserved_since(const RoleChanges& changes) {
     std::optional<WallTime> since;
-    for (const auto& change : history.roles()) {
-        if (change.role != "looking" && change.role != "read-only") break;
+    for (const auto& change : changes.newest_first()) {
+        if (change.role.leader) break;
         since = change.at;
     }
     return since;
 }
 
-json health_json(const ops::EnsembleHealth& health, const History& history) {
+json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes) {
     using enum ops::EnsembleHealth::Level;
     json body{{"level", "ok"}, {"text", health.text}, {"since_ms", nullptr}};
     if (health.level == kWarning) body["level"] = "warning";
     if (health.level == kCritical) {
         body["level"] = "critical";
-        if (const auto since = unserved_since(history)) body["since_ms"] = static_cast<std::int64_t>(*since);
+        if (const auto since = unserved_since(changes)) body["since_ms"] = static_cast<std::int64_t>(*since);
     }
     return body;
 }
@@ -329,14 +329,14 @@ json quorum_of(const server::Config& config, const OwnState& own) {
     return quorum;
 }
 
-json elections_of(const History& history) {
+json elections_of(const RoleChanges& changes) {
     auto elections = json::array();
-    for (const auto& change : history.roles()) {
+    for (const auto& change : changes.newest_first()) {
         if (elections.size() == kElectionsShown) break;
         elections.push_back({{"at_ms", static_cast<std::int64_t>(change.at)},
-                             {"role", change.role},
-                             {"leader", number_of(change.leader)},
-                             {"epoch", change.epoch},
+                             {"role", role_of(change.role.state)},
+                             {"leader", number_of(change.role.leader)},
+                             {"epoch", change.role.epoch},
                              {"detail", change.detail}});
     }
     return elections;
@@ -359,11 +359,11 @@ asio::awaitable<http::Response> show(std::shared_ptr<Overview> overview) {
               {"zxid_proposed", hex(status.zxid_proposed)},
               {"uptime_ms", status.uptime.count()},
               {"version", server::zabd_version_text()}};
-    body["health"] = health_json(health_of(config, own, reports), overview->services.history);
+    body["health"] = health_json(health_of(config, own, reports), overview->services.role_changes);
     body["reconfigurable"] = config.ensemble && config.reconfig_enabled;
     body["quorum"] = quorum_of(config, own);
     body["servers"] = config.ensemble ? rows_of(*overview, own, reports) : standalone_row(config, status);
-    body["elections"] = elections_of(overview->services.history);
+    body["elections"] = elections_of(overview->services.role_changes);
     co_return json_reply(body);
 }
 

@@ -2,7 +2,7 @@
 #include "admin/api/tree_reads.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/figures/history.hpp"
+#include "admin/figures/sampler.hpp"
 #include "admin/node_follower.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
@@ -107,7 +107,7 @@ private:
     }
 
     void add_sample() {
-        const auto sample = services_.history.newest();
+        const auto sample = services_.sampler.newest();
         if (!sample || sample->at == sample_at_) return;
         sample_at_ = sample->at;
         add("server", sample_json(*sample));

@@ -1,8 +1,7 @@
 // GET /api/v1/history: figures of the last hour and month.
-#include "admin/figures/history.hpp"
-
 #include "admin/api/moments.hpp"
 #include "admin/body.hpp"
+#include "admin/figures/sampler.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "backup/moment.hpp"
@@ -77,11 +76,11 @@ Wanted wanted_rows(const http::Request& request) {
 asio::awaitable<http::Response> get_history(Services& services, Call call) {
     const auto& request = call.request;
     const auto wanted = wanted_rows(request);
-    const auto& newest = services.history.newest();
+    const auto& newest = services.sampler.newest();
     const auto end = newest ? newest->at : backup::wall_clock();
     const auto until = std::min(moment_in(request.parameter("at")).value_or(end), end);
     const auto points =
-        services.history.figures().rows(wanted.interval, wanted.count, static_cast<std::int64_t>(until) / kMsPerSecond);
+        services.sampler.figures().rows(wanted.interval, wanted.count, static_cast<std::int64_t>(until) / kMsPerSecond);
     json columns = json::array();
     for (const auto& column : kColumns) columns.push_back(column.name);
     json rows = json::array();

@@ -1,6 +1,6 @@
 // GET /api/v1/load: why it was slow during a span. The stages of writes on each server, and the heaviest clients.
 #include "admin/api/moments.hpp"
-#include "admin/figures/history.hpp"
+#include "admin/figures/sampler.hpp"
 #include "admin/figures/slowest.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/reply.hpp"
@@ -130,8 +130,8 @@ asio::awaitable<LoadQuestion::Answer> answer_load(Services& services, LoadQuesti
     const auto us = [](float value, float factor) {
         return std::isnan(value) ? kUnknownUs : std::llround(value * factor);
     };
-    const auto figures = figures_of_span(services.history.figures(), question);
-    const auto& loads = services.history.loads();
+    const auto figures = figures_of_span(services.sampler.figures(), question);
+    const auto& loads = services.sampler.loads();
     const auto span = loads.between(question.from(), question.until);
     LoadQuestion::Answer answer{.known_from = loads.known_from().value_or(backup::wall_clock()),
                                 .latency_avg_us = us(figures.latency_avg_ms, 1000),

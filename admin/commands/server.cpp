@@ -2,7 +2,7 @@
 #include "admin/ask.hpp"
 #include "admin/commands/commands.hpp"
 #include "admin/reply.hpp"
-#include "admin/server_state.hpp"
+#include "admin/server_reading.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/process.hpp"
 #include "server/version.hpp"

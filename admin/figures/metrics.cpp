@@ -6,7 +6,7 @@
 #include "admin/ask.hpp"
 #include "admin/audit/audit_log.hpp"
 #include "admin/figures/stages.hpp"
-#include "admin/server_state.hpp"
+#include "admin/server_reading.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/process.hpp"
 #include "server/version.hpp"
@@ -129,7 +129,7 @@ double as_double(const server::Figure& figure) {
     return 0;
 }
 
-void add_zookeeper(Families& out, const Services& services, const ServerState& state) {
+void add_zookeeper(Families& out, const Services& services, const ServerReading& state) {
     const auto& ensemble = services.config.ensemble;
     const auto voters = ensemble ? ensemble->membership.voters().size() : 1;
     for (const auto& figure : server::monitor_figures(state.status, state.figures, voters)) {

@@ -142,7 +142,8 @@ void ClientSessions::begin_read_only(Outputs& out) {
     read_only_ = true;
     for (const auto id : connections_in_order())
         if (auto& client = *find(id); client.phase != Client::Phase::kNew) close(client, out);
-    out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader"});
+    out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader",
+                                 RoleTaken{.state = ServerState::kReadOnly}});
 }
 
 /// Closes read-only clients so that they reconnect read-write.

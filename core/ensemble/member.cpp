@@ -20,6 +20,14 @@ Peers::Bounds packet_bounds(const Options& options) {
 
 std::string number(auto value) { return std::to_string(static_cast<std::uint64_t>(value)); }
 
+RoleTaken role_taken(const zab::RoleChanged& changed) {
+    if (!changed.serving) return {};
+    const auto state = changed.role == zab::Role::kLeading     ? ServerState::kLeading
+                       : changed.role == zab::Role::kFollowing ? ServerState::kFollowing
+                                                               : ServerState::kObserving;
+    return {.state = state, .leader = changed.leader, .epoch = changed.epoch};
+}
+
 std::string described(const zab::RoleChanged& changed) {
     if (!changed.serving) return "looking: " + changed.reason;
     const auto epoch = " epoch=" + number(changed.epoch);
@@ -155,7 +163,8 @@ void Member::change_role(const zab::RoleChanged& changed, Outputs& out) {
     role_ = changed.role;
     leader_link_ = changed.link;
     if (core_.pipeline.alone()) return;
-    out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed)});
+    out.items.emplace_back(
+        Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), described(changed), role_taken(changed)});
 }
 
 AttachmentsSeen Member::begin_serving() {

@@ -1,8 +1,7 @@
-// The past of this server: its figures of the last hour and month (past_figures.hpp), its load (recent_loads.hpp), and
-// the last role changes.
+// Reads this server's counters every second, and keeps what follows from them: its figures of the last hour and month
+// (past_figures.hpp), and its load (recent_loads.hpp).
 //
-// Threads   on_event() and roles() may be called from any thread, everything else on the admin thread. The arguments of
-//           the constructor must outlive the object.
+// Threads   Used on the admin thread only. The arguments of the constructor must outlive the object.
 // Restarts  Only the figures survive them.
 // Gaps      There is no sample for a second in which the server was too busy to answer, did not run, or the machine was
 //           suspended.
@@ -16,15 +15,11 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <array>
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
 
 namespace zabd::admin {
 
@@ -61,35 +56,16 @@ struct Reading {
 [[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);
 [[nodiscard]] Point point_of(const Sample& sample);
 
-/// A role change, parsed from the detail of Event::kRole, for example "leading epoch=3".
-struct RoleChange {
-    WallTime at{};
-    std::string role;  // "looking", "leader", "follower", "observer", "read-only"
-    std::optional<ServerId> leader;
-    Epoch epoch = 0;  // 0: unknown
-    std::string detail;
-};
-[[nodiscard]] RoleChange role_change(std::string_view detail, WallTime at, ServerId self);
-
-class History {
+class Sampler {
 public:
-    static constexpr std::size_t kRolesMax = 100;
-
-    /// `self` is this server's id, and the leader in the role changes in which it leads.
-    History(boost::asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages,
-            ServerId self);
-    ~History();
-    History(const History&) = delete;
-    History& operator=(const History&) = delete;
+    Sampler(boost::asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages);
+    ~Sampler();
+    Sampler(const Sampler&) = delete;
+    Sampler& operator=(const Sampler&) = delete;
 
     /// Reads the figures of earlier runs, and takes a sample every second until stop().
     void start();
     void stop();
-
-    /// Keeps role changes; ignores other events.
-    void on_event(const core::Event& event, WallTime time);
-    /// Newest first.
-    [[nodiscard]] std::vector<RoleChange> roles() const;
 
     /// nullopt: there is no sample yet.
     [[nodiscard]] const std::optional<Sample>& newest() const { return newest_; }
@@ -103,7 +79,6 @@ private:
 
     boost::asio::io_context& io_;
     server::Queries& queries_;
-    const ServerId self_;
     boost::asio::steady_timer timer_;
     bool running_ = false;
     bool asking_ = false;  // a query for the next reading is queued
@@ -113,9 +88,7 @@ private:
     FiguresFile& file_;
     const StageHistograms& stages_;
     RecentLoads loads_;
-    std::shared_ptr<History*> alive_;  // points to nullptr after destruction, for answers that arrive later
-    mutable std::mutex roles_mutex_;
-    std::deque<RoleChange> roles_;  // oldest first
+    std::shared_ptr<Sampler*> alive_;  // points to nullptr after destruction, for answers that arrive later
 };
 
 }  // namespace zabd::admin

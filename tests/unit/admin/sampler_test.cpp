@@ -1,10 +1,8 @@
-#include "admin/figures/history.hpp"
+#include "admin/figures/sampler.hpp"
 
 #include "tests/catch.hpp"
 
-#include <boost/asio/io_context.hpp>
-
-#include <string>
+#include <chrono>
 
 namespace zabd::admin {
 namespace {
@@ -20,7 +18,7 @@ Reading reading(std::chrono::milliseconds since_start) {
     return reading;
 }
 
-TEST_CASE("a sample tells of what happened between two readings", "[admin][history]") {
+TEST_CASE("a sample tells of what happened between two readings", "[admin][sampler]") {
     auto before = reading(0ms);
     before.status.traffic = {.requests = 100, .latency_ms_sum = 500, .latency_ms_max = 40};
     before.status.zxid_applied = Zxid::of(3, 10);
@@ -55,7 +53,7 @@ TEST_CASE("a sample tells of what happened between two readings", "[admin][histo
     CHECK(sample.watches == 8);
 }
 
-TEST_CASE("a second without requests has no latency", "[admin][history]") {
+TEST_CASE("a second without requests has no latency", "[admin][sampler]") {
     const auto sample = sample_of(reading(0ms), reading(1000ms));
     CHECK(sample.ops == 0);
     CHECK_FALSE(sample.latency_avg_ms);
@@ -64,7 +62,7 @@ TEST_CASE("a second without requests has no latency", "[admin][history]") {
     CHECK_FALSE(sample.sync_max_us);
 }
 
-TEST_CASE("counts that were reset meanwhile count from zero", "[admin][history]") {
+TEST_CASE("counts that were reset meanwhile count from zero", "[admin][sampler]") {
     auto before = reading(0ms);
     before.status.traffic = {.requests = 1000, .latency_ms_sum = 9000, .latency_ms_max = 400};
     before.status.zxid_applied = Zxid::of(3, 500);
@@ -77,56 +75,6 @@ TEST_CASE("counts that were reset meanwhile count from zero", "[admin][history]"
     CHECK(sample.latency_avg_ms == 3);
     CHECK(sample.latency_max_ms == 9);
     CHECK(sample.zxid_rate == 2);
-}
-
-TEST_CASE("a change of role is taken apart", "[admin][history]") {
-    struct Case {
-        std::string detail, role;
-        std::optional<ServerId> leader;
-        Epoch epoch = 0;
-    };
-    const auto c = GENERATE(values<Case>({
-        {"leading epoch=7", "leader", ServerId{2}, 7},
-        {"following leader=3 epoch=8", "follower", ServerId{3}, 8},
-        {"observing leader=1 epoch=9", "observer", ServerId{1}, 9},
-        {"looking: the leader is silent", "looking", std::nullopt, 0},
-        {"read-only: no leader", "read-only", std::nullopt, 0},
-    }));
-    CAPTURE(c.detail);
-    const auto change = role_change(c.detail, WallTime{5}, ServerId{2});
-    CHECK(change.at == WallTime{5});
-    CHECK(change.role == c.role);
-    CHECK(change.leader == c.leader);
-    CHECK(change.epoch == c.epoch);
-    CHECK(change.detail == c.detail);
-}
-
-/// Fails the test if a query is made.
-class NoQueries final : public server::Queries {
-public:
-    void ask(Query) override { FAIL("no query is expected"); }
-};
-
-TEST_CASE("the last changes of role are kept, newest first", "[admin][history]") {
-    boost::asio::io_context io;
-    NoQueries queries;
-    DiskJobs jobs;
-    FiguresFile file("not-opened", jobs);
-    const StageHistograms stages;
-    History history(io, queries, file, stages, ServerId{1});
-    CHECK(history.roles().empty());
-    CHECK_FALSE(history.newest());
-    constexpr std::size_t kMore = 3;
-    for (std::size_t number = 1; number <= History::kRolesMax + kMore; ++number) {
-        const core::Event event{
-            core::Event::Kind::kRole, SessionId::kNone, {}, "leading epoch=" + std::to_string(number)};
-        history.on_event(event, WallTime{static_cast<std::int64_t>(number)});
-    }
-    history.on_event({core::Event::Kind::kPeer, SessionId::kNone, {}, "a link broke"}, WallTime{1});
-    const auto roles = history.roles();
-    REQUIRE(roles.size() == History::kRolesMax);
-    CHECK(roles.front().epoch == History::kRolesMax + kMore);
-    CHECK(roles.back().epoch == kMore + 1);
 }
 
 }  // namespace

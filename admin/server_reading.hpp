@@ -7,13 +7,15 @@
 
 namespace zabd::admin {
 
-struct ServerState {
+struct ServerReading {
     core::Status status;
     server::ServerFigures figures;
 };
 
-inline boost::asio::awaitable<ServerState> state_of(Services& services) {
-    auto query = [](server::QueryContext& context) { return ServerState{context.core().status(), context.figures()}; };
+inline boost::asio::awaitable<ServerReading> state_of(Services& services) {
+    auto query = [](server::QueryContext& context) {
+        return ServerReading{context.core().status(), context.figures()};
+    };
     auto state = co_await ask(services.queries, std::move(query));
     server::count_descriptors(state.figures);
     co_return state;

@@ -1,4 +1,4 @@
-#include "admin/figures/history.hpp"
+#include "admin/figures/sampler.hpp"
 
 #include "base/assert.hpp"
 
@@ -6,7 +6,6 @@
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -41,16 +40,6 @@ Reading read(const server::QueryContext& context) {
             .status = context.core().status(),
             .figures = context.figures(),
             .loads = context.core().inspect().client_loads()};
-}
-
-/// The number after `name` ("epoch="), if there is one.
-std::optional<std::uint64_t> number_of(std::string_view text, std::string_view name) {
-    const auto at = text.find(name);
-    if (at == std::string_view::npos) return std::nullopt;
-    std::uint64_t number = 0;
-    const auto* begin = text.data() + at + name.size();
-    if (std::from_chars(begin, text.data() + text.size(), number).ec != std::errc{}) return std::nullopt;
-    return number;
 }
 
 }  // namespace
@@ -88,27 +77,6 @@ Sample sample_of(const Reading& before, const Reading& now) {
     return sample;
 }
 
-RoleChange role_change(std::string_view detail, WallTime at, ServerId self) {
-    RoleChange change;
-    change.at = at;
-    change.detail = detail;
-    change.epoch = static_cast<Epoch>(number_of(detail, "epoch=").value_or(0));
-    if (const auto leader = number_of(detail, "leader=")) change.leader = static_cast<ServerId>(*leader);
-    if (detail.starts_with("leading")) {
-        change.role = "leader";
-        change.leader = self;
-    } else if (detail.starts_with("following")) {
-        change.role = "follower";
-    } else if (detail.starts_with("observing")) {
-        change.role = "observer";
-    } else if (detail.starts_with("read-only")) {
-        change.role = "read-only";
-    } else {
-        change.role = "looking";
-    }
-    return change;
-}
-
 Point point_of(const Sample& sample) {
     const auto rate = [](double value) { return static_cast<float>(value); };
     const auto delay = [](const std::optional<double>& value) {
@@ -133,31 +101,24 @@ Point point_of(const Sample& sample) {
             .watches = count(sample.watches)};
 }
 
-History::History(asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages,
-                 ServerId self)
-    : io_(io),
-      queries_(queries),
-      self_(self),
-      timer_(io),
-      file_(file),
-      stages_(stages),
-      alive_(std::make_shared<History*>(this)) {}
+Sampler::Sampler(asio::io_context& io, server::Queries& queries, FiguresFile& file, const StageHistograms& stages)
+    : io_(io), queries_(queries), timer_(io), file_(file), stages_(stages), alive_(std::make_shared<Sampler*>(this)) {}
 
-History::~History() { *alive_ = nullptr; }
+Sampler::~Sampler() { *alive_ = nullptr; }
 
-void History::start() {
+void Sampler::start() {
     if (std::exchange(running_, true)) return;
     file_.open(figures_);
     take_reading();
     wait();
 }
 
-void History::stop() {
+void Sampler::stop() {
     running_ = false;
     timer_.cancel();
 }
 
-void History::wait() {
+void Sampler::wait() {
     // In the middle of the next second of the wall clock, so that small deviations do not put two samples into one.
     using namespace std::chrono_literals;
     const auto now = std::chrono::system_clock::now();
@@ -169,7 +130,7 @@ void History::wait() {
     });
 }
 
-void History::take_reading() {
+void Sampler::take_reading() {
     if (std::exchange(asking_, true)) return;  // the server has not answered the last query yet: leave a gap
     queries_.ask([this, alive = alive_, executor = io_.get_executor()](server::QueryContext& context) {
         asio::post(executor, [this, alive, reading = read(context)]() mutable {
@@ -178,26 +139,13 @@ void History::take_reading() {
     });
 }
 
-void History::add_reading(Reading now) {
+void Sampler::add_reading(Reading now) {
     asking_ = false;
     loads_.note(now.at, now.loads, stages_.all());
     const auto before = std::exchange(reading_, std::move(now));
     if (!before || before->taken >= reading_->taken) return;
     newest_ = sample_of(*before, *reading_);
     for (const auto& changed : figures_.add(point_of(*newest_))) file_.write(changed);
-}
-
-void History::on_event(const core::Event& event, WallTime time) {
-    if (event.kind != core::Event::Kind::kRole) return;
-    auto change = role_change(event.detail, time, self_);
-    const std::lock_guard lock(roles_mutex_);
-    roles_.push_back(std::move(change));
-    if (roles_.size() > kRolesMax) roles_.pop_front();
-}
-
-std::vector<RoleChange> History::roles() const {
-    const std::lock_guard lock(roles_mutex_);
-    return {roles_.rbegin(), roles_.rend()};
 }
 
 }  // namespace zabd::admin
