@@ -8,15 +8,24 @@
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/basic_dynamic_body.hpp>
+#include <boost/beast/http/empty_body.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/write.hpp>
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cstdlib>
+#include <cstring>
+#include <limits>
+#include <optional>
+#include <sstream>
 
 namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
+namespace http = boost::beast::http;
 using client::kAsValue;
 
 constexpr std::size_t kHttpPieceBytes = 256 << 10;
@@ -26,16 +35,22 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
             fmt::format("{}://{}: {}", endpoint.tls ? "https" : "http", text_of(endpoint.host), for_terminal(why))};
 }
 
-/// HTTP/1.0, so that the body comes without chunks, up to the end of the connection.
+/// HTTP/1.0, so that the server closes the connection after its answer.
 std::string request_for(const HttpEndpoint& endpoint, const std::string& target) {
-    auto request = fmt::format("{} {} HTTP/1.0\r\nHost: {}\r\n", endpoint.method, target, text_of(endpoint.host));
-    if (endpoint.method != "GET") request += "Content-Length: 0\r\nX-Zabd-Request: 1\r\n";
-    if (const char* token = std::getenv(kTokenVariable)) {
-        request += fmt::format("Authorization: Bearer {}\r\n", std::string_view(token, std::strcspn(token, "\r\n")));
-    } else if (const char* user = std::getenv(kUserVariable)) {
-        request += fmt::format("Authorization: Basic {}\r\n", base64_of(user));
+    http::request<http::empty_body> request(http::string_to_verb(endpoint.method), target, 10);
+    request.set(http::field::host, text_of(endpoint.host));
+    if (request.method() != http::verb::get) {
+        request.content_length(0);
+        request.set("X-Zabd-Request", "1");
     }
-    return request + "\r\n";
+    if (const char* token = std::getenv(kTokenVariable)) {
+        request.set(http::field::authorization, "Bearer " + std::string(token, std::strcspn(token, "\r\n")));
+    } else if (const char* user = std::getenv(kUserVariable)) {
+        request.set(http::field::authorization, "Basic " + base64_of(user));
+    }
+    std::ostringstream bytes;
+    bytes << request.base();
+    return std::move(bytes).str();
 }
 
 class HttpConnection {
@@ -97,16 +112,35 @@ private:
     std::string buffer_ = std::string(kHttpPieceBytes, '\0');
 };
 
-/// 0: the head is incomplete, or is none of HTTP.
-int status_in(const std::string& response) {
-    constexpr std::size_t kStatusAt = std::string_view("HTTP/1.1 ").size();
-    int status = 0;
-    if (response.starts_with("HTTP/1.") && response.contains("\r\n\r\n"))
-        std::from_chars(response.data() + kStatusAt, response.data() + response.size(), status);
-    return status;
-}
+/// Takes a response apart as it arrives. The body may have any length.
+class ResponseReader {
+public:
+    ResponseReader() {
+        parser_.header_limit(kHttpPieceBytes);
+        parser_.body_limit(std::numeric_limits<std::uint64_t>::max());
+    }
 
-Failure refusal_of(const HttpEndpoint& endpoint, int status, const std::string& text) {
+    /// Returns the next part of the body, which is valid until the next call. nullopt: the bytes are not HTTP.
+    std::optional<std::string_view> read(std::string_view bytes) {
+        auto& body = parser_.get().body();
+        body.clear();
+        unparsed_ += bytes;
+        boost::system::error_code error;
+        while (!error && !unparsed_.empty() && !done()) unparsed_.erase(0, parser_.put(asio::buffer(unparsed_), error));
+        if (error && error != http::error::need_more) return std::nullopt;
+        return std::string_view(static_cast<const char*>(body.data().data()), body.size());
+    }
+
+    /// 0: the head is not complete.
+    [[nodiscard]] unsigned status() const { return parser_.is_header_done() ? parser_.get().result_int() : 0; }
+    [[nodiscard]] bool done() const { return parser_.is_done(); }
+
+private:
+    http::response_parser<http::basic_dynamic_body<boost::beast::flat_buffer>> parser_;
+    std::string unparsed_;
+};
+
+Failure refusal_of(const HttpEndpoint& endpoint, unsigned status, const std::string& text) {
     const auto body = Json::parse(text, nullptr, false);
     const Json::json_pointer message("/error/message");
     const auto reason = body.contains(message) && body[message].is_string() ? body[message].get<std::string>()
@@ -133,22 +167,21 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
     auto request = request_for(endpoint, target);
     co_await connection.send(std::move(request));
 
-    std::string start;  // the head and what came with it; all of a refusal
-    while (status_in(start) != 200 && start.size() < kHttpPieceBytes) {
-        const auto piece = co_await connection.receive();
-        if (piece.empty()) break;
-        start += piece;
+    ResponseReader response;
+    std::string refusal;
+    while (!response.done() && refusal.size() < kHttpPieceBytes) {
+        const auto bytes = co_await connection.receive();
+        const auto body = response.read(bytes);
+        if (bytes.empty() || !body) break;
+        if (response.status() == 200) {
+            on_body(*body);
+        } else {
+            refusal += *body;
+        }
     }
-    const auto status = status_in(start);
-    if (status == 0)
+    if (response.status() == 0)
         throw http_failure(kCannotConnect, endpoint, "no answer in HTTP. Set the server's HTTP endpoint with --http");
-    start.erase(0, start.find("\r\n\r\n") + 4);
-    if (status != 200) throw refusal_of(endpoint, status, start);
-    std::string_view piece = start;
-    do {
-        on_body(piece);
-        piece = co_await connection.receive();
-    } while (!piece.empty());
+    if (response.status() != 200) throw refusal_of(endpoint, response.status(), refusal);
 }
 
 asio::awaitable<Json> http_get(HttpEndpoint endpoint, std::string target) {
