@@ -4,6 +4,11 @@
 #include <bit>
 #include <cstring>
 
+#if defined(__aarch64__)
+#include <arm_acle.h>
+#include <sys/auxv.h>
+#endif
+
 namespace zabd::storage {
 
 namespace {
@@ -38,8 +43,25 @@ Word load(const char* from) {
     return word;
 }
 
+// Each processor's instructions that advance a checksum by eight, four and one bytes.
 #if defined(__x86_64__)
-/// The instruction takes three cycles, and one can begin in each cycle. So three stripes are summed side by side.
+#define ZABD_CRC_TARGET __attribute__((target("sse4.2")))
+ZABD_CRC_TARGET std::uint64_t add_8(std::uint64_t crc, std::uint64_t word) { return __builtin_ia32_crc32di(crc, word); }
+ZABD_CRC_TARGET std::uint32_t add_4(std::uint32_t crc, std::uint32_t word) { return __builtin_ia32_crc32si(crc, word); }
+ZABD_CRC_TARGET std::uint32_t add_1(std::uint32_t crc, std::uint8_t byte) { return __builtin_ia32_crc32qi(crc, byte); }
+const bool kHasInstructions = __builtin_cpu_supports("sse4.2") != 0;
+#elif defined(__aarch64__)
+#define ZABD_CRC_TARGET __attribute__((target("+crc")))
+ZABD_CRC_TARGET std::uint64_t add_8(std::uint64_t crc, std::uint64_t word) {
+    return __crc32cd(static_cast<std::uint32_t>(crc), word);
+}
+ZABD_CRC_TARGET std::uint32_t add_4(std::uint32_t crc, std::uint32_t word) { return __crc32cw(crc, word); }
+ZABD_CRC_TARGET std::uint32_t add_1(std::uint32_t crc, std::uint8_t byte) { return __crc32cb(crc, byte); }
+const bool kHasInstructions = (::getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+#endif
+
+#ifdef ZABD_CRC_TARGET
+/// An instruction takes up to three cycles, and one can begin in each cycle. So three stripes are summed side by side.
 constexpr std::size_t kStripeBytes = 128;
 
 /// shift[n] advances byte n of a checksum over one stripe of zeros.
@@ -59,7 +81,7 @@ std::uint64_t after_stripe(std::uint64_t crc) {
            kShift[3][crc >> 24 & 0xff];
 }
 
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_by_sse(std::string_view content, std::uint32_t before) {
+ZABD_CRC_TARGET std::uint32_t crc32c_by_instructions(std::string_view content, std::uint32_t before) {
     std::uint64_t crc = ~before;
     const char* at = content.data();
     std::size_t left = content.size();
@@ -67,20 +89,18 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_sse(std::string_view c
         std::uint64_t second = 0;
         std::uint64_t third = 0;
         for (std::size_t i = 0; i < kStripeBytes; i += 8) {
-            crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at + i));
-            second = __builtin_ia32_crc32di(second, load<std::uint64_t>(at + kStripeBytes + i));
-            third = __builtin_ia32_crc32di(third, load<std::uint64_t>(at + 2 * kStripeBytes + i));
+            crc = add_8(crc, load<std::uint64_t>(at + i));
+            second = add_8(second, load<std::uint64_t>(at + kStripeBytes + i));
+            third = add_8(third, load<std::uint64_t>(at + 2 * kStripeBytes + i));
         }
         crc = after_stripe(after_stripe(crc) ^ second) ^ third;
     }
-    for (; left >= 8; at += 8, left -= 8) crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
+    for (; left >= 8; at += 8, left -= 8) crc = add_8(crc, load<std::uint64_t>(at));
     auto narrow = static_cast<std::uint32_t>(crc);
-    for (; left >= 4; at += 4, left -= 4) narrow = __builtin_ia32_crc32si(narrow, load<std::uint32_t>(at));
-    for (; left > 0; ++at, --left) narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
+    for (; left >= 4; at += 4, left -= 4) narrow = add_4(narrow, load<std::uint32_t>(at));
+    for (; left > 0; ++at, --left) narrow = add_1(narrow, static_cast<unsigned char>(*at));
     return ~narrow;
 }
-
-const bool kHasSse = __builtin_cpu_supports("sse4.2") != 0;
 #endif
 
 }  // namespace
@@ -99,8 +119,8 @@ std::uint32_t crc32c_by_tables(std::string_view content, std::uint32_t before) {
 }
 
 std::uint32_t crc32c(std::string_view content, std::uint32_t before) {
-#if defined(__x86_64__)
-    if (kHasSse) return crc32c_by_sse(content, before);
+#ifdef ZABD_CRC_TARGET
+    if (kHasInstructions) return crc32c_by_instructions(content, before);
 #endif
     return crc32c_by_tables(content, before);
 }
