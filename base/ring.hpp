@@ -3,12 +3,14 @@
 // Purpose   A std::deque allocates for every few elements, and the processor cannot foresee where its next block is.
 // Memory    None before the first element. The block doubles when it is full.
 // Validity  Elements move when the ring grows. So the argument of push_back() must not be one of them.
+//           An iterator is an index: it survives push_back(), and means another element after pop_front().
 #pragma once
 
 #include "base/assert.hpp"
 #include "base/prefetch.hpp"
 
 #include <algorithm>
+#include <compare>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -18,6 +20,9 @@ namespace zabd {
 /// When it becomes empty, it frees a block for more than `kKeptMax` elements.
 template <class T, std::size_t kKeptMax = 4096>
 class Ring {
+    template <class Element>
+    class Iterator;
+
 public:
     Ring() = default;
     Ring(Ring&& other) noexcept { swap(other); }
@@ -36,6 +41,11 @@ public:
     [[nodiscard]] const T& operator[](std::size_t index) const { return *element(index); }
     [[nodiscard]] const T& front() const { return *element(0); }
     [[nodiscard]] const T& back() const { return *element(size_ - 1); }
+
+    [[nodiscard]] Iterator<T> begin() { return {this, 0}; }
+    [[nodiscard]] Iterator<T> end() { return {this, size_}; }
+    [[nodiscard]] Iterator<const T> begin() const { return {this, 0}; }
+    [[nodiscard]] Iterator<const T> end() const { return {this, size_}; }
 
     void push_back(T&& value) {
         if (size_ == capacity_) grow();
@@ -88,6 +98,37 @@ private:
     std::size_t capacity_ = 0;  // a power of two, or 0
     std::size_t first_ = 0;     // modulo capacity_: the place of the oldest element
     std::size_t size_ = 0;
+};
+
+template <class T, std::size_t kKeptMax>
+template <class Element>
+class Ring<T, kKeptMax>::Iterator {
+public:
+    using value_type = T;
+    using difference_type = std::ptrdiff_t;
+
+    Iterator() = default;
+    Iterator(const Ring* ring, std::size_t index) : ring_(ring), index_(static_cast<difference_type>(index)) {}
+
+    Element& operator*() const { return (*this)[0]; }
+    Element* operator->() const { return &**this; }
+    Element& operator[](difference_type n) const { return *ring_->element(static_cast<std::size_t>(index_ + n)); }
+
+    Iterator& operator+=(difference_type n) { return index_ += n, *this; }
+    Iterator& operator-=(difference_type n) { return *this += -n; }
+    Iterator& operator++() { return *this += 1; }
+    Iterator& operator--() { return *this -= 1; }
+    Iterator operator++(int) { return std::exchange(*this, *this + 1); }
+    Iterator operator--(int) { return std::exchange(*this, *this - 1); }
+    friend Iterator operator+(Iterator at, difference_type n) { return at += n; }
+    friend Iterator operator+(difference_type n, Iterator at) { return at += n; }
+    friend Iterator operator-(Iterator at, difference_type n) { return at -= n; }
+    friend difference_type operator-(const Iterator& one, const Iterator& other) { return one.index_ - other.index_; }
+    friend auto operator<=>(const Iterator&, const Iterator&) = default;
+
+private:
+    const Ring* ring_ = nullptr;
+    difference_type index_ = 0;
 };
 
 }  // namespace zabd

@@ -2,9 +2,12 @@
 
 #include "tests/catch.hpp"
 
+#include <algorithm>
+#include <array>
 #include <deque>
 #include <memory>
 #include <random>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -52,4 +55,18 @@ TEST_CASE("a ring destroys each element once", "[base][ring]") {
     CHECK(counted.use_count() == 1 + 4);
     moved.clear();
     CHECK(counted.use_count() == 1);
+}
+
+TEST_CASE("a ring is a range, oldest first, also where it wraps around its block", "[base][ring]") {
+    static_assert(std::ranges::random_access_range<Ring<int>> && std::ranges::random_access_range<const Ring<int>>);
+    Ring<int> ring;
+    CHECK(ring.begin() == ring.end());
+    for (int n = 1; n <= 6; ++n) {
+        if (ring.size() == 4) ring.pop_front();
+        ring.push_back(int{n});
+    }
+    REQUIRE(ring.capacity() == 4);
+    for (int& n : ring) n *= 10;
+    CHECK(std::ranges::equal(std::as_const(ring), std::array{30, 40, 50, 60}));
+    CHECK(std::ranges::upper_bound(ring, 45) - ring.begin() == 2);
 }
