@@ -1,12 +1,14 @@
-// How a connection gets its identities: from a certificate, from auth packets, and by SASL.
+#include "core/clients/authentication.hpp"
+
 #include "base/assert.hpp"
-#include "core/clients/client_sessions.hpp"
 #include "znode/acl_rules.hpp"
 
 #include <openssl/crypto.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::core {
 namespace {
@@ -39,38 +41,48 @@ bool has_room_for_identity(const Client& client, std::size_t bytes, const Option
 
 }  // namespace
 
-bool ClientSessions::has_enforced_identity(const Client& client) const {
+bool Authentication::has_enforced_identity(const Client& client) const {
     const auto& schemes = core_.options.enforced_schemes;
     return schemes.empty() ||
            std::ranges::any_of(schemes, [&](const auto& scheme) { return has_scheme(client, scheme); });
 }
 
-void ClientSessions::on(const ClientCertificate& certificate, Outputs&) {
-    auto* client = find(certificate.connection);
-    if (client == nullptr) return;
-    const std::string subject(certificate.subject);
-    if (!subject.empty() && subject == core_.options.super_certificate) add_identity(*client, {"super", subject});
-    add_identity(*client, {"x509", subject});
+void Authentication::add_certificate(Client& client, std::string_view subject) const {
+    const std::string name(subject);
+    if (!name.empty() && name == core_.options.super_certificate) add_identity(client, {"super", name});
+    add_identity(client, {"x509", name});
+}
+
+/// This process's configuration decides who is super, so that a take-over revokes it as a restart does.
+void Authentication::review_identities(Client& client) const {
+    const auto& options = core_.options;
+    auto& identities = client.identities;
+    std::erase_if(identities,
+                  [&](const wire::Id& one) { return one.scheme == "digest" && !options.digest_auth_enabled; });
+    const bool super = std::ranges::any_of(identities, [&](const wire::Id& one) {
+        if (one.scheme == "digest") return one.id == options.super_digest;
+        return one.scheme == "sasl" && is_among(one.id, options.super_users);
+    });
+    if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
 }
 
 /// Without an answer, so that the client tries again later or elsewhere. AuthFailed would end it for good.
-void ClientSessions::turn_away(Client& client, Event::Kind why, Outputs& out) {
+Authentication::Verdict Authentication::turn_away(const Client& client, Event::Kind why, Outputs& out) const {
     out.items.emplace_back(Event{why, client.session, core_.zxid_applied(), client.status.address});
-    close(client, out);
+    return Verdict::kClose;
 }
 
-bool ClientSessions::may_log_in(const Client& client) const {
+bool Authentication::may_log_in(const Client& client) const {
     return !login_limit_.reached(client.status.address, core_.now.monotonic);
 }
 
 // --- auth packets ----------------------------------------------------------------------------------------------------
 
-/// Answered at once, whatever waits: later requests have the new identity already.
-void ClientSessions::handle_auth(Client& client, const Request& request, Outputs& out) {
+Authentication::Verdict Authentication::handle_auth(Client& client, const Request& request, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     const auto& options = core_.options;
     const auto packet = wire::decoded<wire::AuthRequest>(request.body);
-    if (!packet || !has_room_for_identity(client, request.frame.size(), options))
-        return refuse_auth(client, request, out);
+    if (!packet || !has_room_for_identity(client, request.frame.size(), options)) return refuse(client, request, out);
     if (packet->scheme == "digest" && packet->auth && options.digest_auth_enabled) {
         if (!add_digest(client, *packet->auth)) return turn_away(client, Event::Kind::kTooManyLogins, out);
     } else if (packet->scheme == "ensemble" && options.ensemble_names) {
@@ -78,13 +90,14 @@ void ClientSessions::handle_auth(Client& client, const Request& request, Outputs
         if (!expected.empty() && !options.ensemble_names->empty() && !is_among(expected, *options.ensemble_names))
             return turn_away(client, Event::Kind::kOtherEnsemble, out);
     } else if (packet->scheme != "ip" && (packet->scheme != "x509" || !has_scheme(client, "x509"))) {
-        return refuse_auth(client, request, out);
+        return refuse(client, request, out);
     }
     replies_.send_header(client, request, Zxid{}, wire::ErrorCode::kOk, out);
+    return Verdict::kKeep;
 }
 
 /// Every password makes an identity. Only of the super user's does the server know that it is wrong.
-bool ClientSessions::add_digest(Client& client, std::string_view user_and_password) {
+bool Authentication::add_digest(Client& client, std::string_view user_and_password) {
     const auto& super = core_.options.super_digest;
     auto id = znode::digest_identity(user_and_password, core_.options.digest_algorithm);
     if (super.starts_with(id.substr(0, id.find(':') + 1))) {
@@ -99,18 +112,19 @@ bool ClientSessions::add_digest(Client& client, std::string_view user_and_passwo
     return true;
 }
 
-void ClientSessions::refuse_auth(Client& client, const Request& request, Outputs& out) {
+Authentication::Verdict Authentication::refuse(Client& client, const Request& request, Outputs& out) {
     replies_.send_header(client, request, Zxid{}, wire::ErrorCode::kAuthFailed, out);
     ++core_.status.auth_failures;
     out.items.emplace_back(
         Event{Event::Kind::kAuthenticationRefused, client.session, core_.zxid_applied(), client.status.address});
     audit_.refused(client, request.header.op, {}, wire::ErrorCode::kAuthFailed, out);
-    close(client, out);
+    return Verdict::kClose;
 }
 
 // --- SASL ------------------------------------------------------------------------------------------------------------
 
-void ClientSessions::handle_sasl(Client& client, const Request& request, Outputs& out) {
+Authentication::Verdict Authentication::handle_sasl(Client& client, const Request& request, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kOpen);
     ZABD_ASSERT(client.login != Client::Login::kChecking);
     client.login_xid = request.header.xid;
     if (!core_.options.sasl)
@@ -118,44 +132,44 @@ void ClientSessions::handle_sasl(Client& client, const Request& request, Outputs
     if (!may_log_in(client)) return turn_away(client, Event::Kind::kTooManyLogins, out);
     const auto packet = wire::decoded<wire::SaslToken>(request.body);
     if (!packet || request.body.size() > kSaslTokenBytesMax || !has_room_for_identity(client, 0, core_.options))
-        return refuse_auth(client, request, out);
+        return refuse(client, request, out);
     client.login = Client::Login::kChecking;
     out.items.emplace_back(CheckSaslToken{client.id, client.status.address, std::string(packet->token.value_or(""))});
+    return Verdict::kKeep;
 }
 
-void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
+Authentication::Verdict Authentication::token_checked(Client& client, const SaslTokenChecked& checked, Outputs& out) {
     using enum SaslTokenChecked::Login;
-    auto* client = find(checked.connection);
-    if (client == nullptr || client->phase == Client::Phase::kClosing) return;
-    ZABD_ASSERT(client->login == Client::Login::kChecking);
-    client->login = checked.login == kGoesOn ? Client::Login::kChallenged : Client::Login::kNone;
+    ZABD_ASSERT(client.phase != Client::Phase::kClosing);
+    ZABD_ASSERT(client.login == Client::Login::kChecking);
+    client.login = checked.login == kGoesOn ? Client::Login::kChallenged : Client::Login::kNone;
     // Again, because many guesses may have been under way at once.
-    if (!may_log_in(*client)) return turn_away(*client, Event::Kind::kTooManyLogins, out);
+    if (!may_log_in(client)) return turn_away(client, Event::Kind::kTooManyLogins, out);
+    if (checked.login == kFailed) return fail_login(client, out);
     if (checked.login == kDone) {
-        add_identity(*client, {"sasl", std::string(checked.id)});
-        if (is_among(checked.id, core_.options.super_users)) add_identity(*client, {"super", ""});
+        add_identity(client, {"sasl", std::string(checked.id)});
+        if (is_among(checked.id, core_.options.super_users)) add_identity(client, {"super", ""});
     }
-    checked.login == kFailed ? fail_login(*client, out)
-                             : send_sasl_token(*client, checked.token, wire::ErrorCode::kOk, out);
-    take_up(*client, out);
+    return send_sasl_token(client, checked.token, wire::ErrorCode::kOk, out);
 }
 
-void ClientSessions::fail_login(Client& client, Outputs& out) {
+Authentication::Verdict Authentication::fail_login(Client& client, Outputs& out) {
     using enum wire::ErrorCode;
     ++core_.status.auth_failures;
     login_limit_.failed(client.status.address, core_.now.monotonic);
     audit_.refused(client, wire::OpCode::kSasl, {}, kAuthFailed, out);
     const bool required = is_among("sasl", core_.options.enforced_schemes);
     if (core_.options.sasl_may_fail && !required) return send_sasl_token(client, {}, kOk, out);
-    send_sasl_token(client, {}, required ? kSessionClosedRequireAuth : kAuthFailed, out);
-    close(client, out);
+    return send_sasl_token(client, {}, required ? kSessionClosedRequireAuth : kAuthFailed, out);
 }
 
 /// An empty token is sent as null. Unlike other replies, one with an error has its body too.
-void ClientSessions::send_sasl_token(Client& client, std::string_view token, wire::ErrorCode error, Outputs& out) {
+Authentication::Verdict Authentication::send_sasl_token(Client& client, std::string_view token, wire::ErrorCode error,
+                                                        Outputs& out) {
     ReplyWriter writer(out.bytes);
     wire::encode(writer.encoder(), token.empty() ? wire::SaslToken{} : wire::SaslToken{token});
     replies_.send_reply(client, writer, {{client.login_xid, Zxid{}, error}, core_.now.monotonic, true}, out);
+    return error == wire::ErrorCode::kOk ? Verdict::kKeep : Verdict::kClose;
 }
 
 }  // namespace zabd::core

@@ -11,27 +11,30 @@
 // Events    enter a connection's output before any reply that could show the change.
 //
 // client_sessions.cpp   connections, and the sessions they open or take up again
-// authentication.cpp    their identities
 // requests.cpp          requests, their order, their answers
 // taking_turns.cpp      frames that are held and events that wait: when they are served
 // resuming.cpp          what happens to all of this when the leader is lost and when there is one again
-// password_renewal.cpp  new passwords, after a change of the key and before a ZooKeeper server joins
 // taking_over.cpp       clients that stay connected while another process takes this server's place
 #pragma once
 
 #include "core/audit.hpp"
+#include "core/clients/authentication.hpp"
+#include "core/clients/availability.hpp"
 #include "core/clients/backlog.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/clients/disconnector.hpp"
 #include "core/clients/event_history.hpp"
 #include "core/clients/event_queues.hpp"
-#include "core/clients/login_limit.hpp"
 #include "core/clients/lost_writes.hpp"
 #include "core/clients/pacing.hpp"
+#include "core/clients/password_renewal.hpp"
+#include "core/clients/passwords.hpp"
+#include "core/clients/read_only_mode.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
-#include "core/ensemble/lease.hpp"
 #include "core/ensemble/member.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
@@ -41,14 +44,8 @@
 #include "wire/txns.hpp"
 #include "znode/watches.hpp"
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
-#include <deque>
-#include <map>
 #include <optional>
-#include <set>
 #include <string_view>
-#include <vector>
 
 namespace zabd::core {
 
@@ -79,7 +76,7 @@ public:
     /// The leader has refused a write without a transaction.
     void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out);
     /// The session has ended, or its client has connected to another server.
-    void disconnect(SessionId session, Outputs& out);
+    void disconnect(SessionId session, Outputs& out) { disconnector_.disconnect(session, out); }
 
     // --- roles, and time (resuming.cpp) ---
     /// Before the first client: which session ids are free.
@@ -106,23 +103,23 @@ public:
 
     /// After each input: notices a new key of session passwords.
     void follow_key(Outputs& out);
-    [[nodiscard]] bool accepts_former_key() const { return core_.now.monotonic < former_key_until_; }
+    [[nodiscard]] bool accepts_former_key() const { return passwords_.accepts_former_key(); }
 
     // --- for who looks in ---
-    [[nodiscard]] const Clients& all() const { return clients_; }
+    [[nodiscard]] const Clients& all() const { return connections_.all(); }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
     /// kNone: the session's client is not connected here.
-    [[nodiscard]] ConnectionId connection_of(SessionId session) const;
+    [[nodiscard]] ConnectionId connection_of(SessionId session) const { return connections_.connection_of(session); }
     /// kNone: the connection has gone.
-    [[nodiscard]] SessionId session_of(ConnectionId connection) const;
+    [[nodiscard]] SessionId session_of(ConnectionId connection) const { return connections_.session_of(connection); }
     [[nodiscard]] const znode::Watches& watches() const { return watch_table_; }
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     [[nodiscard]] const Backlog& backlog() const { return backlog_; }
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
-    [[nodiscard]] wire::Password password_of(SessionId session) const;
-    [[nodiscard]] bool read_only() const { return read_only_; }
+    [[nodiscard]] wire::Password password_of(SessionId session) const { return passwords_.password_of(session); }
+    [[nodiscard]] bool read_only() const { return read_only_.active(); }
     void check_invariants() const;
 
 private:
@@ -138,37 +135,9 @@ private:
     void attach(Client& client, bool valid, Outputs& out);
     void greet(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);
-    void close(Client& client, Outputs& out);
-    /// Of a client that is being closed, or has gone.
-    void release(Client& client, Outputs& out);
-    [[nodiscard]] Client* find(ConnectionId connection);
     /// False: the session has ended.
     [[nodiscard]] bool touch(Client& client);
     [[nodiscard]] SessionId new_session();
-    [[nodiscard]] bool is_password(SessionId session, std::string_view given) const;
-    [[nodiscard]] bool gives_zookeeper_password(SessionId session) const;
-    /// The key may change when a leader sends its own.
-    [[nodiscard]] const session::Credentials& credentials() const {
-        const auto& key = core_.zab().hard_state().secret;
-        if (!credentials_ || credentials_->secret() != key) credentials_.emplace(key);
-        return *credentials_;
-    }
-
-    // --- new passwords (password_renewal.cpp) ---
-    void renew_passwords(Outputs& out);
-    void begin_renewal(Millis time, std::string_view passwords, Outputs& out);
-
-    // --- identities (authentication.cpp) ---
-    [[nodiscard]] bool has_enforced_identity(const Client& client) const;
-    [[nodiscard]] bool may_log_in(const Client& client) const;
-    void turn_away(Client& client, Event::Kind why, Outputs& out);
-    void handle_auth(Client& client, const Request& request, Outputs& out);
-    /// False: the client may not try now.
-    [[nodiscard]] bool add_digest(Client& client, std::string_view user_and_password);
-    void refuse_auth(Client& client, const Request& request, Outputs& out);
-    void handle_sasl(Client& client, const Request& request, Outputs& out);
-    void fail_login(Client& client, Outputs& out);
-    void send_sasl_token(Client& client, std::string_view token, wire::ErrorCode error, Outputs& out);
 
     // --- requests (requests.cpp) ---
     void handle_request(Client& client, std::string_view frame, Instant since, Outputs& out);
@@ -190,11 +159,9 @@ private:
     [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out);
     /// True: it wants another turn.
     [[nodiscard]] bool take_turn(Client& client, Outputs& out);
-    void close_for_memory(Outputs& out);
 
     // --- frames that wait for a leader, or for their session (resuming.cpp) ---
     void resume(Client& client, Outputs& out);
-    void wait_for_leader(const Client& client);
     void take_up(Client& client, Outputs& out);
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
     void drop_unproven(bool connecting_too, Outputs& out);
@@ -202,23 +169,14 @@ private:
     void turn_away_waiting(Outputs& out);
     void begin_read_only(Outputs& out);
     void end_read_only(Outputs& out);
-    void forget_silent_readers(Outputs& out);
-    /// This server may tell it that its session is alive.
-    [[nodiscard]] bool vouches_for(const Client& client) const {
-        return read_only_ || (member_.available() && lease_.covers(client.timeout));
-    }
-    /// Its requests can be answered now.
-    [[nodiscard]] bool answers(const Client& client) const { return vouches_for(client) && core_.pipeline.is_whole(); }
-    [[nodiscard]] std::vector<ConnectionId> connections_in_order() const;
 
     CoreContext core_;
     Member& member_;
-    Lease lease_;
     LostWrites lost_writes_;
     Backlog backlog_;
     Replies replies_;
     Audit audit_;
-    Clients clients_;
+    ConnectionTable connections_;
     znode::Watches watch_table_;
     Tenants tenants_;
     ClientWatches watches_;
@@ -227,28 +185,15 @@ private:
     EventHistory event_history_;
     Loads loads_{core_};
     session::IdSource session_ids_;
-    LoginLimit login_limit_;
-
-    Client* found_last_ = nullptr;                                    // requests and replies come in runs of one client
-    boost::unordered_flat_map<SessionId, ConnectionId> connections_;  // of sessions that are connected here
+    Disconnector disconnector_;
+    ReadOnlyMode read_only_;
+    Availability availability_;
+    Passwords passwords_;
+    PasswordRenewal renewal_;
+    Authentication authentication_;
 
     Instant turn_away_at_{};  // when to look for clients that have waited enough
-    Instant taken_up_for_{};  // zab::Participant::confirmed_at(), when waiting_for_leader_ was last gone through
-    bool read_only_ = false;  // no leader came in time, and clients may read
-    /// Sessions opened while we were read-only, which no other server knows, and when they end if they stay silent.
-    std::map<SessionId, Instant> readers_;
-    std::set<ConnectionId> waiting_for_leader_;
     bool turns_left_over_ = false;
-
-    bool mixed_ = false;                                       // a ZooKeeper server is a member
-    mutable std::optional<session::Credentials> credentials_;  // see credentials()
-    ClusterSecret key_;
-    ClusterSecret former_key_{};
-    Instant former_key_until_{};
-    Instant renewal_since_{};
-    Millis renewal_time_{0};
-    std::deque<ConnectionId> to_renew_;  // clients that shall reconnect to get another password
-    std::size_t renewals_ = 0;           // how many they were at first
 };
 
 }  // namespace zabd::core

@@ -10,6 +10,7 @@
 //           before any reply that could show a later state.
 #pragma once
 
+#include "base/time.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/replies.hpp"
 #include "core/context.hpp"
@@ -25,6 +26,9 @@
 #include <vector>
 
 namespace zabd::core {
+
+/// Events that are older when they are sent show that the server, or their client, cannot keep up.
+inline constexpr Millis kEventsLate{1000};
 
 struct Fanout {
     static constexpr std::uint32_t kEnd = 0xffffffff;

@@ -33,30 +33,35 @@ bool is_turn_next(const Client& client) {
 
 void ClientSessions::handle_request(Client& client, std::string_view frame, Instant since, Outputs& out) {
     auto parsed = parse_request(frame, since);
-    if (!parsed) return close(client, out);
+    if (!parsed) return disconnector_.close(client, out);
     auto& request = *parsed;
     const auto op = request.header.op;
     client.status.last_op = op;
     if (request.header.xid >= 0) client.status.last_xid = request.header.xid;
 
-    if (op == OpCode::kAuth) return handle_auth(client, request, out);
-    if (op == OpCode::kSasl) return handle_sasl(client, request, out);
-    if (!has_enforced_identity(client)) {
+    if (op == OpCode::kAuth || op == OpCode::kSasl) {
+        const auto verdict = op == OpCode::kAuth ? authentication_.handle_auth(client, request, out)
+                                                 : authentication_.handle_sasl(client, request, out);
+        if (verdict == Authentication::Verdict::kClose) disconnector_.close(client, out);
+        return;
+    }
+    if (!authentication_.has_enforced_identity(client)) {
         replies_.send_header(client, request, Zxid{}, ErrorCode::kSessionClosedRequireAuth, out);
-        return close(client, out);
+        return disconnector_.close(client, out);
     }
     // If the session has ended there is no answer: the client learns it when its connection ends.
     if (!touch(client)) return void(client.dropped = true);
     if (!tenants_.admits_session(client, out)) {
         if (member_.takes_writes()) submit(client, {0, OpCode::kCloseSession}, {}, out);
-        return close(client, out);
+        return disconnector_.close(client, out);
     }
     if (op == OpCode::kPing) {
         request.header.xid = wire::kXidPing;
         const auto shown = client.events.empty() ? core_.zxid_applied() : client.events.front().fanout->before;
         return replies_.send_header(client, request, shown, ErrorCode::kOk, out);
     }
-    if (read_only_ && (is_write(op) || op == OpCode::kSync)) return handle_write_read_only(client, request, out);
+    if (read_only_.active() && (is_write(op) || op == OpCode::kSync))
+        return handle_write_read_only(client, request, out);
     if (is_write(op)) return handle_write(client, request, out);
     if (is_answered_here(op)) return handle_read(client, request, out);
     refuse_unknown(client, request, out);
@@ -64,7 +69,7 @@ void ClientSessions::handle_request(Client& client, std::string_view frame, Inst
 
 void ClientSessions::refuse_unknown(Client& client, const Request& request, Outputs& out) {
     replies_.send_header(client, request, kZxidUnknown, ErrorCode::kUnimplemented, out);
-    close(client, out);
+    disconnector_.close(client, out);
 }
 
 // --- writes ----------------------------------------------------------------------------------------------------------
@@ -101,10 +106,10 @@ void ClientSessions::submit(Client& client, const wire::RequestHeader& header, s
 
 /// Without a leader a client can do nothing but close a session that only this server knows.
 void ClientSessions::handle_write_read_only(Client& client, const Request& request, Outputs& out) {
-    if (request.header.op != OpCode::kCloseSession || readers_.erase(client.session) == 0)
+    if (request.header.op != OpCode::kCloseSession || !read_only_.remove_reader(client.session))
         return refuse_write(client, request, ErrorCode::kNotReadOnly, out);
     replies_.send_header(client, request, core_.zxid_applied(), ErrorCode::kOk, out);
-    close(client, out);
+    disconnector_.close(client, out);
 }
 
 /// Before anything of it is in the log. The client hears of it in the request's turn.
@@ -119,12 +124,12 @@ void ClientSessions::refuse_write(Client& client, const Request& request, ErrorC
 }
 
 void ClientSessions::refused(SessionId session, Xid xid, ErrorCode error, Outputs& out) {
-    auto* client = find(connection_of(session));
+    auto* client = connections_.owner_of(session);
     for (std::size_t i = 0; client && i < client->waiting.size(); ++i) {
         auto& waiting = client->waiting[i];
         if (waiting.what != Waiting::For::kWrite || waiting.xid != xid || waiting.lost) continue;
         const auto request = parse_request(waiting.frame, waiting.since);
-        if (!request) return close(*client, out);  // its createSession
+        if (!request) return disconnector_.close(*client, out);  // its createSession
         audit_.refused(*client, waiting.op, request->body, error, out);
         waiting.what = Waiting::For::kRefusal;
         waiting.error = error;
@@ -136,7 +141,7 @@ void ClientSessions::refused(SessionId session, Xid xid, ErrorCode error, Output
 void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out) {
     const auto& header = applied.header;
     ZABD_ASSERT(applied.whole == (header.zxid == core_.zxid_applied()));
-    if (header.type == OpCode::kCreateSession) readers_.erase(header.session);
+    if (header.type == OpCode::kCreateSession) read_only_.remove_reader(header.session);
     for (auto* client : events_.add(applied)) pacing_.add_turn(*client);
     if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         tenants_.follow_rules(out);
@@ -152,7 +157,7 @@ void ClientSessions::remember_events(const Applied& applied) {
 }
 
 void ClientSessions::answer_write(const wire::TxnHeader& header, Outputs& out) {
-    auto* client = find(connection_of(header.session));
+    auto* client = connections_.owner_of(header.session);
     if (!client || client->waiting.empty()) return;
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
     const auto& front = client->waiting.front();
@@ -165,9 +170,9 @@ void ClientSessions::answer_write(const wire::TxnHeader& header, Outputs& out) {
     const auto& results = core_.pipeline.changes().results;
     const bool failed = header.type == OpCode::kError;
     audit_.applied(*client, done, header, out);
-    if (failed && results.front().error == ErrorCode::kSessionMoved) return close(*client, out);
+    if (failed && results.front().error == ErrorCode::kSessionMoved) return disconnector_.close(*client, out);
     if (done.op == OpCode::kCreateSession) {
-        if (failed) return close(*client, out);
+        if (failed) return disconnector_.close(*client, out);
         client->attached_at = header.zxid;
         greet(*client, out);
     } else {
@@ -188,8 +193,9 @@ void ClientSessions::handle_read(Client& client, const Request& request, Outputs
     const bool alone = core_.pipeline.alone();
     // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after a
     // reconnect, which needs no transaction there, as writes of the former connection may be among that.
-    const bool must_not_be_stale = header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
-                                   (core_.options.linearizable_reads && !alone && !read_only_ && is_read(header.op));
+    const bool must_not_be_stale =
+        header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
+        (core_.options.linearizable_reads && !alone && !read_only_.active() && is_read(header.op));
     const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
     if (client.waiting.empty() && !barrier) return answer_read(client, request, out);
     Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
@@ -240,7 +246,7 @@ bool ClientSessions::answer_turns(Client& client, Outputs& out) {
         const bool barrier = front.what == Waiting::For::kBarrier;
         if (front.what == Waiting::For::kWrite) break;
         if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
-        if (!answers(client)) return wait_for_leader(client), true;
+        if (!availability_.answers(client)) return availability_.wait(client), true;
         if (barrier && !core_.pipeline.alone() && !core_.work.left()) return false;
         answer_turn(client, out);
     }
@@ -264,7 +270,7 @@ void ClientSessions::release_syncs(Outputs& out) {
     auto& syncs = member_.syncs();
     while (syncs.one_passes(core_.zxid_applied()))
         for (const auto id : syncs.next_passed(core_.zxid_applied()))
-            if (auto* client = find(id)) take_up(*client, out);
+            if (auto* client = connections_.find(id)) take_up(*client, out);
 }
 
 }  // namespace zabd::core

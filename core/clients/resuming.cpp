@@ -22,17 +22,9 @@
 
 namespace zabd::core {
 
-std::vector<ConnectionId> ClientSessions::connections_in_order() const {
-    std::vector<ConnectionId> ids;
-    ids.reserve(clients_.size());
-    for (const auto& [id, client] : clients_) ids.push_back(id);
-    std::ranges::sort(ids);
-    return ids;
-}
-
 void ClientSessions::leader_lost() {
     lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
-    for (auto& [id, client] : clients_) {
+    for (auto& [id, client] : connections_.all()) {
         if (client.phase == Client::Phase::kOpen) client.phase = Client::Phase::kResuming;
         for (std::size_t i = 0; i < client.waiting.size(); ++i) {
             auto& waiting = client.waiting[i];
@@ -48,19 +40,19 @@ void ClientSessions::leader_found(AttachmentsSeen seen, Outputs& out) {
     begin_session_ids();
     end_read_only(out);
     if (seen != AttachmentsSeen::kAll) drop_unproven(seen == AttachmentsSeen::kNotAll, out);
-    for (const auto id : connections_in_order()) resume(*find(id), out);
+    for (const auto id : connections_.in_order()) resume(connections_.at(id), out);
 }
 
 /// A session that is just being opened is known to no client yet. Requests to reconnect stay after a start, when all
 /// clients wait for some member: a stale one can cost its client a connection, but it carries no write.
 void ClientSessions::drop_unproven(bool connecting_too, Outputs& out) {
     using enum Client::Phase;
-    for (const auto id : connections_in_order()) {
-        auto& client = *find(id);
+    for (const auto id : connections_.in_order()) {
+        auto& client = connections_.at(id);
         if (client.phase == kNew) {
             client.may_be_outdated = client.may_be_outdated || (connecting_too && !client.held.empty());
         } else if (client.phase != kOpening) {
-            close(client, out);
+            disconnector_.close(client, out);
         }
     }
 }
@@ -83,30 +75,30 @@ void ClientSessions::state_replaced(Outputs& out) {
     events_.seal();
     tenants_.follow_rules(out);  // the new tree has to count for its subtrees
     drop_unproven(member_.has_served(), out);
-    for (const auto id : connections_in_order())
-        if (auto& client = *find(id); client.lost != 0) close(client, out);
+    for (const auto id : connections_.in_order())
+        if (auto& client = connections_.at(id); client.lost != 0) disconnector_.close(client, out);
 }
 
 void ClientSessions::drop_suspect(Outputs& out) {
-    auto* suspect = lost_writes_.judge(clients_);
+    auto* suspect = lost_writes_.judge(connections_.all());
     if (!suspect) return;
     out.items.emplace_back(Event{Event::Kind::kWarning, suspect->session, core_.zxid_applied(),
                                  "closing the connection of session=" + hex(suspect->session) + " from " +
                                      suspect->status.address +
                                      ": the leader was lost each time that its write was sent"});
-    close(*suspect, out);
+    disconnector_.close(*suspect, out);
 }
 
 void ClientSessions::use_answers(Outputs& out) {
     while (const auto answer = member_.next_validity())
-        if (auto* client = find(answer->connection)) validated(*client, answer->valid, out);
+        if (auto* client = connections_.find(answer->connection)) validated(*client, answer->valid, out);
 }
 
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
     loads_.time_passed();
-    if (!read_only_ && !(member_.serving() && lease_.covers_all())) {
+    if (availability_.in_doubt()) {
         const bool no_leader =
             !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
         // An empty tree would tell readers that everything has been deleted.
@@ -118,9 +110,10 @@ void ClientSessions::time_passed(Outputs& out) {
     }
     tenants_.follow_rules(out);
     pacing_.time_passed();
-    close_for_memory(out);
-    forget_silent_readers(out);
-    renew_passwords(out);
+    disconnector_.close_for_memory(out);
+    for (const auto session : read_only_.expire_readers(core_.now.monotonic)) disconnector_.disconnect(session, out);
+    renewal_.follow_members(core_.zab().hard_state().mixed(), core_.zxid_applied(), out);
+    for (auto* client : renewal_.take_due(member_.available())) disconnector_.close(*client, out);
 }
 
 /// A new connection is not closed before it sends a frame: it might send a four-letter word.
@@ -129,55 +122,37 @@ void ClientSessions::turn_away_waiting(Outputs& out) {
     if (core_.now.monotonic < turn_away_at_) return;
     turn_away_at_ = core_.now.monotonic + kLookEvery;
     std::vector<ConnectionId> late;
-    for (const auto& [id, client] : clients_) {
+    for (const auto& [id, client] : connections_.all()) {
         const bool silent = client.phase == Client::Phase::kNew && client.held.empty();
-        if (!silent && lease_.waited_enough(client)) late.push_back(id);
+        if (!silent && availability_.waited_enough(client)) late.push_back(id);
     }
     std::ranges::sort(late);
-    for (const auto id : late) close(*find(id), out);
+    for (const auto id : late) disconnector_.close(connections_.at(id), out);
 }
 
 /// A client learns when it connects whether it may write, so it has to connect again.
 void ClientSessions::begin_read_only(Outputs& out) {
-    read_only_ = true;
-    for (const auto id : connections_in_order())
-        if (auto& client = *find(id); client.phase != Client::Phase::kNew) close(client, out);
+    read_only_.begin();
+    for (const auto id : connections_.in_order())
+        if (auto& client = connections_.at(id); client.phase != Client::Phase::kNew) disconnector_.close(client, out);
     out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(), "read-only: no leader",
                                  RoleTaken{.state = ServerState::kReadOnly}});
 }
 
 /// Closes read-only clients so that they reconnect read-write.
 void ClientSessions::end_read_only(Outputs& out) {
-    if (!std::exchange(read_only_, false)) return;
-    for (const auto id : connections_in_order())
-        if (auto& client = *find(id); client.greeted_read_only) close(client, out);
-}
-
-void ClientSessions::forget_silent_readers(Outputs& out) {
-    for (auto reader = readers_.begin(); reader != readers_.end();) {
-        if (reader->second > core_.now.monotonic) {
-            ++reader;
-            continue;
-        }
-        disconnect(reader->first, out);
-        reader = readers_.erase(reader);
-    }
+    if (!read_only_.active()) return;
+    read_only_.end();
+    for (const auto id : connections_.in_order())
+        if (auto& client = connections_.at(id); client.greeted_read_only) disconnector_.close(client, out);
 }
 
 // --- frames that wait ------------------------------------------------------------------------------------------------
 
-void ClientSessions::wait_for_leader(const Client& client) { waiting_for_leader_.insert(client.id); }
-
 void ClientSessions::take_up_held(Outputs& out) {
-    const auto confirmed_anew = [&] {
-        return std::exchange(taken_up_for_, core_.zab().confirmed_at()) != core_.zab().confirmed_at();
-    };
-    if (!waiting_for_leader_.empty() && core_.pipeline.is_whole() &&
-        (read_only_ || (member_.takes_writes() && (lease_.covers_all() || confirmed_anew())))) {
-        for (const auto id : std::exchange(waiting_for_leader_, {}))
-            if (auto* client = find(id)) take_up(*client, out);
-    }
-    backlog_.resume(clients_, out);
+    for (const auto id : availability_.take_woken())
+        if (auto* client = connections_.find(id)) take_up(*client, out);
+    backlog_.resume(connections_.all(), out);
 }
 
 void ClientSessions::take_up(Client& client, Outputs& out) {
@@ -193,7 +168,7 @@ bool ClientSessions::submit_lost(Client& client, Outputs& out) {
     for (std::size_t i = 0; i < client.waiting.size() && client.lost != 0; ++i) {
         auto& waiting = client.waiting[i];
         if (!waiting.lost) continue;
-        if (!member_.takes_writes()) return wait_for_leader(client), false;
+        if (!member_.takes_writes()) return availability_.wait(client), false;
         waiting.lost = false;
         --client.lost;
         if (waiting.what == Waiting::For::kBarrier) {

@@ -7,26 +7,11 @@
 #include <utility>
 
 namespace zabd::core {
-namespace {
-
-/// This process's configuration decides who is super, so that a take-over revokes it as a restart does.
-std::vector<wire::Id> identities_kept(std::vector<wire::Id> identities, const Options& options) {
-    std::erase_if(identities,
-                  [&](const wire::Id& one) { return one.scheme == "digest" && !options.digest_auth_enabled; });
-    const bool super = std::ranges::any_of(identities, [&](const wire::Id& one) {
-        if (one.scheme == "digest") return one.id == options.super_digest;
-        return one.scheme == "sasl" && std::ranges::find(options.super_users, one.id) != options.super_users.end();
-    });
-    if (!super) std::erase_if(identities, [](const wire::Id& one) { return one.scheme == "super"; });
-    return identities;
-}
-
-}  // namespace
 
 std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) const {
     using enum Client::Phase;
-    const auto found = clients_.find(connection);
-    if (found == clients_.end()) return std::nullopt;
+    const auto found = connections_.all().find(connection);
+    if (found == connections_.all().end()) return std::nullopt;
     const auto& client = found->second;
     const bool settled = client.phase == kNew || (client.phase == kOpen && !client.greeted_read_only);
     if (!settled || client.queued() != 0 || !client.events.empty() || client.login != Client::Login::kNone)
@@ -53,8 +38,9 @@ std::optional<ClientImage> ClientSessions::image_of(ConnectionId connection) con
 void ClientSessions::on(const ClientTakenOver& taken, Outputs& out) {
     const auto& image = taken.image;
     on(ClientOpened{taken.connection, image.address, static_cast<std::uint16_t>(image.port)}, out);
-    auto& client = *find(taken.connection);
-    client.identities = identities_kept(image.identities, core_.options);
+    auto& client = connections_.at(taken.connection);
+    client.identities = image.identities;
+    authentication_.review_identities(client);
     client.status.established = WallTime{image.established_ms};
     if (image.session == SessionId::kNone) return;
     client.phase = Client::Phase::kOpen;
@@ -64,7 +50,7 @@ void ClientSessions::on(const ClientTakenOver& taken, Outputs& out) {
     client.says_read_only = image.says_read_only;
     client.accepts_read_only = image.accepts_read_only;
     client.keyed_password = image.keyed_password;
-    connections_[client.session] = client.id;
+    connections_.make_owner(client);
     for (const auto& watch : image.watches)
         watch_table_.add(
             {.path = watch.path, .connection = client.id, .kind = static_cast<znode::WatchKind>(watch.kind)});

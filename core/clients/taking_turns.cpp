@@ -4,9 +4,6 @@
 namespace zabd::core {
 namespace {
 
-/// Events that are older when they are sent show that the server, or their client, cannot keep up.
-constexpr Millis kEventsLate{1000};
-
 bool takes_frames(const Client& client) {
     return (client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kNew) && client.lost == 0;
 }
@@ -16,7 +13,7 @@ bool takes_frames(const Client& client) {
 ClientSessions::Sequel ClientSessions::receive(Client& client, std::string_view frame, Outputs& out) {
     using enum Client::Phase;
     const bool is_next = takes_frames(client) && client.held.empty() && client.events.empty();
-    const bool at_once = is_next && answers(client) && (core_.work.left() || client.phase == kNew) &&
+    const bool at_once = is_next && availability_.answers(client) && (core_.work.left() || client.phase == kNew) &&
                          pacing_.judge(client, frame, out) == Pacing::Verdict::kNow;
     if (at_once || may_overtake(client, frame, out)) {
         const bool was_open = client.phase == kOpen;
@@ -26,7 +23,7 @@ ClientSessions::Sequel ClientSessions::receive(Client& client, std::string_view 
     }
     // The client is alive, whatever becomes of its frame.
     if (client.phase == kOpen || (client.phase == kResuming && member_.serving())) (void)touch(client);
-    if (!read_only_ && lease_.waited_enough(client)) return close(client, out), Sequel::kAny;
+    if (availability_.waited_enough(client)) return disconnector_.close(client, out), Sequel::kAny;
     backlog_.hold(client, frame, out);
     if (client.held.size() == 1) pacing_.add_turn(client);
     return Sequel::kAny;
@@ -36,14 +33,15 @@ ClientSessions::Sequel ClientSessions::receive(Client& client, std::string_view 
 bool ClientSessions::may_overtake(Client& client, std::string_view frame, Outputs& out) {
     const auto request = parse_request(frame, {});
     return request && request->header.op == wire::OpCode::kPing && client.phase == Client::Phase::kOpen &&
-           client.lost == 0 && client.login != Client::Login::kChecking && has_enforced_identity(client) &&
-           vouches_for(client) && pacing_.has_room(client, out);
+           client.lost == 0 && client.login != Client::Login::kChecking &&
+           authentication_.has_enforced_identity(client) && availability_.vouches_for(client) &&
+           pacing_.has_room(client, out);
 }
 
 /// A client that we do not read from shows by its reading that it is alive.
 void ClientSessions::on(const SentToClient& sent, Outputs&) {
     pacing_.on(sent);
-    auto* client = find(sent.connection);
+    auto* client = connections_.find(sent.connection);
     if (client && client->paused && client->phase == Client::Phase::kOpen) (void)touch(*client);
 }
 
@@ -67,7 +65,7 @@ void ClientSessions::take_turns(Outputs& out) {
     }
     turns_left_over_ = pacing_.has_turns();
     core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
-    backlog_.resume(clients_, out);
+    backlog_.resume(connections_.all(), out);
 }
 
 bool ClientSessions::take_turn(Client& client, Outputs& out) {
@@ -80,9 +78,9 @@ bool ClientSessions::take_turn(Client& client, Outputs& out) {
             continue;
         }
         if (client.held.empty() || !takes_frames(client)) return false;
-        const auto verdict =
-            answers(client) ? pacing_.judge(client, client.held.front().frame, out) : Pacing::Verdict::kNoWrites;
-        if (verdict == Pacing::Verdict::kNoWrites) wait_for_leader(client);
+        const auto verdict = availability_.answers(client) ? pacing_.judge(client, client.held.front().frame, out)
+                                                           : Pacing::Verdict::kNoWrites;
+        if (verdict == Pacing::Verdict::kNoWrites) availability_.wait(client);
         if (verdict != Pacing::Verdict::kNow) return false;
         const auto held = backlog_.pop_held(client);
         dispatch(client, held.frame, held.since, out);
@@ -90,23 +88,9 @@ bool ClientSessions::take_turn(Client& client, Outputs& out) {
     return !client.events.empty() || !client.held.empty();
 }
 
-/// What is committed must be applied, so when memory is short, a client has to go. It may find another member.
-void ClientSessions::close_for_memory(Outputs& out) {
-    if (auto* client = watches_.one_too_many(clients_)) {
-        out.items.emplace_back(client->hit(Limit::kWatchMemory));
-        close(*client, out);
-    }
-    if (events_.bytes() <= core_.options.event_bytes_max) return;
-    auto* client = events_.furthest_behind();
-    if (!client || client->in_turns || core_.now.monotonic - client->events.front().fanout->since <= kEventsLate)
-        return;
-    out.items.emplace_back(client->hit(Limit::kNotReading));
-    close(*client, out);
-}
-
 Unfinished ClientSessions::unfinished() const {
     if (backlog_.size() == 0 && events_.empty()) return Unfinished::kNothing;
-    const bool only_held = backlog_.under_way() == 0 && waiting_for_leader_.empty() && member_.available();
+    const bool only_held = backlog_.under_way() == 0 && !availability_.any_waits() && member_.available();
     return only_held ? Unfinished::kSlowClients : Unfinished::kRequests;
 }
 

@@ -1,0 +1,60 @@
+// Gives a connection its identities: from a certificate, from auth packets, and by SASL.
+//
+// Scope     Identities belong to the connection, not to the session. A client that reconnects logs in again.
+// Order     An auth packet is answered at once, whatever waits, and later requests have the new identity already.
+// SASL      A shell checks each token. A connection has one token there at most, and the caller holds its later frames
+//           until the answer has come (Client::Login::kChecking).
+// Bounds    A connection has Options::identities_max identities at most. login_limit.hpp slows down guessing.
+// Closing   This class closes no connection. It returns kClose, and the caller does that next.
+#pragma once
+
+#include "core/audit.hpp"
+#include "core/clients/client_state.hpp"
+#include "core/clients/login_limit.hpp"
+#include "core/clients/replies.hpp"
+#include "core/context.hpp"
+#include "core/inputs.hpp"
+#include "core/outputs.hpp"
+#include "core/request.hpp"
+#include "wire/error_codes.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+namespace zabd::core {
+
+class Authentication {
+public:
+    /// The references outlive this.
+    Authentication(const CoreContext& core, Replies& replies, Audit& audit)
+        : core_(core), replies_(replies), audit_(audit), login_limit_(core.options.failed_logins_max) {}
+
+    /// False: the client may do nothing but log in (Options::enforced_schemes).
+    [[nodiscard]] bool has_enforced_identity(const Client& client) const;
+    void add_certificate(Client& client, std::string_view subject) const;
+    /// For a client of another process: removes the identities that this process's configuration would not give.
+    void review_identities(Client& client) const;
+
+    /// What becomes of the connection.
+    enum class Verdict : std::uint8_t { kKeep, kClose };
+    [[nodiscard]] Verdict handle_auth(Client& client, const Request& request, Outputs& out);
+    [[nodiscard]] Verdict handle_sasl(Client& client, const Request& request, Outputs& out);
+    [[nodiscard]] Verdict token_checked(Client& client, const SaslTokenChecked& checked, Outputs& out);
+
+private:
+    [[nodiscard]] bool may_log_in(const Client& client) const;
+    [[nodiscard]] Verdict turn_away(const Client& client, Event::Kind why, Outputs& out) const;
+    /// False: the client may not try now.
+    [[nodiscard]] bool add_digest(Client& client, std::string_view user_and_password);
+    [[nodiscard]] Verdict refuse(Client& client, const Request& request, Outputs& out);
+    [[nodiscard]] Verdict fail_login(Client& client, Outputs& out);
+    /// After an error the connection must be closed.
+    [[nodiscard]] Verdict send_sasl_token(Client& client, std::string_view token, wire::ErrorCode error, Outputs& out);
+
+    CoreContext core_;
+    Replies& replies_;
+    Audit& audit_;
+    LoginLimit login_limit_;
+};
+
+}  // namespace zabd::core

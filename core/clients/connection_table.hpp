@@ -1,0 +1,109 @@
+// The connections of this server's clients, and which connection owns which session.
+//
+// Session   A connection gets its session at the handshake, and never has another one.
+// Owner     A session has at most one owner on this server. Only the owner is answered when a transaction of the
+//           session is applied. Every connection in the phase kOpen or kResuming owns its session.
+// Since     A connection owns a new session from the submission of its createSession. It owns an older one from the
+//           connect reply, so a connection that still waits for the leader's answer owns nothing.
+// Until     A connection that is being closed stays the owner until it is removed, the session is disowned, or another
+//           connection becomes the owner.
+// Validity  A Client stays at its address from add() to remove().
+#pragma once
+
+#include "base/assert.hpp"
+#include "base/ids.hpp"
+#include "core/clients/client_state.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <algorithm>
+#include <vector>
+
+namespace zabd::core {
+
+class ConnectionTable {
+public:
+    /// The id is not in use.
+    Client& add(ConnectionId connection) {
+        const auto [entry, fresh] = clients_.try_emplace(connection);
+        ZABD_ASSERT(fresh);
+        entry->second.id = connection;
+        return entry->second;
+    }
+    /// Its requests and events were dropped before.
+    void remove(const Client& client) {
+        ZABD_ASSERT(client.queued() == 0);
+        ZABD_ASSERT(client.events.empty());
+        const auto connection = client.id;
+        if (connection_of(client.session) == connection) disown(client.session);
+        clients_.erase(connection);
+        found_last_ = nullptr;
+    }
+
+    /// nullptr: the connection has gone.
+    [[nodiscard]] Client* find(ConnectionId connection) {
+        if (found_last_ && found_last_->id == connection) return found_last_;
+        const auto found = clients_.find(connection);
+        return found == clients_.end() ? nullptr : found_last_ = &found->second;
+    }
+    [[nodiscard]] Client& at(ConnectionId connection) {
+        auto* client = find(connection);
+        ZABD_ASSERT(client);
+        return *client;
+    }
+    /// In no order. Callers may change the clients, but add and remove none.
+    [[nodiscard]] Clients& all() { return clients_; }
+    [[nodiscard]] const Clients& all() const { return clients_; }
+    /// Ascending, for loops whose order reaches an output.
+    [[nodiscard]] std::vector<ConnectionId> in_order() const {
+        std::vector<ConnectionId> ids;
+        ids.reserve(clients_.size());
+        for (const auto& [id, client] : clients_) ids.push_back(id);
+        std::ranges::sort(ids);
+        return ids;
+    }
+
+    /// The client owns its session from now on, in place of any former owner.
+    void make_owner(const Client& client) {
+        ZABD_ASSERT(client.session != SessionId::kNone);
+        ZABD_ASSERT(client.phase == Client::Phase::kOpening || client.phase == Client::Phase::kOpen);
+        ZABD_ASSERT(find(client.id) == &client);
+        owners_[client.session] = client.id;
+    }
+    void disown(SessionId session) { owners_.erase(session); }
+    /// nullptr: the session has no owner here.
+    [[nodiscard]] Client* owner_of(SessionId session) {
+        const auto found = owners_.find(session);
+        if (found == owners_.end()) return nullptr;
+        auto& owner = at(found->second);
+        ZABD_ASSERT(owner.session == session);
+        return &owner;
+    }
+    /// The owner's id, or kNone.
+    [[nodiscard]] ConnectionId connection_of(SessionId session) const {
+        const auto found = owners_.find(session);
+        return found == owners_.end() ? ConnectionId::kNone : found->second;
+    }
+    /// Also if the connection does not own it. kNone: the connection has gone, or has no session yet.
+    [[nodiscard]] SessionId session_of(ConnectionId connection) const {
+        const auto found = clients_.find(connection);
+        return found == clients_.end() ? SessionId::kNone : found->second.session;
+    }
+
+    void check_invariants() const {
+        using enum Client::Phase;
+        for (const auto& [session, connection] : owners_) ZABD_ASSERT(session_of(connection) == session);
+        for (const auto& [id, client] : clients_) {
+            const bool owns = connection_of(client.session) == id;
+            if (client.phase == kOpen || client.phase == kResuming) ZABD_ASSERT(owns);
+            if (client.phase == kNew || client.phase == kValidating) ZABD_ASSERT(!owns);
+        }
+    }
+
+private:
+    Clients clients_;
+    Client* found_last_ = nullptr;  // requests and replies come in runs of one client
+    boost::unordered_flat_map<SessionId, ConnectionId> owners_;
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,57 @@
+// Chooses when clients have to reconnect, so that they get new passwords before a server can refuse the old ones.
+//
+// An ensemble of zabd alone gives its sessions passwords made with a secret key. ZooKeeper servers know only the ones
+// that they compute from the session's id. To them such a session has expired when its client arrives. A client adopts
+// the password of each connect reply, so it has to reconnect to a zabd server once:
+//   1. A ZooKeeper server asks to join. The leader lets it wait (zab::Options::zookeeper_delay) and tells the members.
+//      All open sessions accept passwords in ZooKeeper's form from then on.
+//   2. Each member waits an eighth of this time, so that all of them have heard of it.
+//   3. Until half of the time has passed, it disconnects the clients with keyed passwords, one after the other, if
+//      possible when no request of theirs is in flight.
+//   4. They reconnect. The ZooKeeper server serves nobody yet, so they arrive at zabd servers, with their sessions.
+//
+// Steps 2 to 4 also follow when an operator renews the key. One renewal is under way at most: a new one replaces it.
+// A renewal chooses each connection once at most, and only one that had a keyed password when the renewal began.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/clients/client_state.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/options.hpp"
+#include "core/outputs.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <string_view>
+#include <vector>
+
+namespace zabd::core {
+
+class PasswordRenewal {
+public:
+    /// The references outlive this.
+    PasswordRenewal(const Options& options, const Now& now, ConnectionTable& connections)
+        : options_(options), now_(now), connections_(connections) {}
+
+    /// `applied`, here and below, is for the events that tell the operator.
+    void key_renewed(Zxid applied, Outputs& out);
+    /// `mixed`: a ZooKeeper server is a member. Each change ends the renewal that is under way.
+    void follow_members(bool mixed, Zxid applied, Outputs& out);
+    /// The clients that the caller must close now. None unless this member is `available` for their reconnects.
+    [[nodiscard]] std::vector<Client*> take_due(bool available);
+
+private:
+    void begin(Millis time, std::string_view passwords, Zxid applied, Outputs& out);
+
+    const Options& options_;
+    const Now& now_;
+    ConnectionTable& connections_;
+    bool mixed_ = false;
+    Instant since_{};
+    Millis time_{0};
+    std::deque<ConnectionId> to_renew_;  // clients that shall reconnect to get another password
+    std::size_t renewals_ = 0;           // how many they were at first
+};
+
+}  // namespace zabd::core

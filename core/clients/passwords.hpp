@@ -1,0 +1,54 @@
+// Makes and checks the passwords of sessions.
+//
+// Key       A password is made from the session's id with the ensemble's secret key (session/credentials.hpp). The key
+//           changes when a leader sends its own, and when an operator renews it.
+// Former    After a renewal the former key holds until a client that was away meanwhile must have come back or lost its
+//           session. It is kept in memory only.
+// ZooKeeper A session that was open while a ZooKeeper server was a member gets the password that ZooKeeper computes
+//           from the id alone, if Options::zookeeper_passwords allows that. Its keyed password holds too.
+// Promise   matches() accepts what password_of() returns.
+#pragma once
+
+#include "base/hard_state.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/options.hpp"
+#include "session/credentials.hpp"
+#include "session/table.hpp"
+#include "wire/connect.hpp"
+
+#include <optional>
+#include <string_view>
+
+namespace zabd::core {
+
+class Passwords {
+public:
+    /// The references outlive this, and always show the present.
+    Passwords(const Options& options, const Now& now, const HardState& hard_state, const session::Table& sessions)
+        : options_(options), now_(now), hard_state_(hard_state), sessions_(sessions), key_(hard_state.secret) {}
+
+    [[nodiscard]] wire::Password password_of(SessionId session) const;
+    /// password_of() is made with the key, so ZooKeeper servers do not accept it.
+    [[nodiscard]] bool is_keyed(SessionId session) const;
+    [[nodiscard]] bool matches(SessionId session, std::string_view given) const;
+
+    /// Call it after each input. True: the key was renewed, and clients need new passwords.
+    [[nodiscard]] bool follow_key(bool serving);
+    [[nodiscard]] bool accepts_former_key() const { return now_.monotonic < former_key_until_; }
+
+private:
+    /// Of the key in the hard state, even before follow_key() has seen it.
+    [[nodiscard]] const session::Credentials& credentials() const;
+
+    const Options& options_;
+    const Now& now_;
+    const HardState& hard_state_;
+    const session::Table& sessions_;
+    mutable std::optional<session::Credentials> credentials_;
+    ClusterSecret key_;  // as follow_key() last saw it
+    ClusterSecret former_key_{};
+    Instant former_key_until_{};
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,57 @@
+#include "core/clients/password_renewal.hpp"
+
+#include "tests/catch.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace zabd::core {
+namespace {
+
+/// Four open clients. The last has ZooKeeper's password. A renewal closes clients from 1 s to 4 s, and ends at 8 s.
+struct RenewalRig {
+    Options options;
+    Now now{};
+    ConnectionTable table;
+    PasswordRenewal renewal{options, now, table};
+    Outputs out;
+
+    RenewalRig() {
+        for (std::uint64_t id = 1; id <= 4; ++id) {
+            auto& client = table.add(ConnectionId{id});
+            client.phase = Client::Phase::kOpen;
+            client.keyed_password = id != 4;
+        }
+    }
+    /// Their ids, as digits.
+    std::string due_at(int ms, bool available = true) {
+        now.monotonic = Instant{Millis(ms)};
+        std::string ids;
+        for (const auto* client : renewal.take_due(available))
+            ids += std::to_string(static_cast<std::uint64_t>(client->id));
+        return ids;
+    }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after the other, busy ones last",
+                 "[core][passwords]") {
+    table.at(ConnectionId{1}).held.push_back({});
+    renewal.key_renewed({}, out);
+    CHECK(due_at(999).empty());
+    CHECK(due_at(2000) == "2");
+    CHECK(due_at(3999) == "3");
+    CHECK(due_at(4000) == "1");
+    CHECK(due_at(5000).empty());
+}
+
+TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the ZooKeeper server",
+                 "[core][passwords]") {
+    renewal.follow_members(true, {}, out);
+    CHECK(due_at(5000, false).empty());
+    SECTION("just in time") { CHECK(due_at(7999) == "123"); }
+    SECTION("too late") { CHECK(due_at(8000).empty()); }
+}
+
+}  // namespace zabd::core
