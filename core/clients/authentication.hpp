@@ -4,7 +4,8 @@
 // Order     An auth packet is answered at once, whatever waits, and later requests have the new identity already.
 // SASL      A shell checks each token. A connection has one token there at most, and the caller holds its later frames
 //           until the answer has come (Client::Login::kChecking).
-// Bounds    A connection has Options::identities_max identities at most. login_limit.hpp slows down guessing.
+// Bounds    A connection that has Options::identities_max identities may not log in again. login_limit.hpp slows down
+//           guessing.
 // Closing   This class closes no connection. It returns kClose, and the caller does that next.
 #pragma once
 

@@ -1,51 +1,53 @@
-// The clients of this server: their connections, the sessions they open or take up again, and their requests in order.
+// The clients of this server: their connections, their sessions, and their requests in order.
 //
-// Order     a session's requests are answered in the order in which it sent them. Writes are submitted on arrival, so
-//           many are in flight; a read waits for the writes before it, and sees no later one (client_state.hpp,
-//           Waiting).
-// Writes    are answered by one rule in all roles: when a transaction is applied and its session is connected here, it
-//           answers the write at the front of that client's queue, if the xid is the same and the write was asked for
-//           after the client connected.
-// Waiting   without a leader connections stay, and what clients send is kept in order (resuming.cpp).
-// Pacing    a frame is executed when it arrives, or else held until pacing.hpp lets it, in the client's turn.
-// Events    enter a connection's output before any reply that could show the change.
+// This class owns the parts below, and hands them the core's inputs. A part calls only parts in lower rows.
 //
-// client_sessions.cpp   connections, and the sessions they open or take up again
-// requests.cpp          requests, their order, their answers
-// taking_turns.cpp      frames that are held and events that wait: when they are served
-// resuming.cpp          what happens to all of this when the leader is lost and when there is one again
-// taking_over.cpp       clients that stay connected while another process takes this server's place
+//   Dispatcher, Resuming   when a frame is executed, and by whom; the loss and return of the leader
+//   Handshakes             which session a connection gets, and whether it keeps it
+//   RequestOrder           the order in which a client's requests are submitted and answered
+//   Disconnector           the end of a connection
+//   Authentication, Passwords, PasswordRenewal, Availability, Pacing, Backlog, ClientWatches, EventQueues
+//   ConnectionTable, ReadOnlyMode, Tenants, Replies, EventHistory, Audit, Loads
+//
+// Owner     A session is owned by one connection at most (connection_table.hpp), and only that one is answered.
+// Order     A session's requests are answered in the order in which it sent them (request_order.hpp). Pings and logins
+//           are answered at once.
+// Nesting   Submitting a write gives zab an input, so this class may be called again before the submission returns.
+//           That may close the client, but references to it stay valid: only ClientClosed removes a Client.
 #pragma once
 
 #include "core/audit.hpp"
 #include "core/clients/authentication.hpp"
 #include "core/clients/availability.hpp"
 #include "core/clients/backlog.hpp"
+#include "core/clients/client_image.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
 #include "core/clients/disconnector.hpp"
+#include "core/clients/dispatcher.hpp"
 #include "core/clients/event_history.hpp"
 #include "core/clients/event_queues.hpp"
-#include "core/clients/lost_writes.hpp"
+#include "core/clients/handshakes.hpp"
 #include "core/clients/pacing.hpp"
 #include "core/clients/password_renewal.hpp"
 #include "core/clients/passwords.hpp"
 #include "core/clients/read_only_mode.hpp"
 #include "core/clients/replies.hpp"
+#include "core/clients/request_order.hpp"
+#include "core/clients/resuming.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
-#include "core/request.hpp"
-#include "session/credentials.hpp"
+#include "core/outputs.hpp"
 #include "wire/connect.hpp"
-#include "wire/txns.hpp"
+#include "wire/error_codes.hpp"
 #include "znode/watches.hpp"
 
+#include <cstdint>
 #include <optional>
-#include <string_view>
 
 namespace zabd::core {
 
@@ -53,11 +55,12 @@ class ClientSessions {
 public:
     /// `member` outlives this.
     ClientSessions(const CoreContext& core, Member& member);
+    /// The parts refer to each other.
+    ClientSessions(const ClientSessions&) = delete;
 
     void on(const ClientOpened& opened, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
-    /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
-    enum class Sequel : std::uint8_t { kNone, kAny };
+    using Sequel = Dispatcher::Sequel;
     Sequel on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
     void on(const SentToClient& sent, Outputs& out);
@@ -74,25 +77,27 @@ public:
     /// `expired`: the transaction ends a session that this leader has expired.
     void applied(const Applied& applied, bool expired, Outputs& out);
     /// The leader has refused a write without a transaction.
-    void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out);
+    void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out) {
+        order_.refused(session, xid, error, out);
+    }
     /// The session has ended, or its client has connected to another server.
     void disconnect(SessionId session, Outputs& out) { disconnector_.disconnect(session, out); }
 
-    // --- roles, and time (resuming.cpp) ---
+    // --- roles, and time ---
     /// Before the first client: which session ids are free.
-    void begin_session_ids();
-    void leader_lost();
-    void leader_found(AttachmentsSeen seen, Outputs& out);
+    void begin_session_ids() { handshakes_.begin_session_ids(); }
+    void leader_lost() { resuming_.leader_lost(); }
+    void leader_found(AttachmentsSeen seen, Outputs& out) { resuming_.leader_found(seen, out); }
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
     void time_passed(Outputs& out);
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
-    void use_answers(Outputs& out);
+    void use_answers(Outputs& out) { handshakes_.use_answers(out); }
     void take_up_held(Outputs& out);
     /// Answers reads behind syncs that have passed.
-    void release_syncs(Outputs& out);
+    void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
-    // --- work that was put off (taking_turns.cpp) ---
+    // --- work that was put off ---
     /// Serves clients in turn while the step has work left.
     void take_turns(Outputs& out);
     /// The same, unless clients were left over the last time: those wait for GoOn. True: some were served.
@@ -123,77 +128,31 @@ public:
     void check_invariants() const;
 
 private:
-    // --- connections and sessions (client_sessions.cpp) ---
-    void dispatch(Client& client, std::string_view frame, Instant since, Outputs& out);
-    void handshake(Client& client, std::string_view frame, Outputs& out);
-    void open_session(Client& client, Outputs& out);
-    void create_session(Client& client, Outputs& out);
-    void reattach(Client& client, const wire::ConnectRequest& request, Outputs& out);
-    void open_read_only(Client& client, const wire::ConnectRequest& request, Outputs& out);
-    /// `valid`: the leader says that the client's session is open.
-    void validated(Client& client, bool valid, Outputs& out);
-    void attach(Client& client, bool valid, Outputs& out);
-    void greet(Client& client, Outputs& out);
-    void refuse(Client& client, Outputs& out);
-    /// False: the session has ended.
-    [[nodiscard]] bool touch(Client& client);
-    [[nodiscard]] SessionId new_session();
-
-    // --- requests (requests.cpp) ---
-    void handle_request(Client& client, std::string_view frame, Instant since, Outputs& out);
-    void handle_read(Client& client, const Request& request, Outputs& out);
-    void handle_write(Client& client, const Request& request, Outputs& out);
-    void handle_write_read_only(Client& client, const Request& request, Outputs& out);
-    void refuse_write(Client& client, const Request& request, wire::ErrorCode error, Outputs& out);
-    void refuse_unknown(Client& client, const Request& request, Outputs& out);
-    void submit(Client& client, const wire::RequestHeader& header, std::string_view body, Outputs& out);
-    void answer_write(const wire::TxnHeader& header, Outputs& out);
-    void answer_read(Client& client, const Request& request, Outputs& out);
-    /// False: the step has no work left for the rest.
-    [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
-    void answer_turn(Client& client, Outputs& out);
-
-    // --- frames that are held, and events that wait (taking_turns.cpp) ---
-    /// Executes the frame, or holds it.
-    [[nodiscard]] Sequel receive(Client& client, std::string_view frame, Outputs& out);
-    [[nodiscard]] bool may_overtake(Client& client, std::string_view frame, Outputs& out);
-    /// True: it wants another turn.
-    [[nodiscard]] bool take_turn(Client& client, Outputs& out);
-
-    // --- frames that wait for a leader, or for their session (resuming.cpp) ---
-    void resume(Client& client, Outputs& out);
-    void take_up(Client& client, Outputs& out);
-    [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
-    void drop_unproven(bool connecting_too, Outputs& out);
-    void drop_suspect(Outputs& out);
-    void turn_away_waiting(Outputs& out);
-    void begin_read_only(Outputs& out);
-    void end_read_only(Outputs& out);
-
     CoreContext core_;
-    Member& member_;
-    LostWrites lost_writes_;
+    const Member& member_;
+
+    // Each part refers only to those before it.
+    ConnectionTable connections_;
+    ReadOnlyMode read_only_;
     Backlog backlog_;
     Replies replies_;
     Audit audit_;
-    ConnectionTable connections_;
+    Loads loads_;
     znode::Watches watch_table_;
     Tenants tenants_;
     ClientWatches watches_;
     EventQueues events_;
-    Pacing pacing_;
     EventHistory event_history_;
-    Loads loads_{core_};
-    session::IdSource session_ids_;
-    Disconnector disconnector_;
-    ReadOnlyMode read_only_;
+    Pacing pacing_;
     Availability availability_;
     Passwords passwords_;
     PasswordRenewal renewal_;
     Authentication authentication_;
-
-    Instant turn_away_at_{};  // when to look for clients that have waited enough
-    bool turns_left_over_ = false;
+    Disconnector disconnector_;
+    RequestOrder order_;
+    Handshakes handshakes_;
+    Dispatcher dispatcher_;
+    Resuming resuming_;
 };
 
 }  // namespace zabd::core

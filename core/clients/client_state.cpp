@@ -1,5 +1,6 @@
 #include "core/clients/client_state.hpp"
 
+#include "base/assert.hpp"
 #include "znode/acl_rules.hpp"
 
 namespace zabd::core {
@@ -14,6 +15,34 @@ std::vector<std::string> Client::identity_names(std::size_t max) const {
         names.push_back(identity.scheme + (name.empty() ? "" : ":") + std::string(name));
     }
     return names;
+}
+
+std::optional<ClientImage> Client::image() const {
+    const bool settled = phase == Phase::kNew || (phase == Phase::kOpen && !greeted_read_only);
+    if (!settled || queued() != 0 || !events.empty() || login != Login::kNone) return std::nullopt;
+    return ClientImage{.address = status.address,
+                       .port = status.port,
+                       .established_ms = static_cast<std::int64_t>(status.established),
+                       .session = session,
+                       .timeout_ms = static_cast<std::int32_t>(timeout.count()),
+                       .says_read_only = says_read_only,
+                       .accepts_read_only = accepts_read_only,
+                       .keyed_password = keyed_password,
+                       .identities = identities,
+                       .watches = {}};
+}
+
+void Client::adopt(const ClientImage& from) {
+    ZABD_ASSERT(phase == Phase::kNew);
+    identities = from.identities;
+    status.established = WallTime{from.established_ms};
+    if (from.session == SessionId::kNone) return;
+    phase = Phase::kOpen;
+    session = status.session = from.session;
+    timeout = status.timeout = Millis(from.timeout_ms);
+    says_read_only = from.says_read_only;
+    accepts_read_only = from.accepts_read_only;
+    keyed_password = from.keyed_password;
 }
 
 }  // namespace zabd::core

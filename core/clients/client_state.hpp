@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
+#include "core/clients/client_image.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
@@ -13,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -106,6 +108,12 @@ struct Client {
     [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {
         return {limit, session, status.address, std::string(detail)};
     }
+
+    /// For another process, without the watches. nullopt: a request, an event or a login is under way, or the session
+    /// is not open for writes.
+    [[nodiscard]] std::optional<ClientImage> image() const;
+    /// This new connection goes on from the image of another process. The caller adds the watches.
+    void adopt(const ClientImage& from);
 };
 
 using Clients = std::unordered_map<ConnectionId, Client>;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <string>
 #include <tuple>
 
 namespace zabd::core {
@@ -33,6 +34,21 @@ std::uint64_t ClientWatches::bytes_max() const {
     const auto state_max = core_.options.state_bytes_max;
     if (state_max == 0) return std::numeric_limits<std::uint64_t>::max() / 2;
     return core_.options.watch_bytes_reserved + state_max - std::min(core_.pipeline.state_bytes(), state_max);
+}
+
+std::vector<ClientImage::Watch> ClientWatches::image_of(ConnectionId connection) const {
+    std::vector<ClientImage::Watch> watches;
+    table_.for_each_of(connection, 0, std::numeric_limits<std::size_t>::max(),
+                       [&](std::string_view path, const std::vector<znode::WatchKind>& kinds) {
+                           for (const auto kind : kinds)
+                               watches.push_back({std::string(path), static_cast<std::int32_t>(kind)});
+                       });
+    return watches;
+}
+
+void ClientWatches::adopt(ConnectionId connection, const std::vector<ClientImage::Watch>& watches) {
+    for (const auto& watch : watches)
+        table_.add({.path = watch.path, .connection = connection, .kind = static_cast<znode::WatchKind>(watch.kind)});
 }
 
 void ClientWatches::drop(ConnectionId connection) {

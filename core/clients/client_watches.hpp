@@ -9,6 +9,7 @@
 //           nobody.
 #pragma once
 
+#include "core/clients/client_image.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
@@ -18,6 +19,7 @@
 #include <cstdint>
 #include <deque>
 #include <string_view>
+#include <vector>
 
 namespace zabd::core {
 
@@ -33,6 +35,11 @@ public:
     /// Whether a client that has reconnected may set so many watches again. The caller adds
     /// them to the table. Tenants' limits do not forbid it: clients take no notice of the error, and would miss events.
     [[nodiscard]] bool may_set_again(const Client& client, std::size_t count, Outputs& out);
+
+    /// All watches of the connection, for another process.
+    [[nodiscard]] std::vector<ClientImage::Watch> image_of(ConnectionId connection) const;
+    /// Adds the watches that the connection had at another process, whatever the limits.
+    void adopt(ConnectionId connection, const std::vector<ClientImage::Watch>& watches);
 
     void drop(ConnectionId connection);
     [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }

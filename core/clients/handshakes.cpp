@@ -1,0 +1,231 @@
+#include "core/clients/handshakes.hpp"
+
+#include "base/assert.hpp"
+#include "core/clients/frame_writer.hpp"
+
+#include <algorithm>
+#include <cstdint>
+
+namespace zabd::core {
+namespace {
+
+Millis clamped(std::int32_t wanted_ms, const Options& options) {
+    return std::min(std::max(Millis(wanted_ms), options.session_timeout_min), options.session_timeout_max);
+}
+
+/// Signed, as clients send -1 for "nothing seen".
+bool ahead(Zxid seen, Zxid applied, const HardState& state) {
+    // What the client has seen was given up by a restore, and our next transaction will be above it.
+    if (state.lineage.unused(applied) && seen.epoch() <= state.accepted_epoch) return false;
+    return static_cast<std::int64_t>(seen.value) > static_cast<std::int64_t>(applied.value);
+}
+
+}  // namespace
+
+Handshakes::Handshakes(const CoreContext& core, const Parts& parts)
+    : core_(core),
+      parts_(parts),
+      session_ids_(core.options.server, core.pipeline.alone() ? core.options.start : WallTime{}) {}
+
+void Handshakes::begin_session_ids() {
+    if (core_.pipeline.alone()) {
+        session_ids_.skip(core_.pipeline.sessions().highest_of(core_.options.server));
+    } else {
+        session_ids_.follow(core_.zab().zxid_proposed());
+    }
+}
+
+SessionId Handshakes::new_session() {
+    for (;;)
+        if (const auto session = session_ids_.next(); !core_.pipeline.knows(session)) return session;
+}
+
+// --- the connect request ---------------------------------------------------------------------------------------------
+
+void Handshakes::preview(Client& client, std::string_view frame) const {
+    ZABD_ASSERT(client.phase == Client::Phase::kNew);
+    const auto request = wire::decode_connect_request(frame);
+    client.timeout = clamped(request ? request->timeout_ms : 0, core_.options);
+    client.wants_new_session = request && request->session == SessionId::kNone;
+}
+
+void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kNew);
+    ZABD_ASSERT(client.session == SessionId::kNone);
+    const auto request = wire::decode_connect_request(frame);
+    if (!request) return parts_.disconnector.close(client, out);
+    if (ahead(request->last_zxid_seen, core_.zxid_applied(), core_.zab().hard_state())) {
+        out.items.emplace_back(
+            Event{Event::Kind::kClientAhead, request->session, request->last_zxid_seen, client.status.address});
+        return parts_.disconnector.close(client, out);
+    }
+    ++core_.status.counters.connect_requests;
+    if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
+    client.says_read_only = request->read_only.has_value();
+    client.accepts_read_only = request->read_only.value_or(false);
+    parts_.tenants.enroll(client);
+    if (parts_.read_only.active()) return open_read_only(client, *request, out);
+    if (request->session == SessionId::kNone) {
+        open_session(client, out);
+    } else {
+        reattach(client, *request, out);
+    }
+}
+
+void Handshakes::open_session(Client& client, Outputs& out) {
+    const bool room = !parts_.member.leads() || core_.pipeline.has_room(LogUse::kSession);
+    // Thousands of sessions may expire in one tick, and their clients come back just then.
+    const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.in_flight().closing.size();
+    if (!room || parts_.member.in_flight() > in_flight_max) {
+        out.items.emplace_back(client.hit(room ? Limit::kInFlight : Limit::kDisk));
+        return parts_.disconnector.close(client, out);
+    }
+    client.session = new_session();
+    create_session(client, out);
+}
+
+void Handshakes::create_session(Client& client, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kNew || client.phase == Client::Phase::kValidating);
+    ZABD_ASSERT(client.session != SessionId::kNone);
+    ZABD_ASSERT(parts_.member.takes_writes());
+    client.phase = Client::Phase::kOpening;
+    client.attached_at = core_.zxid_applied();
+    parts_.connections.make_owner(client);
+    parts_.order.add_create_session(client, out);
+}
+
+void Handshakes::session_created(Client& client, Zxid zxid, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kOpening);
+    ZABD_ASSERT(client.attached_at < zxid);
+    client.attached_at = zxid;
+    greet(client, out);
+    parts_.order.take_up(client, out);
+}
+
+void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, Outputs& out) {
+    // The password first: a wrong one must not cost the rightful client its connection.
+    if (!parts_.passwords.matches(request.session, request.password.value_or(""))) {
+        out.items.emplace_back(
+            Event{Event::Kind::kPasswordRefused, request.session, core_.zxid_applied(), client.status.address});
+        return refuse(client, out);
+    }
+    // A request that has waited may be from a client that has found another member since.
+    if (static_cast<std::int64_t>(request.last_zxid_seen.value) > 0)
+        client.attached_at = std::max(client.attached_at, request.last_zxid_seen);
+    if (client.may_be_outdated || parts_.member.attached_elsewhere(request.session, client.attached_at))
+        return parts_.disconnector.close(client, out);
+    // Now, and not when the leader has answered: it would take late requests of the old connection for the new one's.
+    parts_.disconnector.disconnect(request.session, out);
+    client.session = request.session;
+    client.phase = Client::Phase::kValidating;
+    ask_leader(client, out);
+}
+
+void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& request, Outputs& out) {
+    if (!client.accepts_read_only) return parts_.disconnector.close(client, out);
+    if (request.session == SessionId::kNone) {
+        client.session = new_session();
+        parts_.read_only.keep_reader(client.session, core_.now.monotonic + client.timeout);
+    } else {
+        // Nobody can say now whether the session is open: one that is not known here may be known elsewhere.
+        const bool known =
+            core_.pipeline.sessions().is_open(request.session) || parts_.read_only.is_reader(request.session);
+        if (!known || !parts_.passwords.matches(request.session, request.password.value_or("")))
+            return parts_.disconnector.close(client, out);
+        parts_.disconnector.disconnect(request.session, out);
+        client.session = request.session;
+    }
+    client.greeted_read_only = true;
+    client.attached_at = core_.zxid_applied();
+    greet(client, out);
+}
+
+// --- the leader's answer ---------------------------------------------------------------------------------------------
+
+void Handshakes::ask_leader(Client& client, Outputs& out) {
+    using enum Client::Phase;
+    if (client.phase == kNew || client.phase == kClosing) return;
+    ZABD_ASSERT(client.session != SessionId::kNone);
+    if (client.phase == kOpen) client.phase = kResuming;
+    const bool resumes = client.phase != kValidating;
+    if (parts_.member.leads() && (resumes || core_.pipeline.alone()))
+        return validated(client, core_.pipeline.accepts(client.session), out);
+    const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
+    parts_.member.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
+}
+
+void Handshakes::use_answers(Outputs& out) {
+    while (const auto answer = parts_.member.next_validity())
+        if (auto* client = parts_.connections.find(answer->connection)) validated(*client, answer->valid, out);
+}
+
+void Handshakes::validated(Client& client, bool valid, Outputs& out) {
+    using enum Client::Phase;
+    parts_.order.drop_suspect(out);
+    const bool open = valid && core_.pipeline.sessions().is_open(client.session);
+    switch (client.phase) {
+        case kOpening: return parts_.order.take_up(client, out);
+        case kValidating: return attach(client, open, out);
+        case kResuming:
+            if (!open || client.dropped) return parts_.disconnector.close(client, out);
+            client.phase = kOpen;
+            return parts_.order.take_up(client, out);
+        default: return;
+    }
+}
+
+void Handshakes::attach(Client& client, bool valid, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kValidating);
+    const auto session = client.session;
+    if (valid && !parts_.member.attached_elsewhere(session, client.attached_at)) {
+        parts_.disconnector.disconnect(session, out);
+        client.attached_at = parts_.member.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
+        greet(client, out);
+        return parts_.order.take_up(client, out);
+    }
+    // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
+    if (core_.pipeline.knows(session)) return parts_.disconnector.close(client, out);
+    if (parts_.read_only.is_reader(session))
+        return parts_.member.takes_writes() ? create_session(client, out) : parts_.disconnector.close(client, out);
+    out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
+    refuse(client, out);
+}
+
+// --- the connect reply -----------------------------------------------------------------------------------------------
+
+void Handshakes::greet(Client& client, Outputs& out) {
+    using enum Client::Phase;
+    ZABD_ASSERT(client.phase == kNew || client.phase == kOpening || client.phase == kValidating);
+    ZABD_ASSERT(client.waiting.empty());
+    ZABD_ASSERT(client.greeted_read_only == parts_.read_only.active());
+    ZABD_ASSERT(client.session != SessionId::kNone);
+    ZABD_ASSERT(client.attached_at <= std::max(core_.zab().zxid_proposed(), core_.zxid_applied()));
+    client.phase = kOpen;
+    client.wants_new_session = false;
+    client.status.session = client.session;
+    client.status.timeout = client.timeout;
+    client.status.last_op = wire::OpCode::kCreateSession;
+    parts_.connections.make_owner(client);
+    if (!parts_.read_only.active()) parts_.member.touch(client.session, client.timeout);
+
+    wire::ConnectReply reply;
+    reply.timeout_ms = static_cast<std::int32_t>(client.timeout.count());
+    reply.session = client.session;
+    reply.password = parts_.passwords.password_of(client.session);
+    client.keyed_password = parts_.passwords.is_keyed(client.session);
+    if (client.says_read_only) reply.read_only = client.greeted_read_only;
+    FrameWriter writer(out.bytes);
+    wire::encode(writer.encoder(), reply);
+    parts_.replies.send(client, writer.begin(), writer.finish(), out);
+}
+
+void Handshakes::refuse(Client& client, Outputs& out) {
+    wire::ConnectReply reply;
+    if (client.says_read_only) reply.read_only = false;
+    FrameWriter writer(out.bytes);
+    wire::encode(writer.encoder(), reply);
+    parts_.replies.send(client, writer.begin(), writer.finish(), out);
+    parts_.disconnector.close(client, out);
+}
+
+}  // namespace zabd::core

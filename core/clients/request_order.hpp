@@ -1,0 +1,108 @@
+// Answers each client's requests in the order in which it sent them.
+//
+// Queue     A request that cannot be answered at once joins Client::waiting. Only the front of that queue is answered.
+// Writes    are submitted on arrival, so many are in flight. One rule answers them in all roles: an applied transaction
+//           answers the write at the front of the queue of its session's owner, if the xid is the same and the
+//           transaction is later than Client::attached_at. Earlier ones belong to the session's former connections.
+// Reads     wait for the requests before them, and are answered before the client's next write is applied. So a read
+//           sees every earlier write of its session, and no later one. It never sees a half-applied transaction.
+// Barriers  are syncs, and reads that must not be stale. They also wait for their group (syncs.hpp). In an ensemble the
+//           caller passes no write while the client has a barrier: the write could be applied first.
+// Refusals  keep their place in the queue, like reads.
+// Events    A client is sent all its events before any reply that could show the change.
+// Lost      When the leader is lost, the writes and barriers in flight keep their places, and take_up() submits them
+//           again in order. Until then the caller passes no new request of that client.
+#pragma once
+
+#include "base/ids.hpp"
+#include "core/audit.hpp"
+#include "core/clients/availability.hpp"
+#include "core/clients/backlog.hpp"
+#include "core/clients/client_state.hpp"
+#include "core/clients/client_watches.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/clients/disconnector.hpp"
+#include "core/clients/event_history.hpp"
+#include "core/clients/event_queues.hpp"
+#include "core/clients/lost_writes.hpp"
+#include "core/clients/pacing.hpp"
+#include "core/clients/read_only_mode.hpp"
+#include "core/clients/replies.hpp"
+#include "core/clients/tenants.hpp"
+#include "core/context.hpp"
+#include "core/ensemble/member.hpp"
+#include "core/inspect/loads.hpp"
+#include "core/outputs.hpp"
+#include "core/request.hpp"
+#include "wire/error_codes.hpp"
+#include "wire/txns.hpp"
+
+#include <string_view>
+
+namespace zabd::core {
+
+class RequestOrder {
+public:
+    /// They outlive this.
+    struct Parts {
+        Member& member;
+        ConnectionTable& connections;
+        Disconnector& disconnector;
+        const ReadOnlyMode& read_only;
+        Availability& availability;
+        Backlog& backlog;
+        Pacing& pacing;
+        Tenants& tenants;
+        ClientWatches& watches;
+        EventQueues& events;
+        const EventHistory& event_history;
+        Replies& replies;
+        Audit& audit;
+        Loads& loads;
+    };
+    RequestOrder(const CoreContext& core, const Parts& parts)
+        : core_(core), parts_(parts), lost_writes_(core.options.sends_max) {}
+
+    // --- a client's next request ---
+    void add_read(Client& client, const Request& request, Outputs& out);
+    void add_write(Client& client, const Request& request, Outputs& out);
+    /// For a write of which nothing is in the log.
+    void add_refusal(Client& client, const Request& request, wire::ErrorCode error, Outputs& out);
+    /// The only request of a client in the phase kOpening.
+    void add_create_session(Client& client, Outputs& out);
+    /// Submits the end of the client's session. Nobody waits for the answer.
+    void end_session(const Client& client, Outputs& out);
+
+    // --- what requests wait for ---
+    /// The transaction was applied just now. If it has created a client's session, that client is returned, and the
+    /// caller sends the connect reply. Otherwise nullptr.
+    [[nodiscard]] Client* answer_write(const wire::TxnHeader& header, Outputs& out);
+    /// The leader has refused a write without a transaction.
+    void refused(SessionId session, Xid xid, wire::ErrorCode error, Outputs& out);
+    /// Answers the barriers whose groups have passed.
+    void release_syncs(Outputs& out);
+    /// Submits what was lost, answers what can be answered, and gives the client a turn if more is left.
+    void take_up(Client& client, Outputs& out);
+    /// Answers from the front until a request has to wait. False: the step has no work left for the rest.
+    [[nodiscard]] bool answer_turns(Client& client, Outputs& out);
+
+    // --- the leader ---
+    void leader_lost();
+    /// Closes the client whose write may have caused the loss too often (lost_writes.hpp). Call it when all is applied
+    /// that the lost leader has committed.
+    void drop_suspect(Outputs& out);
+
+private:
+    void submit(const Client& client, const wire::RequestHeader& header, std::string_view body, Outputs& out);
+    void submit_create_session(const Client& client, Outputs& out);
+    /// False: the rest has to wait.
+    [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
+    void answer_turn(Client& client, Outputs& out);
+    void answer_read(Client& client, const Request& request, Outputs& out);
+
+    CoreContext core_;
+    Parts parts_;
+    LostWrites lost_writes_;
+};
+
+}  // namespace zabd::core
