@@ -36,7 +36,7 @@ Core::Impl::Impl(const Options& options, Recovered recovered)
           options_, work_, std::move(recovered), [this](const Applied& what, Outputs& out) { applied(what, out); },
           [this](zab::Output&& output, Outputs& out) { carry_out(std::move(output), out); }),
       member_({options_, now_, pipeline_, status_, work_},
-              {.session_of = [this](ConnectionId connection) { return clients_.session_of(connection); },
+              {.session_of = [this](ConnectionId connection) { return clients_.connections().session_of(connection); },
                .session_moved = [this](SessionId session, Outputs& out) { clients_.disconnect(session, out); },
                .write_refused = [this](SessionId session, Xid xid, wire::ErrorCode error,
                                        Outputs& out) { clients_.refused(session, xid, error, out); }}),

@@ -32,7 +32,7 @@ Status Core::status() const {
     status.observers_synced = zab.synced_observers();
     status.zxid_proposed = zab.zxid_proposed();
     status.zxid_applied = pipeline.zxid_applied();
-    status.connections = clients.all().size();
+    status.connections = clients.connections().all().size();
     status.outstanding = clients.backlog().size();
     status.sessions = pipeline.sessions().size();
     status.nodes = tree.nodes;
@@ -65,9 +65,11 @@ Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
 const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }
 Inherited Core::bequest() const { return {impl_->pipeline_.zab().recorded()}; }
-bool Core::is_connected(ConnectionId connection) const { return impl_->clients_.all().contains(connection); }
+bool Core::is_connected(ConnectionId connection) const {
+    return impl_->clients_.connections().all().contains(connection);
+}
 std::string Core::why_key_stays() const {
-    if (impl_->clients_.accepts_former_key())
+    if (impl_->clients_.passwords().accepts_former_key())
         return "the key was just renewed, and clients may still need the former one";
     return impl_->pipeline_.zab().why_key_stays();
 }

@@ -42,7 +42,6 @@
 #include "core/inputs.hpp"
 #include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
-#include "wire/connect.hpp"
 #include "wire/error_codes.hpp"
 #include "znode/watches.hpp"
 
@@ -108,22 +107,17 @@ public:
 
     /// After each input: notices a new key of session passwords.
     void follow_key(Outputs& out);
-    [[nodiscard]] bool accepts_former_key() const { return passwords_.accepts_former_key(); }
 
     // --- for who looks in ---
-    [[nodiscard]] const Clients& all() const { return connections_.all(); }
+    [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
     /// nullopt: it has a request in flight, or its session is just being opened or closed.
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
-    /// kNone: the session's client is not connected here.
-    [[nodiscard]] ConnectionId connection_of(SessionId session) const { return connections_.connection_of(session); }
-    /// kNone: the connection has gone.
-    [[nodiscard]] SessionId session_of(ConnectionId connection) const { return connections_.session_of(connection); }
     [[nodiscard]] const znode::Watches& watches() const { return watch_table_; }
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
     [[nodiscard]] const Backlog& backlog() const { return backlog_; }
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
-    [[nodiscard]] wire::Password password_of(SessionId session) const { return passwords_.password_of(session); }
+    [[nodiscard]] const Passwords& passwords() const { return passwords_; }
     [[nodiscard]] bool read_only() const { return read_only_.active(); }
     void check_invariants() const;
 

@@ -20,7 +20,7 @@ WalkContext walk_context(const Pipeline& pipeline, const Options& options, znode
 SessionView view_of(const Pipeline& pipeline, const ClientSessions& clients, SessionId id, Millis timeout) {
     SessionView view{.id = id, .timeout = timeout};
     view.ephemerals = pipeline.state().tree.ephemeral_count_of(id);
-    const auto connection = clients.connection_of(id);
+    const auto connection = clients.connections().connection_of(id);
     if (connection == ConnectionId::kNone) return view;
     view.connection = connection;
     view.watches = clients.watches().count_of(connection);
@@ -109,7 +109,7 @@ std::vector<std::string> Inspector::ephemerals_of(SessionId id, std::size_t max)
     return core_.impl_->pipeline_.state().tree.ephemerals_of(id, max);
 }
 
-wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->clients_.password_of(id); }
+wire::Password Inspector::password_of(SessionId id) const { return core_.impl_->clients_.passwords().password_of(id); }
 
 SessionsStatus Inspector::sessions() const {
     const auto& core = *core_.impl_;
@@ -140,13 +140,13 @@ znode::LimitRules Inspector::limit_rules() const { return core_.impl_->clients_.
 std::optional<ClientImage> Inspector::image_of(ConnectionId id) const { return core_.impl_->clients_.image_of(id); }
 
 std::optional<ConnectionStatus> Inspector::connection(ConnectionId id) const {
-    const auto& clients = core_.impl_->clients_.all();
+    const auto& clients = core_.impl_->clients_.connections().all();
     const auto found = clients.find(id);
     return found == clients.end() ? std::nullopt : std::optional(status_of(found->second));
 }
 
 std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std::size_t max) const {
-    const auto& clients = core_.impl_->clients_.all();
+    const auto& clients = core_.impl_->clients_.connections().all();
     std::vector<ConnectionId> ids;
     for (const auto& [id, client] : clients)
         if (id >= from) ids.push_back(id);
@@ -159,7 +159,7 @@ std::vector<ConnectionStatus> Inspector::connections_page(ConnectionId from, std
 }
 
 std::vector<ConnectionStatus> Inspector::connections() const {
-    return connections_page(ConnectionId::kNone, core_.impl_->clients_.all().size());
+    return connections_page(ConnectionId::kNone, core_.impl_->clients_.connections().all().size());
 }
 
 std::vector<LearnerView> Inspector::learners() const { return core_.impl_->member_.learners(); }
@@ -172,7 +172,7 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
     WatchesAnswer answer{.total = watches.count()};
     // The first so many connections that watch at all: each has at least one watch.
     std::vector<ConnectionId> watching;
-    for (const auto& [id, client] : clients.all())
+    for (const auto& [id, client] : clients.connections().all())
         if (id >= from.connection && watches.count_of(id) != 0) watching.push_back(id);
     const auto wanted = std::min(watching.size(), max + 1);
     std::ranges::partial_sort(watching, watching.begin() + static_cast<std::ptrdiff_t>(wanted));
@@ -181,7 +181,7 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
         const auto begin = id == from.connection ? from.offset : 0;
         const auto room = max - answer.watches.size();
         if (room == 0) return answer.next = WatchCursor{id, begin}, answer;
-        const auto session = clients.session_of(id);
+        const auto session = clients.connections().session_of(id);
         watches.for_each_of(id, begin, room, [&](std::string_view path, const auto& kinds) {
             answer.watches.push_back({std::string(path), session, id, kinds});
         });
@@ -195,7 +195,7 @@ std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std
     const auto& clients = core_.impl_->clients_;
     const auto next =
         clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
-            if (const auto session = clients.session_of(watcher); session != SessionId::kNone)
+            if (const auto session = clients.connections().session_of(watcher); session != SessionId::kNone)
                 list.emplace_back(session, path);
         });
     return next == 0 ? std::nullopt : std::optional(next);
