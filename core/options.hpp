@@ -97,7 +97,7 @@ struct Options {
 };
 
 /// When the first ZooKeeper server joins, clients need this time to get passwords that it accepts
-/// (password_renewal.cpp). 0: they do not get any. The server that joins would give up after init_limit.
+/// (password_renewal.hpp). 0: they do not get any. The server that joins would give up after init_limit.
 [[nodiscard]] inline Millis renewal_time(const Options& options) {
     return options.zookeeper_passwords ? std::min(options.renewal_max, options.tick * options.init_limit / 2)
                                        : Millis(0);
