@@ -47,7 +47,8 @@ std::vector<Client*> PasswordRenewal::take_due(bool available) {
     if (passed < first || !available) return {};
 
     const auto left = std::max(last - passed, Millis(0)).count();
-    const auto may_stay = renewals_ * static_cast<std::size_t>(left) / static_cast<std::size_t>((last - first).count());
+    const auto span = std::max(last - first, Millis(1)).count();
+    const auto may_stay = renewals_ * static_cast<std::size_t>(left) / static_cast<std::size_t>(span);
     std::vector<Client*> due;
     for (auto tries = to_renew_.size(); tries > 0 && to_renew_.size() > may_stay; --tries) {
         const auto id = to_renew_.front();

@@ -46,6 +46,12 @@ TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after t
     CHECK(due_at(5000).empty());
 }
 
+TEST_CASE_METHOD(RenewalRig, "a renewal that may take a single ms closes all clients at once", "[core][passwords]") {
+    options.renewal_max = Millis(1);
+    renewal.key_renewed({}, out);
+    CHECK(due_at(0) == "123");
+}
+
 TEST_CASE_METHOD(RenewalRig, "no client is sent away once it could arrive at the ZooKeeper server",
                  "[core][passwords]") {
     renewal.follow_members(true, {}, out);
