@@ -2,7 +2,10 @@
 #include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
 
+#include <optional>
 #include <string>
+#include <tuple>
+#include <vector>
 
 using namespace std::chrono_literals;
 using namespace zabd;
@@ -253,6 +256,32 @@ TEST_CASE("a member without a history shows no reader its empty tree", "[core][e
     ensemble.pass(5s);
     CHECK(ensemble[1].core().status().state == core::ServerState::kLooking);
     CHECK(ensemble[1].closed(connect_read_only(ensemble[1], true)));
+}
+
+TEST_CASE("each change of role is reported with its leader and epoch", "[core][ensemble][read-only]") {
+    auto options = default_options();
+    options.read_only_enabled = true;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto roles_of = [](const Server& server) {
+        std::vector<std::tuple<ServerState, std::optional<ServerId>, Epoch>> roles;
+        for (const auto& event : server.events())
+            if (event.role) roles.emplace_back(event.role->state, event.role->leader, event.role->epoch);
+        return roles;
+    };
+    const auto at = ensemble.follower();
+    const auto status = ensemble[at].core().status();
+    REQUIRE(status.leader);
+    CHECK(roles_of(ensemble[ensemble.leader()]).back() ==
+          std::tuple(ServerState::kLeading, status.leader, status.epoch));
+    const auto before = roles_of(ensemble[at]).size();
+    ensemble.isolate(at);
+    ensemble.pass(2100ms);
+    const auto roles = roles_of(ensemble[at]);
+    REQUIRE(roles.size() == before + 2);
+    CHECK(roles[before - 1] == std::tuple(ServerState::kFollowing, status.leader, status.epoch));
+    CHECK(roles[before] == std::tuple(ServerState::kLooking, std::optional<ServerId>(), Epoch{0}));
+    CHECK(roles[before + 1] == std::tuple(ServerState::kReadOnly, std::optional<ServerId>(), Epoch{0}));
 }
 
 TEST_CASE("without a leader clients that asked for it may read", "[core][ensemble][read-only]") {
