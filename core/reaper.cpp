@@ -39,10 +39,11 @@ void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
         found_.clear();
     }
     if (!scan_from_) return;
-    auto entry = tree.containers().lower_bound(*scan_from_);
-    for (int count = 0; count < kNodesAtOnce && entry != tree.containers().end(); ++count, ++entry)
+    const auto& containers = tree.inventory().containers();
+    auto entry = containers.lower_bound(*scan_from_);
+    for (int count = 0; count < kNodesAtOnce && entry != containers.end(); ++count, ++entry)
         if (const auto& node = tree.at(entry->second); due(node, now.wall)) found_.push_back(tree.path_of(node));
-    scan_from_ = entry == tree.containers().end() ? std::nullopt : std::optional(entry->first);
+    scan_from_ = entry == containers.end() ? std::nullopt : std::optional(entry->first);
     next_at_ = now.monotonic;
 }
 
@@ -61,7 +62,7 @@ const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime w
         if (!scanned_) return nullptr;
         wall = std::min(wall, *scanned_);
     }
-    const auto& deadlines = tree.ttl_deadlines();
+    const auto& deadlines = tree.inventory().ttl_deadlines();
     const auto entry = round_.last ? deadlines.upper_bound(*round_.last) : deadlines.begin();
     if (entry != deadlines.end() && entry->first.first < wall && round_.size < kRoundNodesMax) return &*entry;
     if (round_.size != 0) round_.end = progress.proposed;

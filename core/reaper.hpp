@@ -43,11 +43,11 @@ public:
     void leader_lost() { round_ = {}; }
 
 private:
-    using TtlEntry = znode::Tree::TtlDeadlines::value_type;
+    using TtlEntry = znode::Inventory::TtlDeadlines::value_type;
     struct Round {
         std::size_t size = 0;
-        std::optional<znode::Tree::TtlDeadlines::key_type> last{};  // of the nodes that were returned
-        std::optional<Zxid> end{};                                  // it is over when this is applied
+        std::optional<znode::Inventory::TtlDeadlines::key_type> last{};  // of the nodes that were returned
+        std::optional<Zxid> end{};                                       // it is over when this is applied
     };
 
     void look_for_containers(const znode::Tree& tree, const Now& now);

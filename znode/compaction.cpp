@@ -65,7 +65,7 @@ std::size_t Compaction::move(Tree& tree, Slot from, Slot to) {
     ZABD_ASSERT(old.parent != kNoSlot);  // the root has the first slot
     ZABD_ASSERT(!old.changed_);
     const auto path = tree.path_of(old);
-    tree.uncount(old, path);
+    tree.inventory_.remove(old, path);
 
     Node& node = store.at(to);
     node.data = std::move(old.data);
@@ -87,7 +87,7 @@ std::size_t Compaction::move(Tree& tree, Slot from, Slot to) {
     const auto hash = HashedPath(path).hash;
     store.index_.remove(hash, from);
     store.index_.add(hash, to);
-    tree.count(to, path);
+    tree.inventory_.add(node, to, path);
     return kSlotsPerNode + node.child_count();
 }
 
@@ -111,8 +111,8 @@ std::size_t Compaction::renew(Tree& tree, Slot slot) {
     if (!node.plain()) delete std::exchange(node.details_, new NodeDetails(*node.details_));
     if (node.owner() != 0) {  // it has an entry in a map, too
         const auto path = tree.path_of(node);
-        tree.uncount(node, path);
-        tree.count(slot, path);
+        tree.inventory_.remove(node, path);
+        tree.inventory_.add(node, slot, path);
     }
     if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return kSlotsPerNode / 2;
     node.data = Bytes::copy_of(node.data.view());

@@ -81,6 +81,41 @@ void NodeStore::remove(const HashedPath& path, Slot slot) {
     if (slot < unlinked_from_) node.next_sibling = std::exchange(first_free_, slot);
 }
 
+void NodeStore::link(Slot slot, NodeDetails& of_parent) {
+    if (of_parent.child_count++ == 0) return void(of_parent.first_child = slot);
+    const Slot last = std::exchange(at(of_parent.first_child).previous_sibling, slot);
+    at(slot).previous_sibling = last;
+    at(last).next_sibling = slot;
+}
+
+void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
+    const Node& node = at(slot);
+    ZABD_ASSERT(of_parent.child_count > 0);
+    --of_parent.child_count;
+    if (of_parent.first_child == slot) {
+        of_parent.first_child = node.next_sibling;
+    } else {
+        at(node.previous_sibling).next_sibling = node.next_sibling;
+    }
+    // The first child's previous_sibling is the last child.
+    const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : of_parent.first_child;
+    if (next != kNoSlot) at(next).previous_sibling = node.previous_sibling;
+}
+
+void NodeStore::write_path(const Node& node, std::string& path) const {
+    std::size_t size = 0;
+    for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
+        size += 1 + level->name().size();
+    }
+    path.resize(size);
+    for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
+        const auto name = level->name();
+        size -= name.size();
+        name.copy(path.data() + size, name.size());
+        path[--size] = '/';
+    }
+}
+
 bool NodeStore::has_path(const Node& node, std::string_view path) const {
     auto end = path.size();
     for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
@@ -97,6 +132,24 @@ Slot NodeStore::allocate_slot() {
     ZABD_ASSERT(nodes_.size() != kNoSlot);
     descendants_.grow();
     return static_cast<Slot>(nodes_.grow());
+}
+
+void NodeStore::check_children(const Node& parent) const {
+    std::uint32_t count = 0;
+    std::size_t below = 0;
+    const Node* previous = nullptr;
+    for (Slot slot = parent.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) {
+        const Node& child = at(slot);
+        ++count;
+        below += 1 + descendant_count(child);
+        ZABD_ASSERT(&at(child.parent) == &parent);
+        ZABD_ASSERT(child.id > (previous ? previous->id : parent.id));
+        ZABD_ASSERT(!previous || &at(child.previous_sibling) == previous);
+        previous = &child;
+    }
+    ZABD_ASSERT(count == parent.child_count());
+    ZABD_ASSERT(below == descendant_count(parent));
+    ZABD_ASSERT(!previous || &at(at(parent.first_child()).previous_sibling) == previous);
 }
 
 }  // namespace zabd::znode

@@ -1,4 +1,5 @@
-// The tree's memory: nodes in slots, found by path through a hash index (path_index.hpp).
+// The tree's memory: nodes in slots, found by path through a hash index (path_index.hpp), and linked to their
+// parents and siblings.
 //
 // Slots     free slots are reused first, so a tree that shrinks and grows does not need more and more memory.
 //           Only compaction.hpp gives slots back, and moves nodes for that.
@@ -14,6 +15,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace zabd::znode {
@@ -37,12 +39,21 @@ public:
 
     /// How many nodes are below the one in this slot. The store keeps the count as nodes come and go.
     [[nodiscard]] std::uint32_t descendants(Slot slot) const { return descendants_[slot]; }
+    [[nodiscard]] std::size_t descendant_count(const Node& node) const {
+        return node.first_child() == kNoSlot ? 0 : descendants(at(node.first_child()).parent);
+    }
+    /// Replaces `path`. The root's is "".
+    void write_path(const Node& node, std::string& path) const;
 
     /// kNoSlot if there is no such node.
     [[nodiscard]] Slot find(const HashedPath& path) const;
     /// Adds a node with only name and parent set. `path` is the parent's path and `name`. kNoSlot if the node exists.
     Slot add(const HashedPath& path, Slot parent, std::string_view name);
     void remove(const HashedPath& path, Slot slot);
+    /// Makes an added node its parent's last child.
+    void link(Slot slot, NodeDetails& of_parent);
+    /// Takes a node out of its parent's children, before it is removed.
+    void unlink(Slot slot, NodeDetails& of_parent);
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
     /// Some node whose path has this hash, or nullptr. Reads no node.
@@ -59,6 +70,9 @@ public:
     [[nodiscard]] std::size_t size() const { return index_.size(); }
     /// With those that are free.
     [[nodiscard]] std::size_t slot_count() const { return nodes_.size(); }
+
+    /// O(children): checks their links, their order and the counts.
+    void check_children(const Node& parent) const;
 
 private:
     friend class Compaction;

@@ -6,7 +6,6 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 namespace zabd::znode {
@@ -15,27 +14,6 @@ namespace {
 
 std::uint32_t digest_of(const Node& node, std::string_view path) {
     return node.plain() ? compute_digest(node, path) : node.details().digest;
-}
-
-bool is_container(const Node& node) { return kind_of(node.owner()) == Kind::kContainer; }
-
-/// Key in Tree::ttl_deadlines_; nullopt for other kinds of nodes, and for those with children.
-std::optional<std::pair<WallTime, NodeId>> deadline_key(const Node& node) {
-    if (kind_of(node.owner()) != Kind::kTtl || node.child_count() > 0) return std::nullopt;
-    const auto mtime_ms = std::min(node.mtime_ms(), INT64_MAX - kTtlMsMax);  // an imported one may be anything
-    return std::pair(WallTime{mtime_ms + ttl_of(node.owner())}, node.id);
-}
-
-/// Key in Tree::ephemerals_; nullopt for other kinds of nodes.
-std::optional<std::pair<SessionId, NodeId>> ephemeral_key(const Node& node) {
-    if (kind_of(node.owner()) != Kind::kEphemeral) return std::nullopt;
-    return std::pair(static_cast<SessionId>(node.owner()), node.id);
-}
-
-std::uint64_t memory_bytes_of(const Node& node) {
-    return kNodeBytes + (node.plain() ? 0 : sizeof(NodeDetails)) +
-           (node.owner() == kPersistentOwner ? 0 : kOwnedNodeBytes) + heap_bytes(node.node_name.heap_bytes()) +
-           heap_bytes(node.data.size());
 }
 
 constexpr NodeId kLastId{~std::uint64_t{0}};
@@ -91,22 +69,8 @@ const Node* Tree::find(const HashedPath& path) const {
 std::string Tree::path_of(const Node& node) const {
     if (node.parent == kNoSlot) return std::string(kRootPath);
     std::string path;
-    write_path(node, path);
+    store_.write_path(node, path);
     return path;
-}
-
-void Tree::write_path(const Node& node, std::string& path) const {
-    std::size_t size = 0;
-    for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
-        size += 1 + level->name().size();
-    }
-    path.resize(size);
-    for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {
-        const auto name = level->name();
-        size -= name.size();
-        name.copy(path.data() + size, name.size());
-        path[--size] = '/';
-    }
 }
 
 void Tree::for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const {
@@ -127,22 +91,19 @@ void Tree::for_each_in_subtree(const Node& top, const std::function<void(const N
     }
 }
 
-std::size_t Tree::descendant_count(const Node& node) const {
-    return node.first_child() == kNoSlot ? 0 : store_.descendants(at(node.first_child()).parent);
-}
-
 void Tree::count_ephemerals_in(const SubtreeCounts::Tops& tops) {
-    if (!ephemerals_.subtrees().choose(tops)) return;
+    auto& subtrees = inventory_.ephemeral_subtrees();
+    if (!subtrees.choose(tops)) return;
     std::string path;
-    for (const auto& [key, slot] : ephemerals_.slots()) {
-        write_path(at(slot), path);
-        ephemerals_.subtrees().add(path);
+    for (const auto& [key, slot] : ephemerals().slots()) {
+        store_.write_path(at(slot), path);
+        subtrees.add(path);
     }
 }
 
 std::vector<std::string> Tree::ephemerals_of(SessionId session, std::size_t max) const {
     std::vector<std::string> paths;
-    const auto& slots = ephemerals_.slots();
+    const auto& slots = ephemerals().slots();
     auto entry = slots.lower_bound({session, NodeId::kNone});
     for (; entry != slots.end() && entry->first.first == session && paths.size() < max; ++entry) {
         paths.push_back(path_of(at(entry->second)));
@@ -151,11 +112,11 @@ std::vector<std::string> Tree::ephemerals_of(SessionId session, std::size_t max)
 }
 
 std::size_t Tree::ephemeral_count_of(SessionId session) const {
-    return static_cast<std::size_t>(ephemerals_.usages().of(session).count);
+    return static_cast<std::size_t>(ephemerals().usages().of(session).count);
 }
 
 void Tree::for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const {
-    const auto& slots = ephemerals_.slots();
+    const auto& slots = ephemerals().slots();
     for (auto entry = slots.begin(); entry != slots.end(); entry = slots.upper_bound({entry->first.first, kLastId}))
         visit(entry->first.first);
 }
@@ -223,9 +184,9 @@ void Tree::remove(std::string_view path, Zxid zxid) {
     const auto above = parent_path(path);
     update(parent, above, [&](NodeDetails& details) { details.pzxid = std::max(details.pzxid, zxid); });
     digest_ -= digest_of(node, path);
-    uncount(node, path);
-    unlink(slot, details_of(parent, above));
-    add_deadline(node.parent);
+    inventory_.remove(node, path);
+    store_.unlink(slot, details_of(parent, above));
+    inventory_.add_deadline(parent, node.parent);
     store_.remove(hashed, slot);
 }
 
@@ -240,16 +201,14 @@ const Node& Tree::set_data(const DataChange& change) {
     ZABD_ASSERT(slot != kNoSlot);
     Node& node = store_.at(slot);
     auto& details = details_of(node, change.path);
-    remove_deadline(node);
+    inventory_.remove_deadline(node);
     details.version = change.version;
     details.mzxid = change.zxid;
     details.mtime_ms = change.time_ms;
-    add_deadline(slot);
-    bytes_ -= node.data.size();
-    memory_bytes_ -= heap_bytes(node.data.size());
+    inventory_.add_deadline(node, slot);
+    const auto bytes_before = node.data.size();
     node.data.assign(change.data);
-    bytes_ += node.data.size();
-    memory_bytes_ += heap_bytes(node.data.size());
+    inventory_.note_data(node, bytes_before);
     set_digest(details, compute_digest(node, change.path));
     return node;
 }
@@ -277,7 +236,7 @@ NodeDetails& Tree::details_of(Node& node, std::string_view path) {
     if (node.plain()) {
         node.add_details(node.details());
         node.details_->digest = compute_digest(node, path);
-        memory_bytes_ += sizeof(NodeDetails);
+        inventory_.note_details();
     }
     return *node.details_;
 }
@@ -305,60 +264,13 @@ Slot Tree::add(const HashedPath& path, Slot parent, NewNode&& values) {
     if (values.details != if_plain) node.add_details(values.details);
     node.previous_sibling = slot;
     if (parent != kNoSlot) {
-        remove_deadline(at(parent));
-        link(slot, details_of(store_.at(parent), parent_path(path.path)));
+        inventory_.remove_deadline(at(parent));
+        store_.link(slot, details_of(store_.at(parent), parent_path(path.path)));
     }
 
     digest_ += values.details.digest;
-    count(slot, path.path);
+    inventory_.add(node, slot, path.path);
     return slot;
-}
-
-void Tree::link(Slot slot, NodeDetails& of_parent) {
-    if (of_parent.child_count++ == 0) return void(of_parent.first_child = slot);
-    const Slot last = std::exchange(store_.at(of_parent.first_child).previous_sibling, slot);
-    store_.at(slot).previous_sibling = last;
-    store_.at(last).next_sibling = slot;
-}
-
-void Tree::unlink(Slot slot, NodeDetails& of_parent) {
-    const Node& node = store_.at(slot);
-    ZABD_ASSERT(of_parent.child_count > 0);
-    --of_parent.child_count;
-    if (of_parent.first_child == slot) {
-        of_parent.first_child = node.next_sibling;
-    } else {
-        store_.at(node.previous_sibling).next_sibling = node.next_sibling;
-    }
-    // The first child's previous_sibling is the last child.
-    const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : of_parent.first_child;
-    if (next != kNoSlot) store_.at(next).previous_sibling = node.previous_sibling;
-}
-
-void Tree::count(Slot slot, std::string_view path) {
-    const Node& node = at(slot);
-    bytes_ += path.size() + node.data.size();
-    memory_bytes_ += memory_bytes_of(node);
-    if (is_container(node)) containers_.emplace(node.id, slot);
-    add_deadline(slot);
-    if (const auto key = ephemeral_key(node)) ephemerals_.add(*key, slot, path);
-}
-
-void Tree::uncount(const Node& node, std::string_view path) {
-    ZABD_ASSERT(bytes_ >= path.size() + node.data.size());
-    bytes_ -= path.size() + node.data.size();
-    memory_bytes_ -= memory_bytes_of(node);
-    if (is_container(node)) containers_.erase(node.id);
-    remove_deadline(node);
-    if (const auto key = ephemeral_key(node)) ephemerals_.remove(*key, path);
-}
-
-void Tree::add_deadline(Slot slot) {
-    if (const auto key = deadline_key(at(slot))) ttl_deadlines_.emplace(*key, slot);
-}
-
-void Tree::remove_deadline(const Node& node) {
-    if (const auto key = deadline_key(node)) ttl_deadlines_.erase(*key);
 }
 
 template <class Change>
@@ -373,26 +285,16 @@ void Tree::update(Node& node, std::string_view path, Change change) {
 
 void Tree::expect_restored(std::size_t nodes) {
     store_.reserve(nodes);
-    restoring_.ids.reserve(nodes);
+    restored_.reserve(nodes);
 }
 
 bool Tree::restore(const NodeRecord& record, Bytes data) {
     if (record.id < next_id_ || record.id == kLastId) return false;
-    const bool root = record.id == NodeId::kRoot;
-    auto& path = restoring_.path;
-    if (root) {
-        path = kRootPath;
-        if (record.parent != NodeId::kNone || !record.name.empty()) return false;
-    } else {
-        if (record.name.empty() || record.name.find('/') != std::string::npos) return false;
-        if (!find_restored_parent(record.parent)) return false;
-        path.resize(restoring_.parent_path_size);
-        path += '/';
-        path += record.name;
-    }
-    const HashedPath hashed(path);
+    const auto place = restored_.place_of(record, store_);
+    if (!place) return false;
+    const HashedPath hashed(place->path);
     store_.prefetch(hashed);
-    const Slot slot = add(hashed, root ? kNoSlot : restoring_.parent,
+    const Slot slot = add(hashed, place->parent,
                           {.id = record.id,
                            .czxid = record.czxid,
                            .acl = record.acl,
@@ -406,95 +308,38 @@ bool Tree::restore(const NodeRecord& record, Bytes data) {
                                     .creations = record.creations},
                            .data = std::move(data)});
     if (slot == kNoSlot) return false;
-    ZABD_ASSERT(slot == restoring_.ids.size());
-    restoring_.ids.push_back(record.id);
+    restored_.add(record.id, slot);
     return true;
-}
-
-/// Sets restoring_.parent and its path.
-bool Tree::find_restored_parent(NodeId id) {
-    const auto& ids = restoring_.ids;
-    if (restoring_.parent != kNoSlot && ids[restoring_.parent] == id) return true;
-    // Ids ascend from 1, so a node's slot is below its id.
-    const auto end =
-        ids.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(ids.size(), std::to_underlying(id)));
-    const auto found = end != ids.begin() && end[-1] == id ? end - 1 : std::lower_bound(ids.begin(), end, id);
-    if (found == end || *found != id) return false;
-    restoring_.parent = static_cast<Slot>(found - ids.begin());
-    write_path(at(restoring_.parent), restoring_.path);
-    restoring_.parent_path_size = restoring_.path.size();
-    return kind_of(at(restoring_.parent).owner()) != Kind::kEphemeral;
 }
 
 void Tree::restore_next_id(NodeId next) {
     next_id_ = std::max(next_id_, next);
-    restoring_ = {};
+    restored_ = {};
 }
 
 // --- Checking --------------------------------------------------------------------------------------------------------
 
 void Tree::check_invariants() const {
     std::uint64_t digest = 0;
-    std::uint64_t bytes = 0;
-    std::uint64_t memory_bytes = 0;
     std::size_t nodes = 0;
-    std::size_t ephemerals = 0;
-    EphemeralUsages usages;
-    std::size_t containers = 0;
-    std::size_t deadlines = 0;
+    Inventory anew;
     const Node* root = find(kRootPath);
     ZABD_ASSERT(root);
     for_each_in_subtree(*root, [&](const Node& node) {
         const auto path = path_of(node);
-        ZABD_ASSERT(find(path) == &node);
+        const Slot slot = slot_of(path);
+        ZABD_ASSERT(slot != kNoSlot && &at(slot) == &node);
         ZABD_ASSERT(node.id < next_id_);
         ZABD_ASSERT(digest_of(node, path) == compute_digest(node, path));
-        check_children(node);
-        if (const auto key = ephemeral_key(node)) {
-            ++ephemerals;
-            ZABD_ASSERT(node.first_child() == kNoSlot);
-            ZABD_ASSERT(&at(ephemerals_.slots().at(*key)) == &node);
-            usages.add(key->first, {1, std::ssize(path)});
-        }
-        if (is_container(node)) {
-            ++containers;
-            ZABD_ASSERT(&at(containers_.at(node.id)) == &node);
-        }
-        if (const auto key = deadline_key(node)) {
-            ++deadlines;
-            ZABD_ASSERT(&at(ttl_deadlines_.at(*key)) == &node);
-        }
+        ZABD_ASSERT(kind_of(node.owner()) != Kind::kEphemeral || node.first_child() == kNoSlot);
+        store_.check_children(node);
+        anew.add(node, slot, path);
         ++nodes;
         digest += digest_of(node, path);
-        bytes += path.size() + node.data.size();
-        memory_bytes += memory_bytes_of(node);
     });
     ZABD_ASSERT(nodes == store_.size());
-    ZABD_ASSERT(ephemerals == ephemeral_count());
-    ZABD_ASSERT(usages.sessions() == ephemerals_.usages().sessions());
-    for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(usages.of(owner) == ephemerals_.usages().of(owner)); });
-    ZABD_ASSERT(memory_bytes == memory_bytes_);
-    ZABD_ASSERT(containers == containers_.size());
-    ZABD_ASSERT(deadlines == ttl_deadlines_.size());
     ZABD_ASSERT(digest == digest_);
-    ZABD_ASSERT(bytes == bytes_);
-}
-
-void Tree::check_children(const Node& parent) const {
-    std::uint32_t count = 0;
-    std::size_t descendants = 0;
-    const Node* previous = nullptr;
-    for_each_child(parent, [&](const Node& child) {
-        ++count;
-        descendants += 1 + descendant_count(child);
-        ZABD_ASSERT(&at(child.parent) == &parent);
-        ZABD_ASSERT(child.id > (previous ? previous->id : parent.id));
-        ZABD_ASSERT(!previous || &at(child.previous_sibling) == previous);
-        previous = &child;
-    });
-    ZABD_ASSERT(count == parent.child_count());
-    ZABD_ASSERT(descendants == descendant_count(parent));
-    ZABD_ASSERT(!previous || &at(at(parent.first_child()).previous_sibling) == previous);
+    inventory_.check_against(anew);
 }
 
 }  // namespace zabd::znode

@@ -2,6 +2,8 @@
 //
 // Layout    nodes are in a NodeStore and refer to each other by 32-bit slots. Paths are not stored: a node is found by
 //           the hash of its path and verified by comparing names up to the root. Children are in order of creation.
+// Parts     the NodeStore has the nodes and their links, and the Inventory their sizes and indexes. The tree gives the
+//           nodes their ids and stats, and keeps both parts and the digest in step.
 // Changes   are made only by znode/apply and by recovery. Each one updates the digest.
 // Errors    none: callers check first. A missing parent, for example, is a broken invariant.
 // Digest    the sum, mod 2^64, of the digests of all nodes (digest.hpp).
@@ -10,32 +12,21 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
-#include "base/time.hpp"
 #include "znode/ephemerals.hpp"
+#include "znode/inventory.hpp"
 #include "znode/node.hpp"
 #include "znode/node_store.hpp"
+#include "znode/restored_nodes.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace zabd::znode {
-
-/// What a node takes in memory besides name and data: its slot and its place in the index. And what it takes more if it
-/// is not persistent.
-inline constexpr std::size_t kNodeBytes = sizeof(Node) + 20;
-inline constexpr std::size_t kOwnedNodeBytes = 64;
-
-/// What so many bytes of a name or of data take on the heap, on average.
-[[nodiscard]] constexpr std::uint64_t heap_bytes(std::uint64_t bytes) {
-    return bytes == 0 ? 0 : 16 + bytes + bytes / 8;
-}
 
 class Tree {
 public:
@@ -59,26 +50,22 @@ public:
     void for_each_in_subtree(const Node& node, const std::function<void(const Node&)>& visit) const;
     /// All nodes in the order of their memory, which is much faster.
     void for_each_node(auto visit) const { store_.for_each(visit); }
-    [[nodiscard]] std::size_t descendant_count(const Node& node) const;
-    [[nodiscard]] const Ephemerals& ephemerals() const { return ephemerals_; }
+    [[nodiscard]] std::size_t descendant_count(const Node& node) const { return store_.descendant_count(node); }
+    [[nodiscard]] const Inventory& inventory() const { return inventory_; }
+    [[nodiscard]] const Ephemerals& ephemerals() const { return inventory_.ephemerals(); }
     /// From now on ephemerals().subtrees() counts in these. Looks at all ephemerals if one of them is new.
     void count_ephemerals_in(const SubtreeCounts::Tops& tops);
     /// Paths of the session's ephemerals, in order of creation: at most the first `max`.
     [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX) const;
     void for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const;
-    /// In order of creation. For the reaper.
-    [[nodiscard]] const std::map<NodeId, Slot>& containers() const { return containers_; }
-    /// The TTL nodes without children, by mtime + TTL. For the reaper.
-    using TtlDeadlines = std::map<std::pair<WallTime, NodeId>, Slot>;
-    [[nodiscard]] const TtlDeadlines& ttl_deadlines() const { return ttl_deadlines_; }
 
     [[nodiscard]] std::size_t node_count() const { return store_.size(); }
-    [[nodiscard]] std::size_t ephemeral_count() const { return ephemerals_.slots().size(); }
+    [[nodiscard]] std::size_t ephemeral_count() const { return ephemerals().slots().size(); }
     [[nodiscard]] std::size_t ephemeral_count_of(SessionId session) const;
     /// Bytes of all paths and data; the root's path is "/".
-    [[nodiscard]] std::uint64_t approximate_bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t approximate_bytes() const { return inventory_.bytes(); }
     /// What the nodes take in memory, within about a fifth, without slots that are free.
-    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return inventory_.memory_bytes(); }
     [[nodiscard]] std::uint64_t digest() const { return digest_; }
     [[nodiscard]] NodeId next_id() const { return next_id_; }
 
@@ -130,8 +117,6 @@ private:
     Tree() = default;
 
     [[nodiscard]] Slot slot_of(const HashedPath& path) const { return store_.find(path); }
-    /// The root's is "".
-    void write_path(const Node& node, std::string& path) const;
     [[nodiscard]] Node& existing(std::string_view path);
     /// The node is not plain afterwards.
     NodeDetails& details_of(Node& node, std::string_view path);
@@ -144,40 +129,17 @@ private:
         NodeDetails details;
         Bytes data;
     };
-    /// Adds a node as its parent's last child, and to the totals: digest, bytes and the indexes. kNoSlot if the
-    /// node exists.
+    /// Adds a node as its parent's last child, and to the digest and the inventory. kNoSlot if the node exists.
     Slot add(const HashedPath& path, Slot parent, NewNode&& values);
-    /// In and out of ephemerals_, containers_, ttl_deadlines_, and the counts of bytes.
-    void count(Slot slot, std::string_view path);
-    void uncount(const Node& node, std::string_view path);
-    /// In and out of ttl_deadlines_, if the node belongs there. Called around each change of its mtime or children.
-    void add_deadline(Slot slot);
-    void remove_deadline(const Node& node);
-    void link(Slot slot, NodeDetails& of_parent);
-    void unlink(Slot slot, NodeDetails& of_parent);
     /// Changes a node's stat, and updates the digest.
     template <class Change>
     void update(Node& node, std::string_view path, Change change);
-    [[nodiscard]] bool find_restored_parent(NodeId id);
-    void check_children(const Node& parent) const;
 
     NodeStore store_;
-    Ephemerals ephemerals_;
-    std::map<NodeId, Slot> containers_;
-    TtlDeadlines ttl_deadlines_;
+    Inventory inventory_;
     std::uint64_t digest_ = 0;
-    std::uint64_t bytes_ = 0;
-    std::uint64_t memory_bytes_ = 0;
     NodeId next_id_ = NodeId::kRoot;
-
-    // For restore(): the id in each slot, ascending, and the last parent, which the next node often has too.
-    struct Restoring {
-        std::vector<NodeId> ids;
-        Slot parent = kNoSlot;
-        std::string path;  // begins with that of the parent
-        std::size_t parent_path_size = 0;
-    };
-    Restoring restoring_;
+    RestoredNodes restored_;  // until restore_next_id()
 };
 
 }  // namespace zabd::znode

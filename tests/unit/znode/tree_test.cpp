@@ -397,7 +397,8 @@ TEST_CASE("containers are known to the reaper in order of creation", "[znode][tr
     grove.create("/mine", 7);
     grove.remove("/gone");
     Names paths;
-    for (const auto& [id, slot] : grove.tree.containers()) paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
+    for (const auto& [id, slot] : grove.tree.inventory().containers())
+        paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
     CHECK(paths == Names{"/tin", "/box"});
     grove.tree.check_invariants();
 }
@@ -407,7 +408,7 @@ TEST_CASE("TTL nodes without children are known to the reaper in order of their 
     const auto in_order = [&] {
         grove.tree.check_invariants();
         Names paths;
-        for (const auto& [key, slot] : grove.tree.ttl_deadlines())
+        for (const auto& [key, slot] : grove.tree.inventory().ttl_deadlines())
             paths.push_back(grove.tree.path_of(grove.tree.at(slot)));
         return paths;
     };

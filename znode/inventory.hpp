@@ -1,0 +1,70 @@
+// What a tree knows of its nodes without walking them: how many bytes they take, and which of them end by themselves.
+//
+// Contents  The ephemerals by session, the containers, and the TTL nodes that have no children, by deadline.
+// Contract  The tree adds each node once, and removes it with the values that it has then. While a node is in here, the
+//           tree reports each change of its data and its new details. A deadline depends on the node's mtime and
+//           children, so the tree removes the deadline before it changes these, and adds it afterwards.
+// Slots     are kept for the nodes in the indexes. A node that moves to another slot is removed and added again.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "znode/ephemerals.hpp"
+#include "znode/node.hpp"
+#include "znode/subtree_counts.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <utility>
+
+namespace zabd::znode {
+
+/// What a node takes in memory besides name and data: its slot and its place in the index. And what it takes more if it
+/// is not persistent.
+inline constexpr std::size_t kNodeBytes = sizeof(Node) + 20;
+inline constexpr std::size_t kOwnedNodeBytes = 64;
+
+/// What so many bytes of a name or of data take on the heap, on average.
+[[nodiscard]] constexpr std::uint64_t heap_bytes(std::uint64_t bytes) {
+    return bytes == 0 ? 0 : 16 + bytes + bytes / 8;
+}
+
+class Inventory {
+public:
+    void add(const Node& node, Slot slot, std::string_view path);
+    void remove(const Node& node, std::string_view path);
+
+    /// The node's data have just changed, and had `bytes_before`.
+    void note_data(const Node& node, std::size_t bytes_before);
+    /// A node is no longer plain.
+    void note_details() { memory_bytes_ += sizeof(NodeDetails); }
+    /// Both do nothing unless the node has a TTL and no children.
+    void add_deadline(const Node& node, Slot slot);
+    void remove_deadline(const Node& node);
+
+    [[nodiscard]] const Ephemerals& ephemerals() const { return ephemerals_; }
+    /// The counts of ephemerals in chosen subtrees. They need the paths, so the tree fills in those of a new subtree.
+    [[nodiscard]] SubtreeCounts& ephemeral_subtrees() { return ephemerals_.subtrees(); }
+    /// In order of creation.
+    [[nodiscard]] const std::map<NodeId, Slot>& containers() const { return containers_; }
+    /// The TTL nodes without children, by mtime + TTL.
+    using TtlDeadlines = std::map<std::pair<WallTime, NodeId>, Slot>;
+    [[nodiscard]] const TtlDeadlines& ttl_deadlines() const { return ttl_deadlines_; }
+    /// Of all paths and data.
+    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+
+    /// O(n). `anew` has been given the same nodes as they are now, and no changes.
+    void check_against(const Inventory& anew) const;
+
+private:
+    Ephemerals ephemerals_;
+    std::map<NodeId, Slot> containers_;
+    TtlDeadlines ttl_deadlines_;
+    std::uint64_t bytes_ = 0;
+    std::uint64_t memory_bytes_ = 0;
+};
+
+}  // namespace zabd::znode
