@@ -23,7 +23,7 @@ void Core::step(const Input& input, Outputs& out) {
 }
 
 void Core::expect(std::string_view frames) const {
-    prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.overlay());
+    prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
 }
 
 void Core::for_each_images(const ImagesVisitor& visit) const {
@@ -112,7 +112,7 @@ void Core::Impl::expire_sessions(Outputs& out) {
         ++status_.sessions_expired;
         out.items.emplace_back(Event{Event::Kind::kSessionExpired, session, pipeline_.zxid_applied(), {}});
         expired_here_.insert(session);
-        pipeline_.submit_close_session({.session = session, .time = now_.wall}, out);
+        pipeline_.submit({.session = session, .time = now_.wall}, Proposer::CloseSession{}, out);
     }
 }
 
@@ -121,7 +121,8 @@ bool Core::Impl::may_reap() const {
 }
 
 void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
-    pipeline_.submit({.time = now_.wall}, wire::OpCode::kDeleteContainer, wire::encoded(wire::PathRequest{path}), out);
+    const auto body = wire::encoded(wire::PathRequest{path});
+    pipeline_.submit({.time = now_.wall}, Proposer::Write{wire::OpCode::kDeleteContainer, body}, out);
 }
 
 void Core::Impl::reap(Outputs& out) {
@@ -148,11 +149,6 @@ void Core::Impl::on(const RenewKey& renew, Outputs& out) {
 void Core::Impl::on(const LogRecovered& recovered, Outputs& out) {
     ZABD_ASSERT(!started_);
     pipeline_.on(recovered, out);
-}
-
-void Core::Impl::on(const LogDurable& durable, Outputs& out) {
-    pipeline_.on_durable(durable.up_to);
-    pipeline_.step_zab(durable, out);
 }
 
 void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <set>
 
 namespace zabd::core {
@@ -39,6 +40,9 @@ public:
     }
 
     [[nodiscard]] std::size_t size() const { return queue_.size(); }
+    [[nodiscard]] std::optional<Zxid> last() const {
+        return queue_.empty() ? std::nullopt : std::optional(queue_.back().zxid);
+    }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::uint64_t growth_bytes() const { return growth_bytes_; }
     /// Then none may be added.

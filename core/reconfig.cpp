@@ -67,14 +67,14 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
 void Member::propose_reconfig(const Asker& asker, std::string_view body, Outputs& out) {
     auto next = next_members(core_, body, changing_members_);
     if (next) {
-        core_.pipeline.submit_reconfig(asker, next->text, out);
+        core_.pipeline.submit(asker, Proposer::Reconfig{next->text}, out);
         changing_members_ = core_.zab().members().proposed().has_value();
         return;
     }
     if (auto& why = next.error().why; !why.empty())
         out.items.emplace_back(
             Event{Event::Kind::kReconfigRefused, asker.session, core_.zxid_applied(), std::move(why)});
-    core_.pipeline.submit_error(asker, next.error().error, out);
+    core_.pipeline.submit(asker, Proposer::Refusal{next.error().error}, out);
 }
 
 }  // namespace zabd::core

@@ -22,7 +22,7 @@ ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
 Status Core::status() const {
     const auto& [pipeline, member, clients] = std::tie(impl_->pipeline_, impl_->member_, impl_->clients_);
     const auto& zab = pipeline.zab();
-    const auto tree = pipeline.figures();
+    const auto tree = pipeline.machine().figures();
     auto status = impl_->status_;
     status.state = state_of(pipeline, clients);
     status.serving = member.serving();
@@ -40,14 +40,14 @@ Status Core::status() const {
     status.watches = clients.watches().count();
     status.approximate_bytes = tree.approximate_bytes;
     status.state_bytes = pipeline.state_bytes();
-    status.state_bytes_max = pipeline.state_room().bytes_max();
+    status.state_bytes_max = pipeline.proposer().state_room().bytes_max();
     status.watch_bytes = clients.watches().memory_bytes();
     status.digest = tree.digest;
-    status.digests_compared = pipeline.digests().compared();
-    status.digest_mismatches = pipeline.digests().mismatches();
+    status.digests_compared = pipeline.machine().digests().compared();
+    status.digest_mismatches = pipeline.machine().digests().mismatches();
     status.members_agreeing = zab.review().count(true);
     status.members_differing = zab.review().count(false);
-    status.counters.proposals = pipeline.proposals();
+    status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
     if (member.leads()) status.syncs_pending = member.syncs_pending();
     status.latency_ms_max_recent = clients.latency_max();

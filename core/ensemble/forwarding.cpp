@@ -27,7 +27,7 @@ void Member::submit(const Asker& asker, OpCode op, std::string_view body, Output
 bool Member::has_room_for(OpCode op, std::size_t bytes) const {
     if (op == OpCode::kCloseSession) return true;
     if (leads()) return core_.pipeline.has_room(LogUse::kWrite, bytes);
-    return !(leader_refuses_ && core_.pipeline.log_space().limited());
+    return !(leader_refuses_ && core_.pipeline.proposer().log_space().limited());
 }
 
 // --- a learner asks --------------------------------------------------------------------------------------------------
@@ -173,7 +173,7 @@ bool Member::grant(const wire::Revalidation& question, ServerId member, Outputs&
     }
     attachments_.propose(session, {member, core_.zab().next_zxid()});
     const Asker asker{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
-    core_.pipeline.submit_error(asker, wire::kAttachmentError, out);
+    core_.pipeline.submit(asker, Proposer::Refusal{wire::kAttachmentError}, out);
     return true;
 }
 
@@ -203,7 +203,7 @@ void Member::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
     // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
     if (!core_.pipeline.has_room(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
-    core_.pipeline.submit_error(asker, error, out);
+    core_.pipeline.submit(asker, Proposer::Refusal{error}, out);
 }
 
 ErrorCode Member::refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from) {
@@ -231,10 +231,11 @@ void Member::propose(const Asker& asker, OpCode op, std::string_view body, Outpu
     auto& pipeline = core_.pipeline;
     switch (op) {
         case OpCode::kCreateSession:
-            return pipeline.submit_create_session(asker, Millis(wire::decoded<std::int32_t>(body).value()), out);
-        case OpCode::kCloseSession: return pipeline.submit_close_session(asker, out);
+            return pipeline.submit(asker, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())},
+                                   out);
+        case OpCode::kCloseSession: return pipeline.submit(asker, Proposer::CloseSession{}, out);
         case OpCode::kReconfig: return propose_reconfig(asker, body, out);
-        default: return pipeline.submit(asker, op, body, out);
+        default: return pipeline.submit(asker, Proposer::Write{op, body}, out);
     }
 }
 

@@ -81,9 +81,9 @@ void Member::send_election(ServerId to, std::string_view notification, Outputs& 
 void Member::review_if_due(Outputs& out) {
     if (core_.pipeline.alone() || core_.now.monotonic < review_at_) return;
     review_at_ = core_.now.monotonic + zab::kReviewRound;
-    const auto& samples = core_.pipeline.digests().samples();
-    zab::OwnData own{{samples.begin(), samples.end()}, damaged_, core_.pipeline.state_room().shares()};
-    own.digests.push_back({core_.zxid_applied(), core_.pipeline.figures().digest});
+    const auto& samples = core_.pipeline.machine().digests().samples();
+    zab::OwnData own{{samples.begin(), samples.end()}, damaged_, core_.pipeline.proposer().state_room().shares()};
+    own.digests.push_back({core_.zxid_applied(), core_.pipeline.machine().figures().digest});
     core_.pipeline.step_zab(own, out);
 }
 

@@ -80,7 +80,7 @@ PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().p
 std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.impl_->clients_.loads().periods(); }
 
 std::vector<DigestSample> Inspector::digests() const {
-    const auto& digests = core_.impl_->pipeline_.digests().samples();
+    const auto& digests = core_.impl_->pipeline_.machine().digests().samples();
     return {digests.begin(), digests.end()};
 }
 

@@ -1,0 +1,58 @@
+// When each transaction was given to this server's log, and when it became durable there.
+//
+// Contract  It is told of every record in log order, and of every truncation. It keeps a record's times until the
+//           record is applied.
+// Unknown   Records that were in the log at the start have no times. Applying one leaves of_applied() as it was.
+// Precision The time of the batch of inputs, in ms.
+#pragma once
+
+#include "base/assert.hpp"
+#include "base/ids.hpp"
+#include "base/ring.hpp"
+#include "base/time.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace zabd::core {
+
+class LogTimes {
+public:
+    struct Times {
+        Zxid zxid;
+        Instant logged{};   // given to the log
+        Instant durable{};  // durable in the log
+    };
+
+    void logged(Zxid zxid, Instant now) { times_.push_back({zxid, now, now}); }
+    void durable(Zxid up_to, Instant now) {
+        for (; durable_ < times_.size() && times_[durable_].zxid <= up_to; ++durable_) times_[durable_].durable = now;
+    }
+    /// The records after `up_to` are cut from the log.
+    void truncated(Zxid up_to) {
+        while (!times_.empty() && times_.back().zxid > up_to) times_.pop_back();
+        durable_ = std::min(durable_, times_.size());
+    }
+    void applied(Zxid zxid) {
+        while (!times_.empty() && times_.front().zxid <= zxid) {
+            of_applied_ = times_.pop_front();
+            if (durable_ != 0) --durable_;
+        }
+        ZABD_ASSERT(durable_ <= times_.size());
+    }
+    /// A snapshot has replaced the log.
+    void clear() {
+        times_.clear();
+        durable_ = 0;
+    }
+
+    /// Of the last applied transaction that has times.
+    [[nodiscard]] const Times& of_applied() const { return of_applied_; }
+
+private:
+    Ring<Times> times_;        // records given to the log and not yet applied, in log order
+    std::size_t durable_ = 0;  // the first so many of times_ are durable
+    Times of_applied_;
+};
+
+}  // namespace zabd::core

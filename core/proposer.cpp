@@ -1,0 +1,124 @@
+#include "core/proposer.hpp"
+
+#include "base/assert.hpp"
+#include "wire/txn_dialect.hpp"
+
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+znode::WriteContext write_context(const Asker& asker, Zxid zxid) {
+    return {asker.session, asker.xid, zxid, asker.time, asker.identities};
+}
+
+}  // namespace
+
+Proposer::Proposer(const Options& options, Work& work, const StateMachine& machine)
+    : options_(options),
+      work_(work),
+      machine_(machine),
+      preparer_(machine.state(), options.prepare),
+      log_space_(options.log_reserve_bytes),
+      state_room_(options.server, options.state_bytes_max) {}
+
+// --- transactions ----------------------------------------------------------------------------------------------------
+
+std::string_view Proposer::prepare(const Asker& asker, const Operation& operation, Next next, Outputs& out) {
+    ZABD_ASSERT(may_prepare());
+    ZABD_ASSERT(follows(zxid_prepared(), next.zxid));
+    txn_.clear();
+    Proposals::Proposal proposal{.zxid = next.zxid};
+    if (const auto* write = std::get_if<Write>(&operation)) {
+        proposal.growth_bytes = prepare_write(asker, *write, next, out);
+    } else if (const auto* reconfig = std::get_if<Reconfig>(&operation)) {
+        preparer_.prepare_reconfig(reconfig->members, write_context(asker, next.zxid), txn_);
+    } else if (const auto* refusal = std::get_if<Refusal>(&operation)) {
+        preparer_.prepare_error(refusal->error, write_context(asker, next.zxid), txn_);
+    } else if (const auto* create = std::get_if<CreateSession>(&operation)) {
+        in_flight_.opening.insert(asker.session);
+        const auto timeout_ms = static_cast<std::int32_t>(create->timeout.count());
+        preparer_.prepare_create_session(timeout_ms, write_context(asker, next.zxid), txn_);
+    } else {
+        ZABD_ASSERT(std::holds_alternative<CloseSession>(operation));
+        in_flight_.closing.insert(asker.session);
+        proposal.unlisted = !prepare_close_session(asker, next);
+    }
+    proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
+    in_flight_.add(proposal);
+    ++count_;
+    work_.add(Work::kTransaction + Work::of_bytes(txn_.size()));
+    return txn_;
+}
+
+std::uint64_t Proposer::prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out) {
+    auto context = write_context(asker, next.zxid);
+    context.room_bytes = state_room_.left(machine_.memory_bytes() + in_flight_.growth_bytes());
+    if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
+    auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
+    // An operation takes about as many units as it has bytes.
+    if (write.op == wire::OpCode::kMulti) work_.add(write.body.size());
+    if (prepared.limit)
+        out.items.emplace_back(LimitHit{*prepared.limit, asker.session, asker.address(), std::move(prepared.path)});
+    return prepared.growth_bytes;
+}
+
+/// A list of many ephemerals would take long to make, to send and to log. Without it each server finds them itself, and
+/// the overlay does not know that they go. So the next proposal waits for this one, as its result would have to anyway.
+bool Proposer::prepare_close_session(const Asker& asker, Next next) {
+    const auto context = write_context(asker, next.zxid);
+    if (!lists_ephemerals(asker.session, next.mixed)) {
+        znode::Preparer::prepare_unlisted_close(context, txn_);
+        return false;
+    }
+    work_.add(2 * Work::kNodeChanged * static_cast<std::uint64_t>(overlay().ephemeral_usage_of(asker.session).count));
+    preparer_.prepare_close_session(context, txn_);
+    return true;
+}
+
+/// ZooKeeper servers get the list whenever they can take it: they need it to replay their fuzzy snapshots exactly.
+bool Proposer::lists_ephemerals(SessionId session, bool mixed) const {
+    const auto usage = overlay().ephemeral_usage_of(session);
+    if (std::cmp_less_equal(usage.count, machine_.nodes_per_slice())) return true;
+    return mixed && std::cmp_less(usage.path_bytes + 4 * usage.count, wire::kZookeeperTxnBytesMax);
+}
+
+void Proposer::applied(const wire::TxnHeader& header) {
+    ZABD_ASSERT(header.zxid == machine_.zxid_applied());
+    if (header.type == wire::OpCode::kCreateSession) in_flight_.opening.erase(header.session);
+    if (header.type == wire::OpCode::kCloseSession) in_flight_.closing.erase(header.session);
+    preparer_.applied(header.zxid);
+    in_flight_.applied(header.zxid);
+}
+
+void Proposer::discard() {
+    preparer_.discard();
+    in_flight_ = {};
+}
+
+// --- sessions --------------------------------------------------------------------------------------------------------
+
+bool Proposer::accepts(SessionId session) const { return knows(session) && !in_flight_.closing.contains(session); }
+
+bool Proposer::knows(SessionId session) const {
+    return machine_.sessions().is_open(session) || in_flight_.opening.contains(session);
+}
+
+// --- room ------------------------------------------------------------------------------------------------------------
+
+bool Proposer::has_room(LogUse use, std::uint64_t txn_bytes) const {
+    return log_space_.fits(in_flight_.log_bytes() + txn_bytes + options_.log_overhead_bytes_max, use);
+}
+
+void Proposer::follow_memory(const zab::Participant& zab, Outputs& out) {
+    state_room_.follow(zab);
+    state_room_.warn_if_short(machine_.memory_bytes(), out);
+}
+
+void Proposer::check_invariants() const {
+    ZABD_ASSERT(zxid_prepared() >= machine_.zxid_applied());
+    ZABD_ASSERT(in_flight_.opening.size() + in_flight_.closing.size() <= in_flight_.size());
+    for (const auto session : in_flight_.closing) ZABD_ASSERT(knows(session));
+}
+
+}  // namespace zabd::core

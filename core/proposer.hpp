@@ -1,0 +1,120 @@
+// Makes a leader's transactions, and keeps account of those that are proposed and not yet applied.
+//
+// History   A transaction is prepared against this leader's own history: the state, and after it the proposals in
+//           flight, up to zxid_prepared(). That history is the ensemble's only as far as it gets committed.
+// Contract  The caller proposes each transaction that prepare() returns, and reports every transaction that is applied.
+//           When the leadership ends it calls discard(). The proposals may then still be committed, or not.
+// Room      Proposals in flight count against the room in the log and in memory, as if they were applied.
+// Errors    by value, in the transaction: an operation that fails becomes an error transaction.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/inputs.hpp"
+#include "core/log_space.hpp"
+#include "core/options.hpp"
+#include "core/outputs.hpp"
+#include "core/proposals.hpp"
+#include "core/state_machine.hpp"
+#include "core/state_room.hpp"
+#include "core/work.hpp"
+#include "wire/txns.hpp"
+#include "znode/prepare.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+
+namespace zabd::core {
+
+/// The client request that a transaction is prepared for.
+struct Asker {
+    SessionId session = SessionId::kNone;  // kNone: the reaper
+    Xid xid = 0;
+    znode::Identities identities{};
+    WallTime time{};
+
+    [[nodiscard]] std::string address() const {
+        const auto found = std::ranges::find(identities, "ip", &wire::Id::scheme);
+        return found == identities.end() ? std::string() : found->id;
+    }
+};
+
+class Proposer {
+public:
+    /// A change of the tree, as the client has sent it.
+    struct Write {
+        wire::OpCode op{};
+        std::string_view body;
+    };
+    struct Reconfig {
+        std::string_view members;
+    };
+    /// A request that has failed already.
+    struct Refusal {
+        wire::ErrorCode error{};
+    };
+    struct CreateSession {
+        Millis timeout{0};
+    };
+    /// accepts(session) is false from then on.
+    struct CloseSession {};
+    using Operation = std::variant<Write, Reconfig, Refusal, CreateSession, CloseSession>;
+
+    /// All arguments outlive this.
+    Proposer(const Options& options, Work& work, const StateMachine& machine);
+
+    /// The state with the proposals in flight is known, so that another one can be prepared.
+    [[nodiscard]] bool may_prepare() const { return machine_.is_whole() && !in_flight_.last_is_unlisted(); }
+    /// The last proposal in flight, or else the last applied transaction.
+    [[nodiscard]] Zxid zxid_prepared() const { return in_flight_.last().value_or(machine_.zxid_applied()); }
+    struct Next {
+        Zxid zxid;           // follows zxid_prepared()
+        bool mixed = false;  // a ZooKeeper server is a member, and must be able to take the transaction
+    };
+    /// Requires may_prepare(). The transaction is in flight from now on. Its bytes are valid until the next call.
+    [[nodiscard]] std::string_view prepare(const Asker& asker, const Operation& operation, Next next, Outputs& out);
+    /// The state now includes this transaction, which may be an earlier leader's.
+    void applied(const wire::TxnHeader& header);
+    void discard();
+
+    /// The session is open or a proposal in flight opens it, and no proposal in flight closes it.
+    [[nodiscard]] bool accepts(SessionId session) const;
+    /// The session is open or a proposal in flight opens it, even if another proposal closes it.
+    [[nodiscard]] bool knows(SessionId session) const;
+    [[nodiscard]] const Proposals& in_flight() const { return in_flight_; }
+    [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
+    /// How many transactions were prepared since the start.
+    [[nodiscard]] std::uint64_t count() const { return count_; }
+
+    void on(const LogRoom& room) { log_space_.on(room); }
+    [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
+    /// Whether the log has room for all proposals in flight and one more transaction of `txn_bytes`.
+    [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes) const;
+    /// Follows the memory of the voters, and warns if the state comes close to it.
+    void follow_memory(const zab::Participant& zab, Outputs& out);
+    [[nodiscard]] const StateRoom& state_room() const { return state_room_; }
+
+    void check_invariants() const;
+
+private:
+    /// Returns by how many bytes the state may grow.
+    [[nodiscard]] std::uint64_t prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out);
+    /// False: the transaction does not list the session's ephemerals.
+    [[nodiscard]] bool prepare_close_session(const Asker& asker, Next next);
+    [[nodiscard]] bool lists_ephemerals(SessionId session, bool mixed) const;
+
+    const Options& options_;
+    Work& work_;
+    const StateMachine& machine_;
+    znode::Preparer preparer_;
+    Proposals in_flight_;
+    LogSpace log_space_;
+    StateRoom state_room_;
+    std::string txn_;  // the last one prepared
+    std::uint64_t count_ = 0;
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,168 @@
+#include "core/state_machine.hpp"
+
+#include "base/assert.hpp"
+#include "base/text.hpp"
+#include "wire/server_lines.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+constexpr std::uint64_t kSessionBytes = 256;  // in memory, in all tables together
+
+}  // namespace
+
+StateMachine::StateMachine(const Options& options, Work& work, Replacement first, bool fresh)
+    : options_(options),
+      work_(work),
+      state_(std::move(first.state)),
+      sessions_(std::move(first.sessions)),
+      zxid_applied_(first.zxid),
+      images_(fresh ? state_.images() : StateImages{}),
+      compaction_(options.compaction_bytes_min) {}
+
+// --- transactions ----------------------------------------------------------------------------------------------------
+
+Applied StateMachine::apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out) {
+    ZABD_ASSERT(!replacement_);
+    ZABD_ASSERT(follows(zxid_applied_, committed.zxid));
+    wire::Decoder in(committed.txn.view());
+    wire::TxnHeader header;
+    wire::decode(in, header);
+    ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
+    const bool exact = committed.fit == znode::Fit::kExact;
+
+    if (exact && !ending_) begin_slices_if_many(header, in.rest());
+    if (ending_) {
+        ZABD_ASSERT(ending_->slices.header().zxid == header.zxid);
+        if (!apply_slice()) return {.header = header, .before = zxid_applied_, .whole = false};
+        ending_.reset();
+    } else {
+        if (!znode::apply(header, in.rest(), state_, changes_, committed.fit))
+            fatal("cannot decode transaction " + hex(header.zxid) + ": was it written by a newer version?");
+        collect_images();
+    }
+    apply_to_sessions(header, in.rest(), hard_state);
+
+    work_.add(Work::kTransaction + Work::of_bytes(committed.txn.size()));
+    images_.add_log_bytes(committed.txn.size());
+    const DigestSample digest{header.zxid, state_.tree.digest()};
+    if (exact) digests_.sample(digest);
+    if (exact && hard_state.mixed()) digests_.compare(digest, committed.txn.view(), out);
+    return {.header = header, .before = std::exchange(zxid_applied_, header.zxid), .exact = exact};
+}
+
+std::size_t StateMachine::nodes_per_slice() const {
+    return std::max<std::size_t>(options_.work_per_step / Work::kNodeChanged / 5, 1);
+}
+
+void StateMachine::begin_slices_if_many(const wire::TxnHeader& header, std::string_view body) {
+    if (header.type != wire::OpCode::kCloseSession) return;
+    const auto nodes = state_.tree.ephemeral_count_of(header.session);
+    if (nodes <= nodes_per_slice()) return;
+    ending_.emplace(znode::SessionEnd(header, body, state_), figures());
+    images_.expect_nodes(2 * nodes);
+}
+
+/// The images are made slice by slice too, and go to the checkpoint together.
+bool StateMachine::apply_slice() {
+    const bool last = ending_->slices.apply_slice(state_, changes_, nodes_per_slice());
+    collect_images();
+    images_.image_nodes(state_.tree);
+    return last;
+}
+
+void StateMachine::collect_images() {
+    work_.add(Work::kNodeChanged * changes_.nodes.size() / 2);  // a node that comes or goes is there with its parent
+    images_.add(changes_);
+}
+
+void StateMachine::apply_to_sessions(const wire::TxnHeader& header, std::string_view body,
+                                     const HardState& hard_state) {
+    if (header.type == wire::OpCode::kCreateSession) {
+        const auto created = wire::decoded<wire::CreateSessionTxn>(body);
+        ZABD_ASSERT(created);
+        const bool zookeeper = hard_state.mixed_since(header.zxid);
+        // A fuzzy snapshot may hold it already, and a ZooKeeper leader may upgrade a local session twice.
+        if (sessions_.is_open(header.session)) sessions_.close(header.session);
+        sessions_.open(header.session, Millis(created->timeout_ms), zookeeper);
+        images_.add(SessionImage::open(header.session, created->timeout_ms, zookeeper));
+    } else if (header.type == wire::OpCode::kCloseSession) {
+        sessions_.close(header.session);
+        images_.add(SessionImage{header.session, std::nullopt});
+    }
+}
+
+// --- changes without a transaction -----------------------------------------------------------------------------------
+
+void StateMachine::accept_zookeeper_passwords() {
+    if (sessions_.without_zookeeper_password() == 0) return;
+    sessions_.accept_zookeeper_passwords();
+    for (const auto& [session, timeout] : sessions_.all())
+        images_.add(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()), true));
+}
+
+void StateMachine::set_config(std::string_view text, WallTime time) {
+    const auto* node = state_.tree.find(znode::kConfigPath);
+    if (!node || (!node->data.null() && node->data.view() == text)) return;
+    const auto& changed = state_.tree.set_data({.path = znode::kConfigPath,
+                                                .data = text,
+                                                .version = -1,
+                                                .zxid = wire::version_in(text),
+                                                .time_ms = static_cast<std::int64_t>(time)});
+    images_.add(znode::NodeChange{&changed, changed.id, znode::NodeChange::Of::kData});
+}
+
+void StateMachine::compact(Outputs& out) {
+    ZABD_ASSERT(may_compact());
+    if (compaction_.due(state_.tree) && compaction_.advance(state_.tree, 4 * nodes_per_slice()))
+        out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, zxid_applied_, {}});
+}
+
+// --- the checkpoint --------------------------------------------------------------------------------------------------
+
+void StateMachine::put_checkpoint(Instant now, Outputs& out) {
+    if (replacement_ || !is_whole()) return;
+    if (auto taken = images_.take(state_.tree, zxid_applied_, now))
+        out.items.emplace_back(PutCheckpoint{std::move(*taken)});
+}
+
+void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {
+    ZABD_ASSERT(is_whole());
+    ZABD_ASSERT(!replacement_);
+    out.items.emplace_back(FinishInstall{replacement.zxid});
+    replacement_ = std::move(replacement);
+}
+
+void StateMachine::finish_replacement() {
+    ZABD_ASSERT(replacement_);
+    ZABD_ASSERT(is_whole());
+    state_ = std::move(replacement_->state);
+    sessions_ = std::move(replacement_->sessions);
+    zxid_applied_ = replacement_->zxid;
+    replacement_.reset();
+    ++replacements_;
+    images_.clear();
+    compaction_ = znode::Compaction(options_.compaction_bytes_min);
+    digests_.forget_samples();
+}
+
+// --- figures ---------------------------------------------------------------------------------------------------------
+
+TreeFigures StateMachine::figures() const {
+    const auto& tree = state_.tree;
+    if (ending_) return ending_->before;
+    return {tree.node_count(), tree.ephemeral_count(), tree.approximate_bytes(), tree.digest()};
+}
+
+std::uint64_t StateMachine::memory_bytes() const { return state_.memory_bytes() + sessions_.size() * kSessionBytes; }
+
+void StateMachine::check_invariants() const {
+    state_.check_invariants();
+    state_.tree.for_each_ephemeral_owner([&](SessionId owner) { ZABD_ASSERT(sessions_.is_open(owner)); });
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,127 @@
+// The replicated state: tree, sessions and quotas. Only committed transactions and a leader's snapshot change it.
+//
+// History   The state is the ensemble's, whatever this server's role: it holds the committed transactions up to
+//           zxid_applied(), in order and without a gap. Proposals never touch it (proposer.hpp), so losing a leader or
+//           cutting the log undoes nothing here. A ZooKeeper leader's snapshot is the exception: it may hold later
+//           transactions too, until those are applied again (znode::Fit).
+// Slices    The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is not whole:
+//           nothing may be read from it, prepared against it, or put into the checkpoint.
+// Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.
+//           While it waits for that, no transaction is applied and the checkpoint gets no images.
+// Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
+#pragma once
+
+#include "base/hard_state.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/digests.hpp"
+#include "core/ensemble/snapshot_receiver.hpp"
+#include "core/image_collector.hpp"
+#include "core/options.hpp"
+#include "core/outputs.hpp"
+#include "core/unapplied.hpp"
+#include "core/work.hpp"
+#include "session/table.hpp"
+#include "wire/txns.hpp"
+#include "znode/apply.hpp"
+#include "znode/compaction.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace zabd::core {
+
+/// A transaction, or a slice of one, that has just changed the tree. StateMachine::changes() says how.
+struct Applied {
+    wire::TxnHeader header;
+    Zxid before;        // the transaction before it
+    bool exact = true;  // its changes tell exactly which events it has caused
+    bool whole = true;  // false: more slices follow
+};
+
+/// Of the tree, when it was last whole.
+struct TreeFigures {
+    std::size_t nodes = 0;
+    std::size_t ephemerals = 0;
+    std::uint64_t approximate_bytes = 0;
+    std::uint64_t digest = 0;
+};
+
+class StateMachine {
+public:
+    /// `options` and `work` outlive this. `fresh`: the checkpoint has nothing of `first` yet.
+    StateMachine(const Options& options, Work& work, Replacement first, bool fresh);
+
+    /// Applies the transaction after zxid_applied(), or a slice of it. Call it with the same transaction until the
+    /// result is whole.
+    [[nodiscard]] Applied apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out);
+    /// The changes of the last apply(). They point into the transaction's bytes.
+    [[nodiscard]] const znode::Changes& changes() const { return changes_; }
+    [[nodiscard]] bool is_whole() const { return !ending_; }
+    /// The end of a session with more ephemerals than this is applied in slices.
+    [[nodiscard]] std::size_t nodes_per_slice() const;
+
+    // --- changes without a transaction; each server makes them for itself, and none affects the digest ---
+    /// A ZooKeeper server knows no other passwords. Sessions that are open while one is a member keep them until they
+    /// end.
+    void accept_zookeeper_passwords();
+    /// Sets /zookeeper/config, if it exists and has another text.
+    void set_config(std::string_view text, WallTime time);
+    void count_ephemerals_in(const znode::SubtreeCounts::Tops& tops) { state_.tree.count_ephemerals_in(tops); }
+    /// Nodes can move only while no change of theirs waits for its image.
+    [[nodiscard]] bool may_compact() const { return is_whole() && !images_.has_marked_nodes(); }
+    /// Gives back a slice of the memory that the tree no longer needs. Requires may_compact().
+    void compact(Outputs& out);
+
+    // --- the checkpoint ---
+    /// Emits the changes since the last PutCheckpoint, if there are any and the state may be put.
+    void put_checkpoint(Instant now, Outputs& out);
+    [[nodiscard]] const ImageCollector& images() const { return images_; }
+    /// Asks for the snapshot on disk. finish_replacement() follows once it is durable there.
+    void begin_replacement(Replacement replacement, Outputs& out);
+    void finish_replacement();
+    [[nodiscard]] bool awaits_replacement() const { return replacement_.has_value(); }
+    /// How often a snapshot has replaced the state. Node ids from before a replacement are meaningless after it.
+    [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
+
+    [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }
+    [[nodiscard]] const znode::State& state() const { return state_; }
+    [[nodiscard]] const session::Table& sessions() const { return sessions_; }
+    [[nodiscard]] TreeFigures figures() const;
+    /// What tree, ACLs and sessions take in memory, roughly.
+    [[nodiscard]] std::uint64_t memory_bytes() const;
+    [[nodiscard]] const Digests& digests() const { return digests_; }
+
+    /// O(n), for tests and the simulator.
+    void check_invariants() const;
+
+private:
+    /// Begins to apply the transaction in slices, if it ends a session with many ephemerals.
+    void begin_slices_if_many(const wire::TxnHeader& header, std::string_view body);
+    /// True: it was the last one.
+    [[nodiscard]] bool apply_slice();
+    void collect_images();
+    void apply_to_sessions(const wire::TxnHeader& header, std::string_view body, const HardState& hard_state);
+
+    const Options& options_;
+    Work& work_;
+    znode::State state_;
+    session::Table sessions_;
+    Zxid zxid_applied_;
+    znode::Changes changes_;
+    /// A transaction is half applied.
+    struct Ending {
+        znode::SessionEnd slices;
+        TreeFigures before;
+    };
+    std::optional<Ending> ending_;
+    ImageCollector images_;
+    znode::Compaction compaction_;
+    Digests digests_;
+    std::optional<Replacement> replacement_;
+    std::uint64_t replacements_ = 0;
+};
+
+}  // namespace zabd::core

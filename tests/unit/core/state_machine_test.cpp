@@ -1,0 +1,46 @@
+#include "core/state_machine.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/core/lone_state.hpp"
+
+namespace zabd::core::test {
+
+TEST_CASE("half of a session's end shows neither in the figures nor in the checkpoint", "[core][state_machine]") {
+    LoneState lone;
+    lone.open_with_ephemerals();
+    auto& machine = lone.machine;
+    lone.propose(Proposer::CloseSession{});
+    CHECK_FALSE(lone.apply().whole);
+    CHECK_FALSE(machine.is_whole());
+    CHECK(machine.state().tree.ephemeral_count() == 2);
+    CHECK(machine.figures().ephemerals == 3);
+    CHECK(machine.zxid_applied() == Zxid{4});
+    CHECK(machine.sessions().is_open(LoneState::kSession));
+    machine.put_checkpoint({}, lone.out);
+    CHECK(lone.out.items.empty());
+
+    lone.apply_all();
+    CHECK(machine.figures().ephemerals == 0);
+    CHECK_FALSE(machine.sessions().is_open(LoneState::kSession));
+    machine.put_checkpoint({}, lone.out);
+    CHECK(std::get<PutCheckpoint>(lone.out.items.at(0)).images.zxid == Zxid{5});
+}
+
+TEST_CASE("a snapshot replaces the state only when it is durable, even an older snapshot", "[core][state_machine]") {
+    LoneState lone;
+    lone.open_with_ephemerals();
+    auto& machine = lone.machine;
+    machine.begin_replacement({.state{}, .sessions{}, .zxid = Zxid{2}}, lone.out);
+    machine.put_checkpoint({}, lone.out);
+    CHECK(machine.state().tree.find("/a"));
+
+    machine.finish_replacement();
+    machine.put_checkpoint({}, lone.out);
+    CHECK_FALSE(machine.state().tree.find("/a"));
+    CHECK(machine.zxid_applied() == Zxid{2});
+    CHECK(machine.replacements() == 1);
+    REQUIRE(lone.out.items.size() == 1);
+    CHECK(std::get<FinishInstall>(lone.out.items[0]).zxid == Zxid{2});
+}
+
+}  // namespace zabd::core::test
