@@ -1,5 +1,6 @@
-// The leader's checks of a reconfig request, in ZooKeeper's order.
-#include "core/ensemble/member.hpp"
+#include "core/ensemble/reconfig.hpp"
+
+#include "base/assert.hpp"
 #include "wire/requests.hpp"
 #include "zab/configuration.hpp"
 
@@ -64,11 +65,12 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
 
 }  // namespace
 
-void Member::propose_reconfig(const Asker& asker, std::string_view body, Outputs& out) {
-    auto next = next_members(core_, body, changing_members_);
+void Reconfigs::propose(const Asker& asker, std::string_view body, Outputs& out) {
+    ZABD_ASSERT(core_.zab().accepts());
+    auto next = next_members(core_, body, in_progress_);
     if (next) {
         core_.pipeline.submit(asker, Proposer::Reconfig{next->text}, out);
-        changing_members_ = core_.zab().members().proposed().has_value();
+        in_progress_ = core_.zab().members().proposed().has_value();
         return;
     }
     if (auto& why = next.error().why; !why.empty())

@@ -1,0 +1,39 @@
+// What members tell each other on the election links: zab's notifications, and reports about their own data.
+//
+// Frames    a frame holds a notification, a report, or a notification and then a report. Each frame that is sent has a
+//           report. Of a frame that is received, zab gets the report first.
+// Own data  once in each zab::kReviewRound zab gets this server's digests, which it reports and compares with those of
+//           the others. A standalone server has nobody to compare with.
+// Errors    a notification that does not decode is ignored. One from a ZooKeeper that is too old gives an event.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "core/context.hpp"
+#include "core/inputs.hpp"
+#include "core/outputs.hpp"
+#include "zab/events.hpp"
+
+#include <string_view>
+
+namespace zabd::core {
+
+class ElectionMessages {
+public:
+    explicit ElectionMessages(const CoreContext& core) : core_(core) {}
+
+    void on(const ElectionFrame& frame, Outputs& out);
+    void on(const FilesChecked& checked) { damaged_ = checked.damaged; }
+    void send(const zab::SendNotification& send, Outputs& out) const;
+    void send(const zab::SendReport& send, Outputs& out) const { send_frame(send.to, {}, out); }
+    void review_if_due(Outputs& out);
+
+private:
+    void send_frame(ServerId to, std::string_view notification, Outputs& out) const;
+
+    CoreContext core_;
+    Instant review_at_;
+    bool damaged_ = false;  // our files are
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,69 @@
+// What this server asks its leader while it is a learner: writes, syncs, and whether a session is open.
+//
+// Writes    a forwarded write is in flight until its transaction is applied here, or the leader refuses it without one.
+//           The transactions come in the order of the requests, among those of other servers. A refusal may come early.
+// Answers   to a sync or about a session count once everything is applied here that was committed when they came.
+// Role      only a learner that serves has writes in flight. When it stops, nobody here knows what becomes of them.
+// Errors    a malformed answer closes the link. One that nobody asked for is ignored.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/ring.hpp"
+#include "core/context.hpp"
+#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/member_role.hpp"
+#include "core/ensemble/peers.hpp"
+#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/syncs.hpp"
+#include "core/outputs.hpp"
+#include "core/proposer.hpp"
+#include "wire/quorum.hpp"
+#include "wire/txns.hpp"
+
+#include <cstddef>
+#include <string_view>
+#include <utility>
+
+namespace zabd::core {
+
+class Forwarding {
+public:
+    /// All arguments outlive this.
+    Forwarding(const CoreContext& core, const ClientsSide& clients, const MemberRole& role, Peers& peers,
+               SharedSessions& sessions, Syncs& syncs)
+        : core_(core), clients_(clients), role_(role), peers_(peers), sessions_(sessions), syncs_(syncs) {}
+
+    void forward(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
+    void ask_validity(Bytes question, Outputs& out);
+    /// Asks about the next group of syncs, unless there is none or a question is on its way.
+    void ask_sync(Outputs& out);
+    /// A packet from the leader.
+    void handle_answer(const wire::QuorumPacket& packet, Outputs& out);
+
+    /// Call it for every transaction, in any role.
+    void applied(const wire::TxnHeader& header);
+    void stop_serving() { forwarded_.clear(); }
+
+    [[nodiscard]] std::size_t in_flight() const { return forwarded_.size(); }
+    /// The last write in the history was refused for want of room.
+    [[nodiscard]] bool leader_refuses() const { return leader_refuses_; }
+
+private:
+    void handle_refusal(std::string_view txn, Outputs& out);
+    void pop_forwarded();
+
+    CoreContext core_;
+    const ClientsSide& clients_;
+    const MemberRole& role_;
+    Peers& peers_;
+    SharedSessions& sessions_;
+    Syncs& syncs_;
+
+    /// Requests that the leader has and whose transactions have not come. One that will get none has no session.
+    Ring<std::pair<SessionId, Xid>> forwarded_;
+    bool leader_refuses_ = false;
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,236 @@
+#include "core/ensemble/leader_requests.hpp"
+
+#include "base/assert.hpp"
+#include "core/request.hpp"
+#include "wire/attachment.hpp"
+#include "znode/owner.hpp"
+
+#include <string>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+using wire::ErrorCode;
+using wire::OpCode;
+using wire::PacketType;
+
+}  // namespace
+
+LeaderRequests::LeaderRequests(const CoreContext& core, const ClientsSide& clients, const MemberRole& role,
+                               Peers& peers, SharedSessions& sessions, Attachments& attachments, Syncs& syncs)
+    : core_(core),
+      clients_(clients),
+      role_(role),
+      peers_(peers),
+      sessions_(sessions),
+      attachments_(attachments),
+      syncs_(syncs),
+      local_sessions_(core.options.tick * core.options.sync_limit),
+      reconfigs_(core) {}
+
+// --- for our own clients ---------------------------------------------------------------------------------------------
+
+void LeaderRequests::propose(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+    ZABD_ASSERT(role_.serving() && role_.leads());
+    auto& pipeline = core_.pipeline;
+    switch (op) {
+        case OpCode::kCreateSession:
+            return pipeline.submit(asker, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())},
+                                   out);
+        case OpCode::kCloseSession: return pipeline.submit(asker, Proposer::CloseSession{}, out);
+        case OpCode::kReconfig: return reconfigs_.propose(asker, body, out);
+        default: return pipeline.submit(asker, Proposer::Write{op, body}, out);
+    }
+}
+
+void LeaderRequests::ask_validity(Bytes question, Outputs& out) {
+    ZABD_ASSERT(role_.leads());
+    deferred_.push_back(
+        {LinkId::kNone, core_.options.server, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
+    if (deferred_.size() == 1) handle_deferred(out);
+}
+
+void LeaderRequests::ask_sync(Outputs& out) {
+    if (!syncs_.must_ask() || !role_.available()) return;
+    ZABD_ASSERT(role_.leads());
+    syncs_.ask();
+    sync_bound_ = core_.zab().zxid_proposed();
+    core_.pipeline.step_zab(zab::Confirm{}, out);
+}
+
+void LeaderRequests::on(const zab::Confirmed&, Outputs& out) {
+    if (!role_.serving() || !syncs_.asking()) return;
+    for (const auto link : syncs_.confirm(sync_bound_)) learners_.queue_answer(link, {sync_bound_});
+    ask_sync(out);
+}
+
+// --- learners and sessions that come and go --------------------------------------------------------------------------
+
+void LeaderRequests::on(const zab::LearnerChanged& changed) {
+    if (changed.up_to_date) return learners_.add(changed.link, changed.committed_known, changed.zabd);
+    learners_.remove(changed.link);
+    sessions_.miss(changed.link, core_.now.monotonic);
+    std::erase_if(deferred_, [&](const zab::PacketForCore& from) { return from.link == changed.link; });
+}
+
+void LeaderRequests::note_session_end(SessionId session) {
+    if (role_.serving() && role_.leads() && core_.zab().hard_state().mixed())
+        local_sessions_.note_end(session, core_.now.monotonic);
+}
+
+void LeaderRequests::stop_serving() {
+    local_sessions_.clear();
+    reconfigs_.stop_serving();
+}
+
+void LeaderRequests::forget_learners() {
+    ZABD_ASSERT(!role_.serving());
+    learners_.clear();
+    deferred_.clear();
+}
+
+// --- questions -------------------------------------------------------------------------------------------------------
+
+void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
+    ZABD_ASSERT(from.link != LinkId::kNone);
+    if (from.packet.type == PacketType::kPing) return handle_touches(from);
+    if (deferred_.empty() && role_.takes_writes() && core_.work.left()) return handle_question(from, out);
+    deferred_.push_back(std::move(from));
+}
+
+void LeaderRequests::handle_deferred(Outputs& out) {
+    while (has_deferred() && core_.work.left()) {
+        const auto from = std::move(deferred_.front());
+        deferred_.pop_front();
+        handle_question(from, out);
+    }
+}
+
+void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& out) {
+    if (from.link != LinkId::kNone && !learners_.contains(from.link)) return;
+    ZABD_ASSERT(role_.serving() && role_.leads());
+    if (from.packet.type == PacketType::kRevalidate) return handle_revalidation(from, out);
+    handle_forwarded(from, out);
+}
+
+void LeaderRequests::handle_touches(const zab::PacketForCore& from) {
+    if (!role_.serving()) return;  // every session is about to get its full timeout
+    sessions_.note_report(from.link, core_.now.monotonic);
+    for (const auto& touched : wire::decode_touches(from.packet.data.view())) {
+        if (touched.timeout_ms > 0 && core_.pipeline.accepts(touched.session))
+            sessions_.touch_through(from.link, touched.session, Millis(touched.timeout_ms), core_.now.monotonic);
+    }
+}
+
+void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs& out) {
+    const auto question = wire::decode_revalidation(from.packet.data.view());
+    if (!question || question->touch.session == SessionId::kNone)
+        return peers_.fail(from.link, "malformed REVALIDATE", out);
+    const auto [session, timeout_ms] = question->touch;
+    const bool open = core_.pipeline.accepts(session);
+    const bool granted = open && grant(*question, from.from, out);
+    if (from.link == LinkId::kNone) {
+        if (granted) sessions_.touch(session, Millis(timeout_ms), core_.now.monotonic);
+        return sessions_.answer(session, granted, core_.zab().zxid_proposed());
+    }
+    ++core_.status.counters.revalidations;
+    if (granted && timeout_ms > 0) sessions_.touch_through(from.link, session, Millis(timeout_ms), core_.now.monotonic);
+    // A ZooKeeper server would tell its client that the session has expired. Without an answer, the client tries again.
+    if (open && !granted && learners_.is_zookeeper(from.link)) return;
+    learners_.queue_answer(from.link, {core_.zab().zxid_proposed(), session, granted});
+}
+
+/// Whether the session is that member's now. Only a client that reconnects takes it from another member; from then on,
+/// requests that its earlier server still sends are refused.
+bool LeaderRequests::grant(const wire::Revalidation& question, ServerId member, Outputs& out) {
+    const auto session = question.touch.session;
+    const auto& claim = question.claim;
+    if (claim && claim->resumes) return !attachments_.elsewhere(session, member);
+    if (claim && attachments_.elsewhere(session, member, claim->since)) return false;
+    if (role_.records_attachments() && !core_.pipeline.has_room(LogUse::kSession)) return false;
+    if (member != core_.options.server) clients_.session_moved(session, out);
+    if (!role_.records_attachments()) {
+        attachments_.keep_unrecorded(session, {member, core_.zxid_applied()});
+        return true;
+    }
+    attachments_.propose(session, {member, core_.zab().next_zxid()});
+    const Asker asker{.session = session, .xid = wire::attachment_xid(member), .time = core_.now.wall};
+    core_.pipeline.submit(asker, Proposer::Refusal{wire::kAttachmentError}, out);
+    return true;
+}
+
+void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& out) {
+    const auto request = wire::decode_request(from.packet.data.view());
+    if (!request) return peers_.fail(from.link, "malformed REQUEST", out);
+    if (request->op == OpCode::kSync) {
+        if (learners_.is_zookeeper(from.link))
+            return learners_.queue_answer(from.link, {core_.zab().zxid_proposed()}), answer_learners(out);
+        syncs_.join(from.link);
+        return ask_sync(out);
+    }
+    Asker asker{.session = request->session, .xid = request->xid, .time = core_.now.wall};
+    if (from.packet.identities) asker.identities = *from.packet.identities;
+    const auto error = refusal_of(*request, from);
+    if (error == ErrorCode::kOk) {
+        if (request->op == OpCode::kCreateSession) {
+            const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
+            sessions_.expect_through(from.link, request->session, timeout, core_.now.monotonic);
+        }
+        return propose(asker, request->op, request->body, out);
+    }
+    if (error == ErrorCode::kSystemError) {
+        ++core_.status.writes_refused;
+        out.items.emplace_back(LimitHit{Limit::kDisk, asker.session, asker.address()});
+    }
+    // The learner waits for an answer, and that is a transaction, so the log must have room for it at least.
+    if (!core_.pipeline.has_room(LogUse::kRefusal))
+        return peers_.fail(from.link, "the disk is full, even for refusals", out);
+    core_.pipeline.submit(asker, Proposer::Refusal{error}, out);
+}
+
+ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from) {
+    const auto& pipeline = core_.pipeline;
+    if (request.op == OpCode::kCreateSession) {
+        if (wire::decoded<std::int32_t>(request.body).value_or(0) <= 0) return ErrorCode::kMarshallingError;
+        const bool can_be = znode::kind_of(static_cast<std::int64_t>(request.session)) == znode::Kind::kEphemeral;
+        if (!can_be || pipeline.knows(request.session)) return ErrorCode::kSessionExpired;
+        return pipeline.has_room(LogUse::kSession) ? ErrorCode::kOk : ErrorCode::kSystemError;
+    }
+    if (!pipeline.accepts(request.session)) {
+        const auto& zab = core_.zab();
+        const bool may_be_local =
+            learners_.is_zookeeper(from.link) && zab.hard_state().mixed() && !pipeline.knows(request.session);
+        if (!may_be_local || !local_sessions_.admits(request, from.from, zab.members().joint()))
+            return ErrorCode::kSessionExpired;
+    }
+    if (attachments_.elsewhere(request.session, from.from)) return ErrorCode::kSessionMoved;
+    if (!is_write(request.op)) return ErrorCode::kUnimplemented;
+    if (request.op == OpCode::kCloseSession) return ErrorCode::kOk;
+    return pipeline.has_room(LogUse::kWrite, request.body.size()) ? ErrorCode::kOk : ErrorCode::kSystemError;
+}
+
+// --- answers ---------------------------------------------------------------------------------------------------------
+
+void LeaderRequests::note_sent(const zab::SendPacket& sent, Outputs& out) {
+    using enum wire::PacketType;
+    const auto type = sent.packet.type;
+    if (type != kCommit && type != kInform && type != kCommitAndActivate && type != kInformAndActivate) return;
+    learners_.note_committed(sent.link, sent.packet.zxid);
+    if (learners_.is_zookeeper(sent.link)) answer_learners(out);
+}
+
+void LeaderRequests::answer_learners(Outputs& out) {
+    while (const auto due = learners_.next_answer()) {
+        const auto& [link, answer] = *due;
+        if (answer.session == SessionId::kNone) {
+            peers_.send(link, {PacketType::kSync, Zxid{}, {}}, out);
+            continue;
+        }
+        const auto data = wire::encoded(
+            wire::SessionValidity{answer.session, answer.granted && core_.pipeline.accepts(answer.session)});
+        peers_.send(link, {PacketType::kRevalidate, kZxidUnknown, Bytes::copy_of(std::string_view(data))}, out);
+    }
+}
+
+}  // namespace zabd::core

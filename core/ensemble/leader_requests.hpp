@@ -1,0 +1,93 @@
+// What this server is asked while it leads, by its learners and for its own clients: writes, syncs, and whether a
+// session is open and may be taken up.
+//
+// Writes    each forwarded write becomes one transaction, if need be an error: the learner waits for it.
+// Sessions  a session belongs to the member where its client has last reconnected (attachments.hpp). Only the leader
+//           moves it, and refuses the writes that any other member forwards for it.
+// Order     questions are handled in the order in which they came. They wait while nothing can be proposed, or the step
+//           has no work left. Those of a learner that is gone are dropped, and all are when the role ends.
+// Answers   wait until the learner knows of all that was proposed before them (learners.hpp).
+// Errors    a malformed question closes the link. So does a write if the log has no room even for its refusal.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "core/context.hpp"
+#include "core/ensemble/attachments.hpp"
+#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/learners.hpp"
+#include "core/ensemble/local_sessions.hpp"
+#include "core/ensemble/member_role.hpp"
+#include "core/ensemble/peers.hpp"
+#include "core/ensemble/reconfig.hpp"
+#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/syncs.hpp"
+#include "core/outputs.hpp"
+#include "core/proposer.hpp"
+#include "wire/quorum.hpp"
+#include "zab/events.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <string_view>
+
+namespace zabd::core {
+
+class LeaderRequests {
+public:
+    /// All arguments outlive this.
+    LeaderRequests(const CoreContext& core, const ClientsSide& clients, const MemberRole& role, Peers& peers,
+                   SharedSessions& sessions, Attachments& attachments, Syncs& syncs);
+
+    // --- for our own clients; they require that this server leads ---
+    void propose(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
+    void ask_validity(Bytes question, Outputs& out);
+    /// Asks the quorum to confirm the next group of syncs, unless there is none or a question is on its way.
+    void ask_sync(Outputs& out);
+
+    // --- from zab ---
+    void on(const zab::LearnerChanged& changed);
+    void on(zab::PacketForCore&& from, Outputs& out);
+    void on(const zab::Confirmed& confirmed, Outputs& out);
+    /// A packet of zab's has been sent. Answers may have waited for it.
+    void note_sent(const zab::SendPacket& sent, Outputs& out);
+
+    // --- as time goes on ---
+    void handle_deferred(Outputs& out);
+    [[nodiscard]] bool has_deferred() const { return !deferred_.empty() && role_.takes_writes(); }
+    void answer_learners(Outputs& out);
+    void note_requests_handled() { reconfigs_.note_requests_handled(); }
+    /// The end of a session was applied, in any role.
+    void note_session_end(SessionId session);
+    void stop_serving();
+    /// The role has ended, whether or not this server has served in it.
+    void forget_learners();
+
+    /// Of learners, confirmed and not answered yet.
+    [[nodiscard]] std::size_t syncs_queued() const { return learners_.syncs_queued(); }
+
+private:
+    void handle_question(const zab::PacketForCore& from, Outputs& out);
+    void handle_touches(const zab::PacketForCore& from);
+    void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
+    [[nodiscard]] bool grant(const wire::Revalidation& question, ServerId member, Outputs& out);
+    void handle_forwarded(const zab::PacketForCore& from, Outputs& out);
+    [[nodiscard]] wire::ErrorCode refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from);
+
+    CoreContext core_;
+    const ClientsSide& clients_;
+    const MemberRole& role_;
+    Peers& peers_;
+    SharedSessions& sessions_;
+    Attachments& attachments_;
+    Syncs& syncs_;
+
+    Learners learners_;
+    LocalSessions local_sessions_;
+    Reconfigs reconfigs_;
+    std::deque<zab::PacketForCore> deferred_;  // our own have no link
+    Zxid sync_bound_;                          // what was proposed when the quorum was asked for the confirmation
+};
+
+}  // namespace zabd::core

@@ -1,0 +1,45 @@
+#include "core/ensemble/forwarding.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/core/member_parts.hpp"
+
+namespace zabd::core::test {
+
+TEST_CASE("a forwarded write is in flight until it is applied or refused", "[core][forwarding]") {
+    MemberParts parts;
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    parts.serve_as(zab::Role::kFollowing);
+    const auto header = [](std::int64_t session, Xid xid) {
+        return wire::TxnHeader{.session = SessionId{session}, .xid = xid, .zxid{}, .type = wire::OpCode::kDelete};
+    };
+    for (const Xid xid : {1, 2, 3})
+        forwarding.forward({.session = SessionId{7}, .xid = xid}, wire::OpCode::kDelete, "", parts.out);
+    CHECK(parts.sent().size() == 3);
+
+    const auto refusal = wire::encoded(header(7, 2)) + wire::encoded(wire::ErrorTxn{wire::ErrorCode::kSessionMoved});
+    forwarding.handle_answer({wire::PacketType::kProposal, Zxid{}, Bytes::copy_of(std::string_view(refusal))},
+                             parts.out);
+    CHECK(parts.refused == std::vector<Xid>{2});
+    forwarding.applied(header(8, 1));  // of another server's client
+    CHECK(forwarding.in_flight() == 3);
+    forwarding.applied(header(7, 1));
+    CHECK(forwarding.in_flight() == 1);
+    forwarding.stop_serving();
+    CHECK(forwarding.in_flight() == 0);
+}
+
+TEST_CASE("a learner has one question about syncs under way", "[core][forwarding]") {
+    MemberParts parts;
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    parts.serve_as(zab::Role::kFollowing);
+    for (const auto connection : {ConnectionId{1}, ConnectionId{2}, ConnectionId{3}}) {
+        parts.syncs.join(connection);
+        forwarding.ask_sync(parts.out);
+    }
+    CHECK(parts.sent().size() == 1);
+    forwarding.handle_answer({wire::PacketType::kSync}, parts.out);
+    CHECK(parts.syncs.next_passed(Zxid{}) == std::vector{ConnectionId{1}});
+    CHECK(parts.sent().size() == 1);
+}
+
+}  // namespace zabd::core::test

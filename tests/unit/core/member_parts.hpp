@@ -1,0 +1,73 @@
+// What the parts of a member refer to, around a pipeline that leads alone. The test plays zab's outputs, the clients
+// and the other end of two links.
+#pragma once
+
+#include "core/context.hpp"
+#include "core/ensemble/attachments.hpp"
+#include "core/ensemble/clients_side.hpp"
+#include "core/ensemble/member_role.hpp"
+#include "core/ensemble/peers.hpp"
+#include "core/ensemble/shared_sessions.hpp"
+#include "core/ensemble/syncs.hpp"
+#include "wire/packet_splitter.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace zabd::core::test {
+
+struct MemberParts {
+    static constexpr LinkId kLink{2};
+    static constexpr LinkId kOtherLink{3};
+
+    explicit MemberParts(Options given = {}) : options(std::move(given)) {
+        pipeline.step_zab(zab::Start{}, out);
+        for (const auto link : {kLink, kOtherLink}) peers.on(PeerOpened{link}, out);
+        role.start();
+        out.clear();
+    }
+    /// As a learner, the leader is on kLink.
+    AttachmentsSeen serve_as(zab::Role as) {
+        role.change({.role = as, .serving = true, .link = as == zab::Role::kLeading ? LinkId::kNone : kLink}, out);
+        return role.begin_serving();
+    }
+    void commit() { pipeline.on(LogDurable{pipeline.zab().zxid_proposed()}, out); }
+    /// Since the last call, on any link.
+    std::vector<wire::QuorumPacket> sent() {
+        wire::PacketSplitter splitter(1 << 20);
+        splitter.feed(out.bytes);
+        out.clear();
+        std::vector<wire::QuorumPacket> packets;
+        while (auto packet = splitter.next()) packets.push_back(std::move(*packet));
+        return packets;
+    }
+    [[nodiscard]] wire::ErrorCode last_result() const { return pipeline.changes().results.at(0).error; }
+
+    Options options;
+    Now now;
+    Status status;
+    Work work;
+    Outputs out;
+    Pipeline pipeline{options, work, {}, [](const Applied&, Outputs&) {}, [](zab::Output&&, Outputs&) {}};
+    CoreContext core{options, now, pipeline, status, work};
+    std::vector<SessionId> moved;
+    std::vector<Xid> refused;
+    ClientsSide clients{
+        .session_of = [](ConnectionId) { return SessionId{7}; },
+        .session_moved = [this](SessionId session, Outputs&) { moved.push_back(session); },
+        .write_refused = [this](SessionId, Xid xid, wire::ErrorCode, Outputs&) { refused.push_back(xid); }};
+    MemberRole role{core};
+    Peers peers{{}, [](const zab::Input&, Outputs&) {}};
+    SharedSessions sessions{options.tick};
+    Attachments attachments;
+    Syncs syncs;
+};
+
+/// For a pipeline that looks for a leader instead.
+inline Options options_of_three_voters() {
+    Options options;
+    options.membership = zab::Membership{{ServerId{1}, ServerId{2}, ServerId{3}}};
+    return options;
+}
+
+}  // namespace zabd::core::test
