@@ -118,7 +118,8 @@ void StateMachine::set_config(std::string_view text, WallTime time) {
 
 void StateMachine::compact(Outputs& out) {
     ZABD_ASSERT(may_compact());
-    if (compaction_.due(state_.tree) && compaction_.advance(state_.tree, 4 * nodes_per_slice()))
+    auto& tree = state_.tree;
+    if (compaction_.due(tree.store(), tree.inventory()) && tree.compact(compaction_, 4 * nodes_per_slice()))
         out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, zxid_applied_, {}});
 }
 

@@ -16,27 +16,26 @@ constexpr std::size_t kRenewedBytesMax = 256 << 10;
 
 }  // namespace
 
-bool Compaction::due(const Tree& tree) {
+bool Compaction::due(const NodeStore& store, const Inventory& inventory) {
     if (running_) return true;
     // Large data may take the place of many small nodes, and leave their slots free.
-    nodes_max_ = std::max(nodes_max_, tree.node_count());
-    const auto now = tree.memory_bytes();
+    nodes_max_ = std::max(nodes_max_, store.size());
+    const auto now = inventory.memory_bytes();
     memory_bytes_max_ = std::max(memory_bytes_max_, now);
-    const auto gain = std::max(memory_bytes_max_ - now, std::uint64_t{(nodes_max_ - tree.node_count()) * kNodeBytes});
+    const auto gain = std::max(memory_bytes_max_ - now, std::uint64_t{(nodes_max_ - store.size()) * kNodeBytes});
     return gain >= gain_bytes_min_ && gain * 3 > now * 2;
 }
 
-bool Compaction::advance(Tree& tree, std::size_t nodes) {
-    auto& store = tree.store_;
+bool Compaction::advance(NodeStore& store, Inventory& inventory, std::size_t nodes) {
     if (!std::exchange(running_, true)) {
         store.first_free_ = kNoSlot;
         store.unlinked_from_ = 0;
-        memory_bytes_max_ = tree.memory_bytes();
-        nodes_max_ = tree.node_count();
+        memory_bytes_max_ = inventory.memory_bytes();
+        nodes_max_ = store.size();
     }
     for (std::size_t effort = 0; effort < nodes * kSlotsPerNode;) {
         if (store.unlinked_from_ != kNoSlot) {
-            effort += pass_one_slot(tree);
+            effort += pass_one_slot(store, inventory);
         } else if (store.index_.shrink()) {
             effort += kSlotsPerNode / 4;
         } else {
@@ -47,25 +46,23 @@ bool Compaction::advance(Tree& tree, std::size_t nodes) {
     return !running_;
 }
 
-std::size_t Compaction::pass_one_slot(Tree& tree) {
-    auto& store = tree.store_;
+std::size_t Compaction::pass_one_slot(NodeStore& store, Inventory& inventory) {
     const Slot slot = store.unlinked_from_;
     if (slot == store.nodes_.size()) return store.unlinked_from_ = kNoSlot, 1;
-    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, renew(tree, slot);
+    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, renew(store, inventory, slot);
     const auto last = static_cast<Slot>(store.nodes_.size() - 1);
-    const auto effort = store.at(last).id == NodeId::kNone ? 1 : move(tree, last, slot);
+    const auto effort = store.at(last).id == NodeId::kNone ? 1 : move(store, inventory, last, slot);
     store.nodes_.shrink();
     store.descendants_.shrink();
     return effort;
 }
 
-std::size_t Compaction::move(Tree& tree, Slot from, Slot to) {
-    auto& store = tree.store_;
+std::size_t Compaction::move(NodeStore& store, Inventory& inventory, Slot from, Slot to) {
     Node& old = store.at(from);
     ZABD_ASSERT(old.parent != kNoSlot);  // the root has the first slot
     ZABD_ASSERT(!old.changed_);
-    const auto path = tree.path_of(old);
-    tree.inventory_.remove(old, path);
+    const auto path = store.path_of(old);
+    inventory.remove(old, path);
 
     Node& node = store.at(to);
     node.data = std::move(old.data);
@@ -87,7 +84,7 @@ std::size_t Compaction::move(Tree& tree, Slot from, Slot to) {
     const auto hash = HashedPath(path).hash;
     store.index_.remove(hash, from);
     store.index_.add(hash, to);
-    tree.inventory_.add(node, to, path);
+    inventory.add(node, to, path);
     return kSlotsPerNode + node.child_count();
 }
 
@@ -105,14 +102,14 @@ void Compaction::relink(NodeStore& store, Slot from, Slot to) {
         store.at(child).parent = to;
 }
 
-std::size_t Compaction::renew(Tree& tree, Slot slot) {
-    Node& node = tree.store_.at(slot);
+std::size_t Compaction::renew(NodeStore& store, Inventory& inventory, Slot slot) {
+    Node& node = store.at(slot);
     if (node.node_name.heap_bytes() != 0) node.node_name = NodeName(node.name());
     if (!node.plain()) delete std::exchange(node.details_, new NodeDetails(*node.details_));
     if (node.owner() != 0) {  // it has an entry in a map, too
-        const auto path = tree.path_of(node);
-        tree.inventory_.remove(node, path);
-        tree.inventory_.add(node, slot, path);
+        const auto path = store.path_of(node);
+        inventory.remove(node, path);
+        inventory.add(node, slot, path);
     }
     if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return kSlotsPerNode / 2;
     node.data = Bytes::copy_of(node.data.view());

@@ -10,7 +10,9 @@
 // Contract  the tree may change between two slices. During a slice nobody may hold a pointer to a node, or a slot.
 #pragma once
 
-#include "znode/tree.hpp"
+#include "znode/inventory.hpp"
+#include "znode/node.hpp"
+#include "znode/node_store.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,16 +24,16 @@ public:
     /// No pass begins unless it would give back `gain_bytes_min`.
     explicit Compaction(std::uint64_t gain_bytes_min) : gain_bytes_min_(gain_bytes_min) {}
 
-    /// Call it often, with the same tree each time. True: advance() has work.
-    [[nodiscard]] bool due(const Tree& tree);
-    /// Does about as much as it takes to move so many nodes. True: the pass is over.
-    bool advance(Tree& tree, std::size_t nodes);
+    /// Call it often, with the parts of the same tree each time. True: advance() has work.
+    [[nodiscard]] bool due(const NodeStore& store, const Inventory& inventory);
+    /// Does about as much as it takes to move so many nodes. True: the pass is over. See Tree::compact().
+    bool advance(NodeStore& store, Inventory& inventory, std::size_t nodes);
 
 private:
     /// Each returns its effort, in slots that could have been looked at instead.
-    static std::size_t pass_one_slot(Tree& tree);
-    static std::size_t move(Tree& tree, Slot from, Slot to);
-    static std::size_t renew(Tree& tree, Slot slot);
+    static std::size_t pass_one_slot(NodeStore& store, Inventory& inventory);
+    static std::size_t move(NodeStore& store, Inventory& inventory, Slot from, Slot to);
+    static std::size_t renew(NodeStore& store, Inventory& inventory, Slot slot);
     static void relink(NodeStore& store, Slot from, Slot to);
 
     std::uint64_t gain_bytes_min_;

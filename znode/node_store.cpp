@@ -102,6 +102,13 @@ void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
     if (next != kNoSlot) at(next).previous_sibling = node.previous_sibling;
 }
 
+std::string NodeStore::path_of(const Node& node) const {
+    if (node.parent == kNoSlot) return std::string(kRootPath);
+    std::string path;
+    write_path(node, path);
+    return path;
+}
+
 void NodeStore::write_path(const Node& node, std::string& path) const {
     std::size_t size = 0;
     for (const Node* level = &node; level->parent != kNoSlot; level = &at(level->parent)) {

@@ -42,7 +42,8 @@ public:
     [[nodiscard]] std::size_t descendant_count(const Node& node) const {
         return node.first_child() == kNoSlot ? 0 : descendants(at(node.first_child()).parent);
     }
-    /// Replaces `path`. The root's is "".
+    [[nodiscard]] std::string path_of(const Node& node) const;
+    /// The same into `path`, except that the root's is "".
     void write_path(const Node& node, std::string& path) const;
 
     /// kNoSlot if there is no such node.

@@ -66,13 +66,6 @@ const Node* Tree::find(const HashedPath& path) const {
     return slot == kNoSlot ? nullptr : &store_.at(slot);
 }
 
-std::string Tree::path_of(const Node& node) const {
-    if (node.parent == kNoSlot) return std::string(kRootPath);
-    std::string path;
-    store_.write_path(node, path);
-    return path;
-}
-
 void Tree::for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const {
     for (Slot slot = node.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) visit(at(slot));
 }

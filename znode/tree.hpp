@@ -12,6 +12,7 @@
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
+#include "znode/compaction.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/inventory.hpp"
 #include "znode/node.hpp"
@@ -43,7 +44,7 @@ public:
     void prefetch(const HashedPath& path) const { store_.prefetch(path); }
     [[nodiscard]] const NodeStore& store() const { return store_; }
     [[nodiscard]] const Node& at(Slot slot) const { return store_.at(slot); }
-    [[nodiscard]] std::string path_of(const Node& node) const;
+    [[nodiscard]] std::string path_of(const Node& node) const { return store_.path_of(node); }
     /// In order of creation.
     void for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const;
     /// The node itself, then all nodes below it, parents first.
@@ -97,6 +98,8 @@ public:
     const Node& set_acl(std::string_view path, AclId acl, std::int32_t aversion);
     /// For the usage text of a quota: changes the data and no field of the stat.
     const Node& refresh_data(std::string_view path, std::string_view data);
+    /// Advances a compaction that is due, which moves nodes. True: its pass is over.
+    bool compact(Compaction& compaction, std::size_t nodes) { return compaction.advance(store_, inventory_, nodes); }
 
     /// Recovery, optional: so many nodes will follow.
     void expect_restored(std::size_t nodes);
@@ -112,8 +115,6 @@ public:
     void check_invariants() const;
 
 private:
-    friend class Compaction;
-
     Tree() = default;
 
     [[nodiscard]] Slot slot_of(const HashedPath& path) const { return store_.find(path); }

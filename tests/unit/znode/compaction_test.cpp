@@ -29,21 +29,23 @@ std::size_t slots_of(const Tree& tree) {
     return highest + 1;
 }
 
+bool is_due(Compaction& compaction, const Tree& tree) { return compaction.due(tree.store(), tree.inventory()); }
+
 }  // namespace
 
 TEST_CASE("a compaction is due when two fifths of the memory are free", "[znode][compaction]") {
     Replica replica;
     Compaction compaction(10'000);
     for (int i = 0; i < 1000; ++i) replica.create("/n" + std::to_string(i), "data");
-    CHECK_FALSE(compaction.due(replica.state.tree));
+    CHECK_FALSE(is_due(compaction, replica.state.tree));
     for (int i = 0; i < 350; ++i) replica.remove("/n" + std::to_string(i));
-    CHECK_FALSE(compaction.due(replica.state.tree));
+    CHECK_FALSE(is_due(compaction, replica.state.tree));
     for (int i = 350; i < 450; ++i) replica.remove("/n" + std::to_string(i));
-    REQUIRE(compaction.due(replica.state.tree));
+    REQUIRE(is_due(compaction, replica.state.tree));
     (void)replica.take_images();
-    REQUIRE(compaction.advance(replica.state.tree, 10'000));
+    REQUIRE(replica.state.tree.compact(compaction, 10'000));
     CHECK(slots_of(replica.state.tree) == replica.state.tree.node_count());
-    CHECK_FALSE(compaction.due(replica.state.tree));
+    CHECK_FALSE(is_due(compaction, replica.state.tree));
 }
 
 TEST_CASE("a compaction changes nothing that can be seen, while the tree goes on changing", "[znode][compaction]") {
@@ -73,7 +75,7 @@ TEST_CASE("a compaction changes nothing that can be seen, while the tree goes on
         for (int i = 0; i < 1500; ++i) {
             change(creations_in_ten);
             (void)compacted.take_images();
-            if (i % 5 == 0 && compaction.due(compacted.state.tree) && compaction.advance(compacted.state.tree, 5))
+            if (i % 5 == 0 && is_due(compaction, compacted.state.tree) && compacted.state.tree.compact(compaction, 5))
                 ++passes;
         }
         compacted.state.check_invariants();
