@@ -29,7 +29,7 @@ void RestoredNodes::add(NodeId id, Slot slot) {
     ids_.push_back(id);
 }
 
-/// Sets parent_ and its path.
+/// Sets parent_ and its path, if the node exists and can have children.
 bool RestoredNodes::find_parent(NodeId id, const NodeStore& store) {
     if (parent_ != kNoSlot && ids_[parent_] == id) return true;
     // Ids ascend from 1, so a node's slot is below its id.
@@ -37,12 +37,14 @@ bool RestoredNodes::find_parent(NodeId id, const NodeStore& store) {
         ids_.begin() + static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(ids_.size(), std::to_underlying(id)));
     const auto found = end != ids_.begin() && end[-1] == id ? end - 1 : std::lower_bound(ids_.begin(), end, id);
     if (found == end || *found != id) return false;
-    parent_ = static_cast<Slot>(found - ids_.begin());
-    const Node& parent = store.at(parent_);
+    const auto slot = static_cast<Slot>(found - ids_.begin());
+    const Node& parent = store.at(slot);
     ZABD_ASSERT(parent.id == id);
+    if (kind_of(parent.owner()) == Kind::kEphemeral) return false;
+    parent_ = slot;
     store.write_path(parent, path_);
     parent_path_size_ = path_.size();
-    return kind_of(parent.owner()) != Kind::kEphemeral;
+    return true;
 }
 
 }  // namespace zabd::znode

@@ -507,6 +507,7 @@ TEST_CASE("records that do not fit are refused", "[znode][tree]") {
     REQUIRE(tree.restore(ephemeral, {}));
     REQUIRE(tree.restore(record(5, 2, "b"), {}));
     CHECK_FALSE(tree.restore(c.record, {}));
+    CHECK_FALSE(tree.restore(c.record, {}));  // a salvage goes on after a refusal
     CHECK(tree.node_count() == 4);
     tree.check_invariants();
 }
