@@ -68,7 +68,7 @@ public:
     void disconnect() { protocol.disconnected(now); }
 
     Outcomes ask(Request request);
-    std::unique_ptr<Call> call(const Outcomes& outcome);
+    static std::unique_ptr<Call> call(const Outcomes& outcome);
     /// Requests arrive: all that is there to be sent, or so many bytes of it; those that are whole are given.
     std::vector<Asked> hear(std::size_t bytes_max = std::string::npos);
     void answer(Xid xid, wire::ErrorCode error = wire::ErrorCode::kOk, std::string_view body = {}, Zxid zxid = Zxid(1));

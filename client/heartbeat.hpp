@@ -1,0 +1,69 @@
+// The times of a session: when to ping, when to leave a silent server, and until when the session surely lives.
+//
+// Effects   none. The time is an argument.
+// Rules     The client pings after a third of the session's timeout without sending, with one ping at a time. It leaves
+//           after two thirds without receiving, so that one third remains to find another server.
+// Deadline  A reply proves only that the server heard the request, at some time after it was made. So the deadline
+//           counts from when the request was made, not from the reply.
+// Threads   Any thread may call timeout() and session_deadline().
+#pragma once
+
+#include "base/assert.hpp"
+#include "base/time.hpp"
+#include "client/types.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <optional>
+
+namespace zabd::client {
+
+class Heartbeat {
+public:
+    /// `requested` is the timeout until a server has granted one.
+    explicit Heartbeat(Millis requested) : timeout_(requested) {}
+
+    void connected(Instant now) {
+        heard_ = spoke_ = now;
+        pinged_.reset();
+    }
+    /// The server has accepted the connect request, which is all that was sent on this connection.
+    void granted(Millis timeout) {
+        ZABD_ASSERT(timeout > Millis(0));
+        timeout_ = timeout;
+        known_heard_ = spoke_;
+    }
+    void received(Instant now) { heard_ = now; }
+    void sent(Instant now) { spoke_ = now; }
+    /// The server has replied to a request that was made at `asked`.
+    void answered(Instant asked) { known_heard_ = std::max(known_heard_.load(), asked); }
+
+    [[nodiscard]] bool ping_due(Instant now) const { return !pinged_ && now >= ping_at(); }
+    void pinged(Instant now) {
+        ZABD_ASSERT(!pinged_);
+        pinged_ = now;
+    }
+    /// Ignores a reply to no ping.
+    void ping_answered() {
+        if (pinged_) answered(*pinged_);
+        pinged_.reset();
+    }
+    [[nodiscard]] bool server_is_silent(Instant now) const { return now >= silent_at(); }
+    /// When ping_due() or server_is_silent() becomes true, unless bytes are sent or received before.
+    [[nodiscard]] Instant next_wakeup() const { return pinged_ ? silent_at() : std::min(silent_at(), ping_at()); }
+
+    [[nodiscard]] Millis timeout() const { return timeout_; }
+    [[nodiscard]] Instant session_deadline() const { return known_heard_.load() + timeout(); }
+
+private:
+    [[nodiscard]] Instant ping_at() const { return spoke_ + timeout() / 3; }
+    [[nodiscard]] Instant silent_at() const { return heard_ + timeout() * 2 / 3; }
+
+    std::atomic<Millis> timeout_;
+    Instant heard_{};                     // when the last bytes were received
+    Instant spoke_{};                     // when the last bytes were sent
+    std::optional<Instant> pinged_;       // when the ping was made that has no reply yet
+    std::atomic<Instant> known_heard_{};  // when the latest request was made that the server has replied to
+};
+
+}  // namespace zabd::client

@@ -1,0 +1,46 @@
+// What the client knows of its session, and tells each server in the connect request: id, password and last zxid.
+//
+// Effects   none.
+// Zxid      The last zxid only grows, and outlives the session. So the client never accepts a server that is behind
+//           what it has seen.
+// Local     A session that a read-only server has made is known to no other server, so it is not resumed.
+// Threads   Any thread may call get() and last_zxid().
+#pragma once
+
+#include "base/ids.hpp"
+#include "client/options.hpp"
+#include "client/published.hpp"
+#include "client/types.hpp"
+#include "wire/connect.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <string>
+
+namespace zabd::client {
+
+class KnownSession {
+public:
+    /// `resumed` has the id kNone if the client begins without a session.
+    explicit KnownSession(const Session& resumed) : session_(resumed) {}
+
+    /// The frame, without its length.
+    [[nodiscard]] std::string connect_request(const Options& options) const;
+    /// A server has granted a session. `state` is the client's state before this reply.
+    void granted(const wire::ConnectReply& reply, State state);
+    void expired() { session_.set({}); }
+    void saw(Zxid zxid) { last_zxid_ = std::max(last_zxid_.load(), zxid); }
+
+    [[nodiscard]] Session get() const { return session_.get(); }
+    [[nodiscard]] Zxid last_zxid() const { return last_zxid_; }
+    /// Whether the server that granted the session last has no quorum.
+    [[nodiscard]] bool read_only() const { return read_only_; }
+
+private:
+    Published<Session> session_;
+    std::atomic<Zxid> last_zxid_{};
+    bool global_ = true;  // false: a read-only server made the session
+    bool read_only_ = false;
+};
+
+}  // namespace zabd::client

@@ -1,0 +1,31 @@
+// The client's side of a SASL login on one connection. It runs between the connect reply and all other requests.
+//
+// Effects   steps the exchange. Its first step, which may wait for a KDC, was done before (security.hpp).
+// End       The login has succeeded when our side needs no further token, and the server has accepted our last one.
+#pragma once
+
+#include "base/result.hpp"
+#include "client/login.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace zabd::client {
+
+class SaslLogin {
+public:
+    /// `login` has an exchange.
+    explicit SaslLogin(Login login);
+
+    /// Frames are without their length.
+    [[nodiscard]] std::string first_frame() const;
+    /// The frame to send next; nullopt: the login has succeeded. An error's text is for the program's user.
+    [[nodiscard]] Result<std::optional<std::string>> handle_reply(std::string_view frame);
+
+private:
+    Login login_;
+    bool done_ = false;  // on our side
+};
+
+}  // namespace zabd::client
