@@ -25,7 +25,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 
 constexpr Millis kStrayPause{100};  // between two attempts to delete a node whose creation the caller did not learn of
-constexpr const char* kTwinPrefix = "twin";
 
 std::string new_guid(ProtectedName form) {
     auto guid = random_id();
@@ -69,7 +68,7 @@ public:
         path_ = path.substr(0, slash) + guid_ + path.substr(slash);
     }
 
-    void add_twin(const std::string& name) { twin_path_ = child(kTwinPrefix + guid_ + name); }
+    void add_twin(const std::string& name) { twin_path_ = child(std::string(kTwinPrefix) + guid_ + name); }
 
     static asio::awaitable<Twins> run(ProtectedCreate self, std::string data) {
         self.options_.acl = &self.acl_;
@@ -137,7 +136,7 @@ private:
         Twins found;
         for (const auto& name : children.names) {
             const auto path = child(name);
-            if (name.starts_with(kTwinPrefix + guid_)) found.twin = path;
+            if (name.starts_with(std::string(kTwinPrefix) + guid_)) found.twin = path;
             if (!name.starts_with(guid_)) continue;
             auto [failed, stat] = co_await ask<std::optional<Stat>>(engine_, maker.exists(path, {.timeout = timeout}));
             if (failed) co_return Outcome(failed, Twins());

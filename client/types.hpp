@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace zabd::client {
@@ -85,6 +86,9 @@ struct Created {
     std::string path;  // with the number that the server appended to a sequential node
     Stat stat;
 };
+
+/// What the name of a twin begins with. The unique prefix of its node's name follows.
+inline constexpr std::string_view kTwinPrefix = "twin";
 
 /// Two nodes that one transaction has created.
 struct Twins {

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/number.hpp"
+#include "client/types.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +17,6 @@ namespace {
 
 constexpr std::size_t kNumberDigits = 10;  // at least; the server pads with zeros to this width, sign included
 constexpr std::string_view kProtected = "_c_";
-constexpr std::string_view kTwin = "twin";
 constexpr std::size_t kGuidBytes = 40;  // "_c_<uuid>-"
 
 struct Base {
@@ -93,8 +93,8 @@ std::optional<Contender> parse_contender(std::string_view name) {
 }
 
 bool is_twin(std::string_view name) {
-    if (!name.starts_with(kTwin) || name.size() < kTwin.size() + kGuidBytes) return false;
-    name.remove_prefix(kTwin.size());
+    if (!name.starts_with(client::kTwinPrefix) || name.size() < client::kTwinPrefix.size() + kGuidBytes) return false;
+    name.remove_prefix(client::kTwinPrefix.size());
     return name.starts_with(kProtected) && parse_base(name.substr(kGuidBytes), Dialect::kKazoo, kKazooBases);
 }
 
@@ -103,7 +103,7 @@ std::vector<Contender> parse_contenders(const std::vector<std::string>& children
     std::map<std::string_view, std::string_view> twins;  // by guid
     for (const std::string_view child : children) {
         if (is_twin(child)) {
-            twins.emplace(child.substr(kTwin.size(), kGuidBytes), child);
+            twins.emplace(child.substr(client::kTwinPrefix.size(), kGuidBytes), child);
         } else if (auto contender = parse_contender(child)) {
             contenders.push_back(*std::move(contender));
         }

@@ -1,5 +1,6 @@
 #include "recipes/fence.hpp"
 
+#include "client/answers.hpp"
 #include "recipes/contest.hpp"
 #include "recipes/waiting.hpp"
 
@@ -14,10 +15,9 @@ namespace {
 
 /// Counts from the first of the caller's writes, which follows the check.
 std::string which_failed(const std::vector<client::MultiResult>& results) {
-    for (std::size_t i = 1; i < results.size(); ++i)
-        if (results[i].error && results[i].error != client::Errc::kRuntimeInconsistency)
-            return ", operation " + std::to_string(i) + " of " + std::to_string(results.size() - 1);
-    return {};
+    const auto failed = client::failed_operation(results);
+    if (failed == 0 || failed == results.size()) return {};
+    return ", operation " + std::to_string(failed) + " of " + std::to_string(results.size() - 1);
 }
 
 }  // namespace

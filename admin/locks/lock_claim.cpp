@@ -4,6 +4,7 @@
 #include "base/assert.hpp"
 #include "client/as_value.hpp"
 #include "client/random_id.hpp"
+#include "client/types.hpp"
 #include "recipes/contenders.hpp"
 #include "znode/path.hpp"
 
@@ -89,7 +90,7 @@ asio::awaitable<std::string> create_contender(client::Handle owner, LockClaim::W
     const auto contender = name("", recipes::Flavor::kCurator);
     client::Multi creation;
     creation.create(contender, wanted.identifier, options);
-    creation.create(name("twin", recipes::Flavor::kKazoo), wanted.identifier, options);
+    creation.create(name(client::kTwinPrefix, recipes::Flavor::kKazoo), wanted.identifier, options);
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
     if (error == client::Errc::kNoNode)
