@@ -2,30 +2,32 @@
 //
 // Loop      waits until the socket is readable, reads into a buffer and passes the bytes to Protocol. All requests that
 //           are ready are sent once per turn of the loop, in one write.
+// Parts     Inbox holds the calls, and Waiters those that wait for a session. HostRotation chooses the server, with
+//           MembersWatch. Dialer connects to it, and ConnectionReport says how that went.
 // Lifetime  shared by the Client and by tasks that are queued on the executor. Watches have weak references.
 // Threads   any thread may call. Calls go into an inbox, and all work is done on a strand of the executor.
 #pragma once
 
+#include "client/call.hpp"
 #include "client/client.hpp"
+#include "client/connection_report.hpp"
 #include "client/counters.hpp"
+#include "client/dialer.hpp"
 #include "client/event_queue.hpp"
+#include "client/host_rotation.hpp"
 #include "client/hosts.hpp"
+#include "client/inbox.hpp"
+#include "client/members_watch.hpp"
 #include "client/protocol.hpp"
-#include "client/published.hpp"
-#include "client/security.hpp"
+#include "client/waiters.hpp"
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <mutex>
-#include <optional>
-#include <random>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,7 +56,7 @@ public:
     void cancel(std::shared_ptr<Protocol::Number> number, std::error_code error);
     void close(Handler<> handler);
     /// A number for cancel_waiter().
-    [[nodiscard]] std::uint64_t new_waiter() { return ++last_waiter_; }
+    [[nodiscard]] std::uint64_t new_waiter() { return waiters_.new_number(); }
     /// Completes the call when there is a session, when there can be none any more, or after `timeout`.
     void wait_connected(std::uint64_t number, Millis timeout, std::unique_ptr<Call> call);
     void cancel_waiter(std::uint64_t number);
@@ -68,40 +70,28 @@ public:
     [[nodiscard]] const Protocol& protocol() const { return protocol_; }
     [[nodiscard]] const std::string& chroot() const { return target_.chroot; }
     [[nodiscard]] const Executor& executor() const { return executor_; }
-    [[nodiscard]] std::string server() const { return server_.get(); }
+    [[nodiscard]] std::string server() const { return report_.server(); }
     /// The connection string, as the caller gave it.
     [[nodiscard]] const std::string& servers() const { return servers_; }
     /// Why there is no connection. Empty while there is one, and before the first attempt has failed.
-    [[nodiscard]] std::string connection_error() const { return connection_error_.get(); }
+    [[nodiscard]] std::string connection_error() const { return report_.error(); }
     [[nodiscard]] Millis limit_of(Millis asked) const { return asked > Millis(0) ? asked : options_.operation_timeout; }
     [[nodiscard]] Counters counters() const;
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
 
 private:
-    using Task = std::move_only_function<void()>;
-
-    struct Waiter {
-        std::unique_ptr<Call> call;
-        Instant deadline;
-        std::uint64_t number;
-        bool cancelled = false;
-    };
+    /// The steps of a move to another member.
+    enum class Move : std::uint8_t { kNone, kPlanned, kDue, kLeaving };
 
     /// Runs the task on the strand: in the order of the calls, and never from within the call.
-    void post(Task task);
+    void post(Inbox::Task task);
     void run_tasks();
-    [[nodiscard]] std::vector<Task> take_tasks();
 
     boost::asio::awaitable<void> keep_connected();
-    /// nullopt: it has failed, or the client was closed meanwhile.
-    boost::asio::awaitable<std::optional<Login>> prepare_login(const Host& host);
-    boost::asio::awaitable<bool> dial(const Host& host);
-    void start_dial_timeout();
     boost::asio::awaitable<void> look_for_quorum();
-    boost::asio::awaitable<void> pause(Millis duration);
-    [[nodiscard]] const Host& next_host();
-    [[nodiscard]] Millis backoff();
+    void follow_members();
+    void move_when_answered();
 
     void wait_for_input();
     void read_input();
@@ -109,27 +99,12 @@ private:
     /// Called after each input of Protocol: disconnects if Protocol has found a fault, writes, completes waiters that
     /// are due, and sets the timer.
     void after_input();
+    /// Disconnects, and counts and logs a lost connection.
+    void lose_connection(const std::string& why);
     void disconnect();
     void set_timer();
     void finish_waiters();
     void end_session();
-
-    // engine_members.cpp
-    struct MembersWatch;
-    void follow_members();
-    void read_members();
-    void set_members(std::vector<Host> members);
-    void move_when_answered();
-    void add_given_hosts();
-
-    // engine_reports.cpp: errors, metrics and log lines about the connection.
-    void report_unreachable(const Host& host, const std::string& why);
-    void report_connected();
-    /// Disconnects, and counts and logs a lost connection.
-    void lose_connection(const std::string& why);
-    void log(const std::string& line) const;
-    /// `why`, with the server's name in front if the connection string has several servers.
-    [[nodiscard]] std::string at(const std::string& server, const std::string& why) const;
 
     /// Destroys all waiting handlers without calling them. They may be coroutines that own the Client, which would keep
     /// this engine alive.
@@ -141,42 +116,26 @@ private:
     std::error_code bad_;      // set if the connection string is invalid
     ConnectionString target_;  // without hosts if the connection string is invalid
     Protocol protocol_;
-    std::mt19937_64 random_;
-    std::size_t next_host_ = 0;
-    std::size_t dialled_ = 0;        // attempts to connect since a server last replied to a request
-    Instant away_since_{};           // start of the first of these attempts
-    std::optional<Host> preferred_;  // to connect to next: it has a quorum, or too few clients
-    Host current_;                   // of the last attempt
-    std::vector<Host> given_;        // in the connection string
-    std::vector<Host> members_;      // as they were read last; before that, the given ones
-    std::shared_ptr<MembersWatch> members_watch_;
-    enum class Move : std::uint8_t { kNone, kPlanned, kDue, kLeaving } move_ = Move::kNone;  // to `preferred_`
+    HostRotation rotation_;
+    ConnectionReport report_;
+    Dialer dialer_;
+    std::shared_ptr<MembersWatch> members_watch_;  // with Options::follow_members only
+    Move move_ = Move::kNone;
 
-    Channel channel_;
-    boost::asio::ip::tcp::resolver resolver_;
     boost::asio::steady_timer timer_;         // for Protocol::next_wakeup() and the waiters' deadlines
-    boost::asio::steady_timer dial_timer_;    // for keep_connected(): an attempt to connect, or a pause
     boost::asio::steady_timer quorum_timer_;  // for the search for a server with a quorum
     boost::asio::steady_timer close_timer_;   // for the server's reply to the end of the session
     boost::asio::steady_timer move_timer_;
-    Published<std::string> server_;
-    Published<std::string> connection_error_;
-    Count connections_, connections_refused_, connections_lost_;
+    Instant timer_at_ = Instant::max();
     std::atomic<SessionId> resumable_ = SessionId::kNone;
-    bool up_ = false;           // the socket is connected, and Protocol uses it
     bool greeted_ = false;      // the server has replied to the connect request, and this has been logged
     bool ended_ = false;        // keep_connected() has ended normally, after the client was closed
     bool write_waits_ = false;  // until the socket is writable again
     bool looking_for_quorum_ = false;
-    Instant timer_at_ = Instant::max();
-    std::vector<Waiter> waiters_;  // calls of wait_connected()
-    std::atomic<std::uint64_t> last_waiter_ = 0;
+    Waiters waiters_;
     std::vector<std::shared_ptr<EventQueue>> queues_;
     std::vector<char> input_;
-
-    std::mutex inbox_mutex_;
-    std::vector<Task> inbox_;
-    bool inbox_posted_ = false;
+    Inbox inbox_;
 };
 
 }  // namespace zabd::client

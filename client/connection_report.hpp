@@ -1,0 +1,55 @@
+// What the program learns of the client's connections: the server, the cause for the texts of errors, counts, and lines
+// for Options::log.
+//
+// Cause     It stays until a server has granted a session. It begins with the server's name if the client has several.
+// Threads   Any thread may call server(), error() and add_counts(). The rest runs on the client's strand.
+#pragma once
+
+#include "client/counters.hpp"
+#include "client/host_rotation.hpp"
+#include "client/hosts.hpp"
+#include "client/options.hpp"
+#include "client/published.hpp"
+#include "client/types.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace zabd::client {
+
+class ConnectionReport {
+public:
+    /// Both must outlive the object.
+    ConnectionReport(const Options& options, const HostRotation& rotation) : options_(options), rotation_(rotation) {}
+
+    /// The settings are invalid, so there will be no connection.
+    void misconfigured(const std::string& why) { error_.set(why); }
+    void unreachable(const Host& host, const std::string& why);
+    void connected(const Host& host);
+    /// `state`: kConnected, kConnectedReadOnly, or what has followed them since.
+    void greeted(State state, SessionId session, Millis timeout);
+    /// Call it before the calls of that connection are completed, because their errors quote the cause.
+    void lost(const std::string& why);
+    /// After any end of a connection.
+    void disconnected() { server_.set({}); }
+    /// After lost(), when it is known how many requests are repeated.
+    void log_loss(const std::string& server, const std::string& why, std::uint64_t repeated) const;
+
+    /// Empty without a connection.
+    [[nodiscard]] std::string server() const { return server_.get(); }
+    [[nodiscard]] std::string error() const { return error_.get(); }
+    /// Sets the counters of connections.
+    void add_counts(Counters& counters) const;
+
+private:
+    void set_error(const std::string& server, const std::string& why);
+    void log(const std::string& line) const;
+
+    const Options& options_;
+    const HostRotation& rotation_;
+    Published<std::string> server_;
+    Published<std::string> error_;
+    Count connections_, refused_, lost_;
+};
+
+}  // namespace zabd::client

@@ -1,0 +1,59 @@
+// Opens the client's connections, one at a time: the first step of the login, the server's name, TCP, and TLS.
+//
+// Deadline  Options::connect_timeout for TCP and TLS together. The login's step and the name have none.
+// End       hang_up() ends a pause or an attempt early. Once the protocol is over, no attempt succeeds and no failure
+//           is reported.
+// Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.
+#pragma once
+
+#include "client/connection_report.hpp"
+#include "client/hosts.hpp"
+#include "client/login.hpp"
+#include "client/options.hpp"
+#include "client/protocol.hpp"
+#include "client/security.hpp"
+
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace zabd::client {
+
+class Dialer {
+public:
+    /// The last three arguments must outlive the object.
+    Dialer(const boost::asio::any_io_executor& executor, const Options& options, const Protocol& protocol,
+           ConnectionReport& report);
+
+    /// Returns the login to send if the channel is up now; nullopt if the attempt has failed. If the server has several
+    /// addresses, `round` selects the first. `owner` keeps this object alive while a timer waits.
+    boost::asio::awaitable<std::optional<Login>> dial(Host host, std::size_t round, std::shared_ptr<void> owner);
+    boost::asio::awaitable<void> pause(Millis duration);
+    void hang_up();
+
+    /// From a successful dial() until hang_up().
+    [[nodiscard]] bool up() const { return up_; }
+    [[nodiscard]] Channel& channel() { return channel_; }
+
+private:
+    boost::asio::awaitable<std::optional<Login>> prepare_login(const Host& host);
+    boost::asio::awaitable<bool> connect(const Host& host, std::size_t round, const std::shared_ptr<void>& owner);
+    void start_timeout(const std::shared_ptr<void>& owner);
+    void report_failure(const Host& host, const std::string& why);
+
+    const Options& options_;
+    const Protocol& protocol_;
+    ConnectionReport& report_;
+    Channel channel_;
+    boost::asio::ip::tcp::resolver resolver_;
+    boost::asio::steady_timer timer_;
+    bool up_ = false;
+};
+
+}  // namespace zabd::client

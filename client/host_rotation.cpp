@@ -1,0 +1,72 @@
+#include "client/host_rotation.hpp"
+
+#include "base/assert.hpp"
+#include "client/rebalance.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::client {
+namespace {
+
+constexpr int kBackoffsPerAbsence = 4;
+constexpr int kBackoffsPerSession = 4;
+
+}  // namespace
+
+HostRotation::HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed)
+    : options_(options), given_(given), members_(given), hosts_(given), random_(seed) {
+    if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
+}
+
+Host HostRotation::next(Instant now) {
+    ZABD_ASSERT(next_ < hosts_.size());
+    if (attempts_++ == 0) away_since_ = now;
+    if (preferred_) {
+        const auto found = std::ranges::find(hosts_, *std::exchange(preferred_, std::nullopt));
+        if (found != hosts_.end()) next_ = static_cast<std::size_t>(found - hosts_.begin());
+    }
+    current_ = hosts_[next_];
+    next_ = (next_ + 1) % hosts_.size();
+    return current_;
+}
+
+std::size_t HostRotation::round() const {
+    ZABD_ASSERT(attempts_ != 0);
+    return (attempts_ - 1) / hosts_.size();
+}
+
+/// A random pause before the next round of servers. It is at most a quarter of the session's timeout: restarted servers
+/// start that timeout anew, so the client is back before the session expires, however long they were down. It is also
+/// at most a quarter of the time without a server, so that a short outage does not become much longer.
+Millis HostRotation::backoff(Instant now, Millis session_timeout) {
+    ZABD_ASSERT(round_has_failed());
+    const auto doublings = std::min<std::size_t>(round(), 20);
+    const auto away = std::max(now - away_since_, options_.backoff_min * kBackoffsPerAbsence);
+    return random_up_to(std::min({options_.backoff_max, options_.backoff_min * (std::int64_t{1} << doublings),
+                                  away / kBackoffsPerAbsence, session_timeout / kBackoffsPerSession}));
+}
+
+void HostRotation::restore_given() {
+    for (const auto& host : given_)
+        if (std::ranges::count(hosts_, host) == 0) hosts_.push_back(host);
+}
+
+bool HostRotation::set_members(std::string_view config_text) {
+    ZABD_ASSERT(!given_.empty());
+    auto members = hosts_in(config_text, given_, options_.tls.has_value());
+    if (members.empty()) return false;
+    // A client that is about to move counts as one of its next server.
+    if (auto target = rebalanced(preferred_.value_or(current_), members_, members, random_))
+        preferred_ = std::move(target);
+    hosts_ = members_ = std::move(members);
+    if (options_.shuffle_hosts) std::ranges::shuffle(hosts_, random_);
+    next_ = 0;
+    return preferred_.has_value();
+}
+
+Millis HostRotation::random_up_to(Millis limit) {
+    return Millis(std::uniform_int_distribution<std::int64_t>(0, limit.count())(random_));
+}
+
+}  // namespace zabd::client

@@ -1,0 +1,63 @@
+// Which server the client tries next, and how long it pauses first.
+//
+// Effects   none. The time is an argument, and random choices follow from the seed.
+// Rounds    The servers take turns. After each full round in which none has served the client, it pauses.
+// Members   replace the servers of the connection string. Those come back after a round that has failed, because all
+//           members that we know may have been replaced while we were away.
+#pragma once
+
+#include "base/time.hpp"
+#include "client/hosts.hpp"
+#include "client/options.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <random>
+#include <string_view>
+#include <vector>
+
+namespace zabd::client {
+
+class HostRotation {
+public:
+    /// `options` must outlive the object. If `given` is empty, only hosts() may be called.
+    HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed);
+
+    /// In the order of their turns.
+    [[nodiscard]] const std::vector<Host>& hosts() const { return hosts_; }
+    /// Begins an attempt to connect.
+    [[nodiscard]] Host next(Instant now);
+    /// The server of the last attempt has served the client, so the next attempt is the first again.
+    void served() { attempts_ = 0; }
+    /// The next attempt goes to this server, if it is among hosts().
+    void prefer(const Host& host) { preferred_ = host; }
+
+    /// The number of the last attempt's round, from 0. Call it between next() and served().
+    [[nodiscard]] std::size_t round() const;
+    /// If true, pause for backoff() and then call restore_given().
+    [[nodiscard]] bool round_has_failed() const { return attempts_ != 0 && attempts_ % hosts_.size() == 0; }
+    [[nodiscard]] Millis backoff(Instant now, Millis session_timeout);
+    void restore_given();
+
+    /// Uses the members in this text of /zookeeper/config, if it has any. True: the client should move to another one.
+    [[nodiscard]] bool set_members(std::string_view config_text);
+    /// When to move: a random time within a quarter of the timeout, so that not all clients move at once.
+    [[nodiscard]] Millis move_delay(Millis session_timeout) { return random_up_to(session_timeout / 4); }
+
+private:
+    [[nodiscard]] Millis random_up_to(Millis limit);
+
+    const Options& options_;
+    std::vector<Host> given_;    // in the connection string
+    std::vector<Host> members_;  // as they were read last; before that, the given ones
+    std::vector<Host> hosts_;
+    std::size_t next_ = 0;           // index in hosts_
+    std::optional<Host> preferred_;  // to connect to next: it has a quorum, or too few clients
+    Host current_;                   // of the last attempt
+    std::size_t attempts_ = 0;       // since a server last served the client
+    Instant away_since_{};           // start of the first of these attempts
+    std::mt19937_64 random_;
+};
+
+}  // namespace zabd::client

@@ -1,0 +1,52 @@
+#include "client/host_rotation.hpp"
+
+#include "tests/catch.hpp"
+
+#include <algorithm>
+
+namespace zabd::client::tests {
+
+using namespace std::chrono_literals;
+
+TEST_CASE("servers take turns, and a round has failed when none of them has served", "[client][rotation]") {
+    const Options options{.shuffle_hosts = false};
+    HostRotation rotation({{"a"}, {"b"}, {"c"}}, options, 1);
+    CHECK(rotation.next({}).name == "a");
+    rotation.served();
+    rotation.prefer({"c"});
+    for (const auto* name : {"c", "a", "b"}) {
+        CHECK_FALSE(rotation.round_has_failed());
+        CHECK(rotation.next({}).name == name);
+    }
+    CHECK(rotation.round_has_failed());
+    CHECK(rotation.round() == 0);
+}
+
+TEST_CASE("a pause is at most a quarter of the absence and of the session's timeout", "[client][rotation]") {
+    const Options options;
+    HostRotation rotation({{"a"}}, options, 1);
+    const auto longest = [&](Millis away) {
+        Millis most{0};
+        for (int i = 0; i < 100; ++i) most = std::max(most, rotation.backoff(Instant(away), 8s));
+        return most;
+    };
+    (void)rotation.next({});
+    CHECK(longest(1h) <= options.backoff_min);
+    for (int i = 0; i < 100; ++i) (void)rotation.next({});
+    CHECK(longest(2s) <= 500ms);
+    CHECK(longest(1h) <= 2s);
+    CHECK(longest(1h) > 1s);
+}
+
+TEST_CASE("members replace the given servers until a round has failed", "[client][rotation]") {
+    const Options options;
+    HostRotation rotation({{"a"}}, options, 1);
+    (void)rotation.next({});
+    CHECK_FALSE(rotation.set_members(""));
+    CHECK(rotation.set_members("server.2=b:1:2;2181\nversion=1"));
+    CHECK(rotation.hosts() == std::vector<Host>{{"b"}});
+    rotation.restore_given();
+    CHECK(rotation.hosts() == std::vector<Host>{{"b"}, {"a"}});
+}
+
+}  // namespace zabd::client::tests
