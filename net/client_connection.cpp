@@ -35,7 +35,7 @@ Refusal::Reason reason_of(std::size_t frame_bytes, bool first) {
 
 void Connection::wait_for_input() {
     if (!wants_input()) return;
-    if (socket_.tls() != nullptr && socket_.tls()->more() && !std::exchange(read_posted_, true)) {
+    if (socket_.stream().more() && !std::exchange(read_posted_, true)) {
         asio::post(server_.io, [self = shared_from_this()] {
             self->read_posted_ = false;
             (void)self->on_readable();  // with TLS it reads by itself
@@ -60,9 +60,9 @@ bool Connection::on_ready(std::uint32_t events) {
 bool Connection::on_readable() {
     if (!wants_input() || !has_frame_room()) return watch(EPOLLIN, false), false;
     if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
-    if (socket_.tls() == nullptr) return true;
+    if (!socket_.encrypted()) return true;
     error_code failure;
-    const auto size = socket_.tls()->read_some(std::span(server_.read_buffer).first(kBytesPerReadMax), failure);
+    const auto size = socket_.stream().read_some(std::span(server_.read_buffer).first(kBytesPerReadMax), failure);
     on_read({server_.read_buffer.data(), size}, failure);
     return false;
 }
@@ -80,7 +80,7 @@ void Connection::on_read(std::string_view bytes, const error_code& failure) {
 
 /// No word and no frame that is short enough begins as a handshake does.
 bool Connection::begins_with_tls() {
-    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.tls() != nullptr) return false;
+    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.encrypted()) return false;
     return tls::first_byte(socket_.descriptor()) == tls::FirstByte::kHandshake;
 }
 
@@ -110,7 +110,7 @@ void Connection::on_handshake(tls::Handshake handshake) {
     }
     for (const auto& spelling : handshake.stream->peer_subject()) server_.events.on_certificate(id_, spelling);
     server_.schedule_turn();
-    socket_.encrypt(std::move(handshake.stream));
+    socket_.stream().encrypt(std::move(handshake.stream));
     wait_for_input();
 }
 
@@ -198,20 +198,20 @@ void Connection::mark_dirty() {
 }
 
 std::string_view Connection::plain_output() const {
-    const bool plain = !shaking_hands_ && socket_.tls() == nullptr;
+    const bool plain = !shaking_hands_ && !socket_.encrypted();
     return plain && server_.writing && !socket_.watches(EPOLLOUT) ? outbox_.waiting() : std::string_view();
 }
 
 void Connection::write() {
     if (shaking_hands_) return close_now();  // nothing can be said to the client yet
     if (!server_.writing) {
-        if (state_ == State::kClosing) (void)socket_.finish_sending(), close_now();
+        if (state_ == State::kClosing) (void)socket_.stream().finish_sending(), close_now();
         return;
     }
     if (socket_.watches(EPOLLOUT)) return;
     while (!outbox_.empty()) {
         error_code error;
-        const auto size = socket_.write_some(outbox_.waiting(), error);
+        const auto size = socket_.stream().write_some(outbox_.waiting(), error);
         if (error == asio::error::would_block) return watch(EPOLLOUT, true);
         if (error) return close_now();
         on_written(size);
@@ -267,7 +267,7 @@ void Connection::close_soon() {
 }
 
 void Connection::linger() {
-    if (!socket_.finish_sending() || peer_finished_) return close_now();
+    if (!socket_.stream().finish_sending() || peer_finished_) return close_now();
     state_ = State::kLingering;
     deadline_ = server_.after(server_.done ? std::chrono::milliseconds{0} : server_.options.linger_timeout);
     server_.lingering.insert(shared_from_this());
@@ -326,7 +326,7 @@ void Connection::abandon() {
 
 std::optional<ConnectionImage> Connection::take_image() {
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
-    if (shaking_hands_ || socket_.tls() != nullptr) return std::nullopt;  // the keys stay in this process
+    if (shaking_hands_ || socket_.encrypted()) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
     image.socket = socket_.release();
     image.ipv6 = ipv6_;

@@ -1,18 +1,15 @@
 #include "net/client_socket.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
-#include <cerrno>
+#include <utility>
 
 namespace zabd::net {
 
 ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner)
-    : socket_(std::move(socket)), owner_(owner), epoll_(epoll) {
+    : socket_(std::move(socket)), stream_(descriptor()), owner_(owner), epoll_(epoll) {
     const int on = 1;
-    ::setsockopt(descriptor(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (keep_alive) ::setsockopt(descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
@@ -26,21 +23,9 @@ bool ClientSocket::watch(std::uint32_t event, bool on) {
     return true;
 }
 
-std::size_t ClientSocket::write_some(std::string_view bytes, ErrorCode& error) {
-    if (tls_) return tls_->write_some(bytes, error);
-    const auto size = ::send(descriptor(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (size >= 0) return static_cast<std::size_t>(size);
-    error.assign(errno, boost::system::system_category());
-    return 0;
-}
-
-bool ClientSocket::finish_sending() {
-    if (tls_) tls_->finish();
-    return ::shutdown(descriptor(), SHUT_WR) == 0;
-}
-
 Descriptor ClientSocket::release() {
     (void)watch(events_, false);  // a handshake or a successor may keep the socket open, and so in the set
+    stream_.detach();
     return std::move(socket_);
 }
 

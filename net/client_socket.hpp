@@ -1,24 +1,18 @@
-// A client's non-blocking TCP socket, which may speak TLS.
+// A client's non-blocking TCP socket. The owner waits until it is ready, and then reads or writes its stream.
 //
 // Waiting   The sockets of all clients are in one level-triggered epoll set, and Asio waits only for that set. Its own
 //           waits (net/stream_socket.hpp) cost a system call after every read.
 #pragma once
 
+#include "net/byte_stream.hpp"
 #include "net/descriptor.hpp"
-#include "tls/stream.hpp"
 
-#include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <string_view>
-#include <utility>
 
 namespace zabd::net {
 
 class ClientSocket {
 public:
-    using ErrorCode = boost::system::error_code;
-
     /// `owner` comes with its events from the set `epoll`, which must be open until close().
     ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner);
 
@@ -26,14 +20,9 @@ public:
     [[nodiscard]] bool watch(std::uint32_t event, bool on);
     [[nodiscard]] bool watches(std::uint32_t event) const { return (events_ & event) != 0; }
 
-    /// From now on everything is encrypted.
-    void encrypt(std::shared_ptr<tls::Stream> stream) { tls_ = std::move(stream); }
-    [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
+    [[nodiscard]] ByteStream& stream() { return stream_; }
+    [[nodiscard]] bool encrypted() const { return stream_.tls() != nullptr; }
 
-    /// Errors: would_block, or that the connection is broken.
-    std::size_t write_some(std::string_view bytes, ErrorCode& error);
-    /// The peer has read everything when it notices. False: the connection is broken.
-    [[nodiscard]] bool finish_sending();
     [[nodiscard]] Descriptor release();
     void close() { (void)release(); }
 
@@ -41,7 +30,7 @@ public:
 
 private:
     Descriptor socket_;
-    std::shared_ptr<tls::Stream> tls_;
+    ByteStream stream_;
     void* owner_;
     int epoll_;
     std::uint32_t events_ = 0;  // none: it is not in the set, which would report a hang-up all the same

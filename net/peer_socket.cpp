@@ -41,7 +41,7 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
     void read(error_code error) {
         if (error) return lose();
         std::array<char, kPeerReadBytes> buffer;
-        const auto size = socket.read_some(buffer.data(), buffer.size(), error);
+        const auto size = socket.stream().read_some(buffer, error);
         if (error && error != asio::error::would_block) return lose();
         deliver({buffer.data(), size});
     }
@@ -64,7 +64,7 @@ struct PeerSocket::Impl : std::enable_shared_from_this<Impl> {
     /// Writes as much as the socket accepts without blocking; `error` says why it stopped.
     void write_out(error_code& error) {
         while (!outbox.empty() && !error) {
-            outbox.consume(socket.write_some(outbox.waiting(), error));
+            outbox.consume(socket.stream().write_some(outbox.waiting(), error));
         }
     }
 

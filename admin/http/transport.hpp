@@ -28,7 +28,7 @@ public:
     /// Running operations end with an error. May be called repeatedly.
     void close() { socket_.close(); }
     /// Null: plain HTTP.
-    [[nodiscard]] const tls::Stream* tls() const { return socket_.tls(); }
+    [[nodiscard]] const tls::Stream* tls() const { return socket_.stream().tls(); }
 
 private:
     net::StreamSocket socket_;
