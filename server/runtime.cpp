@@ -2,19 +2,18 @@
 
 #include "base/text.hpp"
 #include "net/connection.hpp"
+#include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/config/stored_members.hpp"
+#include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
 #include "server/members_shell.hpp"
 #include "server/monitor/event_log.hpp"
-#include "server/monitor/listings.hpp"
 #include "server/monitor/memory_watch.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/monitor/recurring_log.hpp"
 #include "server/monitor/server_log.hpp"
-#include "server/monitor/stage_sampler.hpp"
-#include "server/monitor/turn_meter.hpp"
 #include "server/monitor/word_answers.hpp"
 #include "server/peer_shell.hpp"
 #include "server/process.hpp"
@@ -22,12 +21,12 @@
 #include "server/reload_signals.hpp"
 #include "server/role_query.hpp"
 #include "server/security_shell.hpp"
+#include "server/shutdown.hpp"
 #include "server/storage_shell.hpp"
 #include "server/takeover/shell.hpp"
 #include "server/upkeep/damage.hpp"
 #include "server/upkeep/set_back.hpp"
 #include "server/upkeep/upkeep_shell.hpp"
-#include "wire/frame.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -47,21 +46,15 @@ namespace {
 namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::steady_clock;
-using std::chrono::system_clock;
 
 constexpr milliseconds kTickMax{100};  // the core gets the time at least this often
 /// How long a stop waits until the requests in flight are durable and answered.
 constexpr milliseconds kDrainMax{10'000};
-constexpr milliseconds kMemberDrainMax{1'000};      // the same in an ensemble, where the other members continue
-constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
-
-WallTime wall_now() {
-    return WallTime{std::chrono::duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count()};
-}
+constexpr milliseconds kMemberDrainMax{1'000};  // the same in an ensemble, where the other members continue
 
 }  // namespace
 
-class Runtime::Impl final : public net::ConnectionEvents, public CoreFeed {
+class Runtime::Impl final : public CoreFeed {
 public:
     explicit Impl(const Config& config) : config_(config) {}
 
@@ -81,7 +74,7 @@ public:
 
     [[nodiscard]] Queries& queries() { return queries_; }
     [[nodiscard]] DataAccess& data() { return data_; }
-    [[nodiscard]] bool is_stopped() const { return !reopens_ && !succession_; }
+    [[nodiscard]] bool is_stopped() const { return !shutdown_.reopens() && !succession_; }
     Result<void> save_only_copy() { return ends_with_only_copy_ ? save_from_memory(config_, *core_) : Result<void>(); }
 
 private:
@@ -106,42 +99,20 @@ private:
         Impl& impl_;
     };
 
-    // net::ConnectionEvents
-    void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
-    void on_certificate(ConnectionId connection, std::string_view subject) override;
-    void on_frames_ahead(std::string_view bytes) override { core_->expect(bytes); }
-    void on_frame(ConnectionId connection, std::string_view frame) override;
-    void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
-    void on_refused(const net::Refusal& refusal) override { event_log_.write(refusal, config_); }
-    void on_sent(ConnectionId connection, std::size_t bytes) override { give(core::SentToClient{connection, bytes}); }
-    [[nodiscard]] std::size_t frame_bytes_held() const override { return core_->write_bytes(); }
-    void on_buffers_full(bool full) override { give(core::SendBuffersFull{full}); }
-    void on_closed(ConnectionId connection) override;
-    [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override;
-    void on_turn_end() override { settle(); }
-
-    // CoreFeed. Each batch of inputs begins with the time. The outputs are carried out when the batch ends.
-    void give(const core::Input& input) override;
+    // CoreFeed. The outputs are carried out when the batch ends.
+    void give(const core::Input& input) override { core_.give(input); }
     void settle() override;
     [[nodiscard]] Zxid log_needed() const override { return core_->log_needed(); }
 
-    void begin_batch();
     void carry_out_batch();
     void go_on_soon();
     void send_now();
     void update_time();
     template <class Output>
     void carry_out(Output& output);
-    void carry_out(core::SendToClient& output) { server_->send(output.connection, bytes_of(output)); }
-    void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
-    void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
-    void carry_out(core::AwaitSent& output) { server_->await_sent(output.connection); }
     void carry_out(core::LimitHit& output) { event_log_.write(output); }
-    void carry_out(core::CheckSaslToken& output) {
-        if (core_->is_connected(output.connection)) security_.carry_out(output);  // it may have just closed
-    }
-    void carry_out(core::SendToPeer& output) { peers_->send(output.link, bytes_of(output)); }
-    void carry_out(core::SendElection& output) { peers_->send_election(output, bytes_of(output)); }
+    void carry_out(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
+    void carry_out(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void carry_out(core::DistrustData& output) {
         asio::post(io_, [this, work = upkeep_->repair(output)] { reopen(work); });
     }
@@ -152,9 +123,6 @@ private:
     void join_ensemble();
     void carry_out(core::Audited& output) {
         if (observer_) observer_->on_audited(std::move(output));
-    }
-    [[nodiscard]] std::string_view bytes_of(const auto& range) const {
-        return std::string_view(outputs_.bytes).substr(range.begin, range.size);
     }
 
     void run_query(Queries::Query& query);
@@ -176,29 +144,23 @@ private:
 
     Config config_;  // its members and client port follow a reconfig
     asio::io_context io_{1};
-    std::optional<core::Core> core_;
-    core::Outputs outputs_;
-    bool batch_open_ = false;  // the core has the time of this batch
-    bool goes_on_ = false;     // a GoOn is posted
+    CoreDriver core_;
+    bool goes_on_ = false;  // a GoOn is posted
     Context context_{*this};
     QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
     WordAnswers words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
-    StageSampler stages_;
-    TurnMeter turns_;
     MemoryWatch memory_{config_};
     RecurringLog recurring_;
     EventLog event_log_{recurring_, config_.ensemble.has_value()};
     SecurityShell security_{io_, config_, *this, recurring_};
-    std::optional<net::ClientServer> server_;
-    std::optional<Listings> listings_;
+    ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
     MembersShell members_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
-    DataAccess::Work closed_work_;
-    bool reopens_ = false;
+    Shutdown shutdown_;
     bool ends_with_only_copy_ = false;
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     Surroundings surroundings_;
@@ -209,12 +171,6 @@ private:
     std::optional<takeover::Succession> succession_;
     Result<void> outcome_;
     asio::steady_timer tick_timer_{io_};
-    steady_clock::time_point drain_deadline_;
-    bool draining_ = false;
-    bool closing_ = false;
-    std::uint64_t words_received_ = 0;
-    std::uint64_t words_sent_ = 0;
-    std::uint64_t bytes_received_ = 0;
     Recovery recovery_;
     ProposalSizes proposals_;  // since the last change of role, or srst
     steady_clock::time_point role_since_ = steady_clock::now();
@@ -228,16 +184,16 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     options.read_bytes_total_max = memory_.budget().in_flight;
     options.write_bytes_total_max = memory_.budget().send_buffers;
     options.tls = security_.client_tls();
-    server_.emplace(io_, options, *this);
-    listings_.emplace(io_, *core_, *server_);
+    clients_.open(options);
+    auto& server = clients_.server();
     take_over_.emplace(take_over_parts());
-    const auto step = [this](const core::Input& input) { core_->step(input, outputs_); };
+    const auto step = [this](const core::Input& input) { core_.restore(input); };
     if (auto opened = taken.handover.listening.valid() ? take_over_->inherit(std::move(taken), step)
-                                                       : server_->listen(config_.client_address, config_.client_port);
+                                                       : server.listen(config_.client_address, config_.client_port);
         !opened)
         return opened;
     if (config_.secure_port)
-        if (auto opened = server_->listen_secure(config_.secure_address, *config_.secure_port); !opened) return opened;
+        if (auto opened = server.listen_secure(config_.secure_address, *config_.secure_port); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
@@ -255,7 +211,7 @@ takeover::Shell::Parts Runtime::Impl::take_over_parts() {
             config_,
             *core_,
             *this,
-            *server_,
+            clients_.server(),
             storage_,
             service_manager_,
             objection,
@@ -282,17 +238,16 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     auto loaded = began;
     HardState hard_state;
     const auto on_record = [&](core::LogRecovered record) {
-        core_->step(record, outputs_);
+        core_.restore(record);
         ++records;
         // Pass the images to the checkpoint at once, which merges them: those of a long log would not fit into memory.
-        std::erase_if(outputs_.items, [&](core::Output& output) {
+        std::erase_if(core_.outputs().items, [&](core::Output& output) {
             auto* put = std::get_if<core::PutCheckpoint>(&output);
             if (put) storage_.carry_out(*put);
             return put != nullptr;
         });
     };
     const auto on_state = [&](core::Recovered recovered) {
-        outputs_.clear();
         records = 0;
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
@@ -300,7 +255,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         options.repairs = config_.backup.repairs;
         options.repaired_at = last_repair->at;
         hard_state = recovered.hard_state;
-        core_.emplace(options, std::move(recovered));
+        core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
     if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}, triggers); !opened) return opened;
@@ -333,7 +288,7 @@ void Runtime::Impl::join_ensemble() {
 
 /// A member's name may begin to lead to its machine after the member has started, as that of a container does.
 void Runtime::Impl::warn_of_own_name() {
-    for (const auto& obstacle : {server_->obstacle(), peers_ ? peers_->obstacle() : std::string()}) {
+    for (const auto& obstacle : {clients_.server().obstacle(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
         recurring_.warn(Recurring::kOwnName, "",
                         [&] { return obstacle + ". This member joins when that has changed"; });
@@ -358,43 +313,22 @@ void Runtime::Impl::start_ticking() {
 
 // --- the core --------------------------------------------------------------------------------------------------------
 
-void Runtime::Impl::begin_batch() {
-    if (std::exchange(batch_open_, true)) return;
-    stages_.on_batch_begin();
-    const auto now = steady_clock::now();
-    turns_.on_batch_begin(now);
-    core_->step(core::TimeIs{{instant_of(now), wall_now()}}, outputs_);
-}
-
-void Runtime::Impl::give(const core::Input& input) {
-    begin_batch();
-    if (stages_.measuring()) {
-        stages_.before_step(input);
-        core_->step(input, outputs_);
-        stages_.after_step(core_->zxid_applied());
-    } else {
-        core_->step(input, outputs_);
-    }
-}
-
 void Runtime::Impl::settle() {
     carry_out_batch();
     const bool idle = core_->outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
     if (storage_.wants_flush()) storage_.flush(idle && !peers_);
     if (idle) send_now();
-    if (stages_.measuring())
-        if (const auto times = stages_.after_outputs(); times && observer_) observer_->on_stages(*times);
+    if (core_.stages().measuring())
+        if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);
 }
 
 void Runtime::Impl::carry_out_batch() {
-    for (auto& output : outputs_.items) {
+    for (auto& output : core_.outputs().items) {
         std::visit([this](auto& one) { carry_out(one); }, output);
     }
-    outputs_.clear();
-    if (outputs_.bytes.capacity() > kBytesReservedMax) outputs_.bytes.shrink_to_fit();
-    batch_open_ = false;
-    if (draining_) asio::post(io_, [this] { close_once_drained(); });
+    core_.end_batch();
+    if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
     take_over_->on_batch_end();
     if (core_->has_work()) go_on_soon();
 }
@@ -412,7 +346,7 @@ void Runtime::Impl::go_on_soon() {
 /// For times with at most one request in flight: waiting for more output to send together would gain nothing. Clients
 /// come first, because sending to a peer may wake a process that takes this thread's processor.
 void Runtime::Impl::send_now() {
-    server_->flush();
+    clients_.server().flush();
     if (peers_) peers_->flush();
 }
 
@@ -424,7 +358,7 @@ void Runtime::Impl::update_time() {
 
 void Runtime::Impl::carry_out(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
-    if (stages_.measuring()) stages_.on_append(output);
+    if (core_.stages().measuring()) core_.stages().on_append(output);
     storage_.carry_out(output);
 }
 
@@ -437,7 +371,7 @@ void Runtime::Impl::carry_out(core::Event& output) {
     if (output.kind == core::Event::Kind::kCompacted) release_free_memory();
     if (output.kind != core::Event::Kind::kRole) return;
     service_manager_.status(output.detail);
-    stages_.cancel();
+    core_.stages().cancel();
     proposals_ = {};
     role_since_ = steady_clock::now();
 }
@@ -449,14 +383,16 @@ void Runtime::Impl::carry_out(core::MembersChanged&) {
 }
 
 void Runtime::Impl::move_client_port() {
-    if (members_.client_port_moves() && !draining_ && !take_over_->arrives() && !take_over_->departs())
-        members_.move_client_port(*server_);
+    if (members_.client_port_moves() && !shutdown_.drain_begun() && !take_over_->arrives() && !take_over_->departs())
+        members_.move_client_port(clients_.server());
 }
 
-/// Outputs for the storage and for the peers.
+/// Outputs for the clients, the storage and the peers.
 template <class Output>
 void Runtime::Impl::carry_out(Output& output) {
-    if constexpr (requires { storage_.carry_out(output); }) {
+    if constexpr (requires { clients_.carry_out(output); }) {
+        clients_.carry_out(output);
+    } else if constexpr (requires { storage_.carry_out(output); }) {
         storage_.carry_out(output);
     } else {
         peers_->carry_out(output);
@@ -468,73 +404,26 @@ void Runtime::Impl::run_query(Queries::Query& query) {
     query(context_);
 }
 
-void Runtime::Impl::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
-    give(core::ClientOpened{connection, address, port});
-}
-
-void Runtime::Impl::on_certificate(ConnectionId connection, std::string_view subject) {
-    give(core::ClientCertificate{connection, subject});
-}
-
-void Runtime::Impl::on_frame(ConnectionId connection, std::string_view frame) {
-    bytes_received_ += wire::kFramePrefixBytes + frame.size();
-    const core::ClientFrame input{connection, frame};
-    begin_batch();
-    if (!stages_.due()) return give(input);
-    stages_.before_frame(outputs_);
-    core_->step(input, outputs_);
-    stages_.after_frame(input, outputs_, *core_);
-}
-
-void Runtime::Impl::on_closed(ConnectionId connection) {
-    security_.on_closed(connection);
-    give(core::ClientClosed{connection});
-}
-
-// --- words -----------------------------------------------------------------------------------------------------------
-
-std::optional<std::size_t> Runtime::Impl::word_argument_bytes(net::Word word) const {
-    const auto bytes = server::word_argument_bytes(word);
-    // A word that is not enabled is refused at once: the client may never send the argument.
-    return bytes && !word_enabled(word, config_.words) ? 0 : bytes;
-}
-
-void Runtime::Impl::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
-    ++words_received_;
-    bytes_received_ += word.size() + argument.size();
-    carry_out_batch();  // so that the answer covers everything before it
-    if (auto listing = words_.listing(word)) {
-        listings_->add(connection, std::move(listing));
-    } else {
-        server_->send(connection, words_.answer(connection, word, argument));
-        server_->close_after_send(connection);
-    }
-    ++words_sent_;
-}
+// --- figures ---------------------------------------------------------------------------------------------------------
 
 void Runtime::Impl::reset_statistics(bool connections_only) {
     give(core::ResetStatistics{connections_only});
     if (connections_only) return;
-    words_received_ = words_sent_ = 0;
-    turns_.reset();
+    clients_.reset_statistics();
+    core_.turns().reset();
     proposals_ = {};
 }
 
 ServerFigures Runtime::Impl::figures() const {
     ServerFigures figures;
-    figures.words_received = words_received_;
-    figures.words_sent = words_sent_;
-    figures.bytes_received = bytes_received_;
     figures.recovery = recovery_;
-    figures.connections_rejected = server_->rejected_count();
-    figures.connections_expired = server_->expired_count();
-    figures.io_uring = server_->uses_io_uring();
     figures.proposals = proposals_;
     figures.limit_hits = event_log_.limit_hits();
     figures.memory_bytes_max = memory_.limit_bytes();
-    figures.longest_turn_cpu_us = turns_.longest_us();
+    figures.longest_turn_cpu_us = core_.turns().longest_us();
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
+    clients_.add_figures(figures);
     upkeep_->add_figures(figures);
     storage_.add_figures(figures);
     security_.add_figures(figures);
@@ -555,7 +444,7 @@ Result<void> Runtime::Impl::run() {
     signals_.async_wait([this](const error_code& error, int signal) {
         if (error) return;
         spdlog::info("stopping signal={}", signal);
-        reopens_ = false;
+        shutdown_.cancel_reopening();
         drain();
     });
     update_time();  // starts the core
@@ -566,31 +455,28 @@ Result<void> Runtime::Impl::run() {
 }
 
 bool Runtime::Impl::reopen(DataAccess::Work work) {
-    if (draining_ || closing_ || take_over_->arrives()) return false;
-    closed_work_ = std::move(work);
-    reopens_ = true;
+    if (!shutdown_.running() || take_over_->arrives()) return false;
+    shutdown_.plan_reopening(std::move(work));
     drain();
     return true;
 }
 
 void Runtime::Impl::drain() {
-    if (closing_ || std::exchange(draining_, true)) return;
+    if (!shutdown_.begin_drain(steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax))) return;
     take_over_->cancel();
     if (take_over_->arrives()) return end_without_closing_clients();
-    if (!reopens_) service_manager_.stopping();
+    if (!shutdown_.reopens()) service_manager_.stopping();
     reloads_.kill_child();
-    drain_deadline_ = steady_clock::now() + (config_.ensemble ? kMemberDrainMax : kDrainMax);
-    server_->stop_accepting();
+    clients_.server().stop_accepting();
     close_once_drained();
 }
 
 void Runtime::Impl::close_once_drained() {
-    if (!draining_ || closing_) return;
+    if (!shutdown_.draining()) return;
     const bool in_flight = core_->status().serving && core_->unfinished() == core::Unfinished::kRequests;
-    if (in_flight && steady_clock::now() < drain_deadline_) return;
-    closing_ = true;
+    if (!shutdown_.end_drain(in_flight, steady_clock::now())) return;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
-    server_->shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
+    clients_.server().shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
 }
 
 void Runtime::Impl::finish() {
@@ -603,19 +489,18 @@ void Runtime::Impl::finish() {
     give(core::FlushImages{});
     settle();
     succession_ = take_over_->finish();
-    listings_.reset();
-    server_.reset();
+    clients_.close();
     storage_.stop_checkpoint();
     queries_.close();
-    ends_with_only_copy_ = !closed_work_ && has_only_copy();
+    ends_with_only_copy_ = !shutdown_.has_work() && has_only_copy();
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
-    if (closed_work_) closed_work_();
+    shutdown_.do_work();
 }
 
 void Runtime::Impl::end_without_closing_clients() {
-    closing_ = true;
+    shutdown_.close_at_once();
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader if this was it
     io_.stop();
 }

@@ -1,0 +1,73 @@
+#include "server/client_shell.hpp"
+
+#include "base/assert.hpp"
+#include "wire/frame.hpp"
+
+namespace zabd::server {
+
+void ClientShell::open(const net::ServerOptions& options) {
+    ZABD_ASSERT(!server_);
+    server_.emplace(parts_.io, options, *this);
+    listings_.emplace(parts_.io, *parts_.core, *server_);
+}
+
+void ClientShell::close() {
+    listings_.reset();
+    server_.reset();
+}
+
+void ClientShell::carry_out(core::CheckSaslToken& output) {
+    if (parts_.core->is_connected(output.connection)) parts_.security.carry_out(output);  // it may have just closed
+}
+
+void ClientShell::add_figures(ServerFigures& figures) const {
+    figures.words_received = words_received_;
+    figures.words_sent = words_sent_;
+    figures.bytes_received = bytes_received_;
+    figures.connections_rejected = server_->rejected_count();
+    figures.connections_expired = server_->expired_count();
+    figures.io_uring = server_->uses_io_uring();
+}
+
+void ClientShell::on_open(ConnectionId connection, std::string_view address, std::uint16_t port) {
+    parts_.core.give(core::ClientOpened{connection, address, port});
+}
+
+void ClientShell::on_certificate(ConnectionId connection, std::string_view subject) {
+    parts_.core.give(core::ClientCertificate{connection, subject});
+}
+
+void ClientShell::on_frame(ConnectionId connection, std::string_view frame) {
+    bytes_received_ += wire::kFramePrefixBytes + frame.size();
+    parts_.core.give_frame({connection, frame});
+}
+
+void ClientShell::on_sent(ConnectionId connection, std::size_t bytes) {
+    parts_.core.give(core::SentToClient{connection, bytes});
+}
+
+void ClientShell::on_closed(ConnectionId connection) {
+    parts_.security.on_closed(connection);
+    parts_.core.give(core::ClientClosed{connection});
+}
+
+std::optional<std::size_t> ClientShell::word_argument_bytes(net::Word word) const {
+    const auto bytes = server::word_argument_bytes(word);
+    // A word that is not enabled is refused at once: the client may never send the argument.
+    return bytes && !word_enabled(word, parts_.config.words) ? 0 : bytes;
+}
+
+void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_view argument) {
+    ++words_received_;
+    bytes_received_ += word.size() + argument.size();
+    parts_.carry_out_batch();
+    if (auto listing = parts_.words.listing(word)) {
+        listings_->add(connection, std::move(listing));
+    } else {
+        server_->send(connection, parts_.words.answer(connection, word, argument));
+        server_->close_after_send(connection);
+    }
+    ++words_sent_;
+}
+
+}  // namespace zabd::server

@@ -1,0 +1,85 @@
+// Connects the core with its clients: passes what happens on their connections to it, carries out its outputs for them,
+// and answers four-letter words.
+//
+// Batches   All that a turn of the connections has read is one batch of the core. A word ends the batch before it, so
+//           that its answer covers all earlier requests.
+// Life      The connections exist from open() to close(). Only then may outputs be carried out or figures be read.
+// Threads   the io thread only.
+#pragma once
+
+#include "core/core.hpp"
+#include "net/connection.hpp"
+#include "server/config/config.hpp"
+#include "server/core_driver.hpp"
+#include "server/core_feed.hpp"
+#include "server/monitor/event_log.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/listings.hpp"
+#include "server/monitor/word_answers.hpp"
+#include "server/security_shell.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace zabd::server {
+
+class ClientShell final : public net::ConnectionEvents {
+public:
+    /// Of the runtime. All must outlive the shell.
+    struct Parts {
+        boost::asio::io_context& io;
+        const Config& config;
+        CoreDriver& core;  // gets the inputs directly, so that a frame costs no second virtual call
+        CoreFeed& feed;    // settles at the end of a turn
+        SecurityShell& security;
+        EventLog& event_log;
+        WordAnswers& words;
+        /// Carries out the core's outputs, and writes to no socket. So it may be called while a word is handled.
+        std::function<void()> carry_out_batch;
+    };
+    explicit ClientShell(Parts parts) : parts_(std::move(parts)) {}
+
+    /// Call it once, when the core exists. No port listens yet.
+    void open(const net::ServerOptions& options);
+    /// Closes the ports and the sockets that are left, without further inputs for the core.
+    void close();
+    /// For the ports, and for handing the connections over.
+    [[nodiscard]] net::ClientServer& server() { return *server_; }
+
+    void carry_out(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
+    void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
+    void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
+    void carry_out(core::AwaitSent& output) { server_->await_sent(output.connection); }
+    void carry_out(core::CheckSaslToken& output);
+
+    /// Sets the figures of connections and words.
+    void add_figures(ServerFigures& figures) const;
+    void reset_statistics() { words_received_ = words_sent_ = 0; }
+
+private:
+    void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
+    void on_certificate(ConnectionId connection, std::string_view subject) override;
+    void on_frames_ahead(std::string_view bytes) override { parts_.core->expect(bytes); }
+    void on_frame(ConnectionId connection, std::string_view frame) override;
+    void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
+    void on_refused(const net::Refusal& refusal) override { parts_.event_log.write(refusal, parts_.config); }
+    void on_sent(ConnectionId connection, std::size_t bytes) override;
+    [[nodiscard]] std::size_t frame_bytes_held() const override { return parts_.core->write_bytes(); }
+    void on_buffers_full(bool full) override { parts_.core.give(core::SendBuffersFull{full}); }
+    void on_closed(ConnectionId connection) override;
+    [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override;
+    void on_turn_end() override { parts_.feed.settle(); }
+
+    Parts parts_;
+    std::uint64_t words_received_ = 0;  // since start or srst
+    std::uint64_t words_sent_ = 0;
+    std::uint64_t bytes_received_ = 0;  // since start
+    std::optional<net::ClientServer> server_;
+    std::optional<Listings> listings_;  // uses server_
+};
+
+}  // namespace zabd::server
