@@ -78,8 +78,7 @@ void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
 
 void Audit::abandoned(const Client& client, Outputs& out) {
     if (!core_.options.audit) return;
-    for (std::size_t i = 0; i < client.waiting.size(); ++i) {
-        const auto& waiting = client.waiting[i];
+    for (const auto& waiting : client.waiting) {
         if (waiting.what != Waiting::For::kWrite) continue;
         report_each(client, waiting.op, body_of(waiting.frame), {.unknown = true}, out);
     }

@@ -185,9 +185,9 @@ void ClientSessions::check_invariants() const {
         queued += client.queued();
         std::size_t lost = 0;
         std::size_t barriers = 0;
-        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
-            if (client.waiting[i].lost) ++lost;
-            if (client.waiting[i].what == Waiting::For::kBarrier) ++barriers;
+        for (const auto& waiting : client.waiting) {
+            if (waiting.lost) ++lost;
+            if (waiting.what == Waiting::For::kBarrier) ++barriers;
         }
         ZABD_ASSERT(client.waiting.empty() ? client.promised_bytes == 0 : client.phase != Client::Phase::kClosing);
         ZABD_ASSERT(client.events.empty() || client.in_turns || client.awaits_sent);

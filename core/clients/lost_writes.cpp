@@ -9,8 +9,7 @@ Client* LostWrites::judge(Clients& clients) {
     Client* owner = nullptr;
     Waiting* first = nullptr;
     for (auto& [id, client] : clients) {
-        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
-            auto& waiting = client.waiting[i];
+        for (auto& waiting : client.waiting) {
             if (!waiting.lost || waiting.what != Waiting::For::kWrite || waiting.group <= judged_) continue;
             if (first && first->group < waiting.group) continue;
             owner = &client;

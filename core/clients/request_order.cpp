@@ -139,8 +139,8 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
 
 void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs& out) {
     auto* client = parts_.connections.owner_of(session);
-    for (std::size_t i = 0; client && i < client->waiting.size(); ++i) {
-        auto& waiting = client->waiting[i];
+    if (!client) return;
+    for (auto& waiting : client->waiting) {
         if (waiting.what != Waiting::For::kWrite || waiting.xid != xid || waiting.lost) continue;
         const auto request = parse_request(waiting.frame, waiting.since);
         if (!request) return parts_.disconnector.close(*client, out);  // its createSession
@@ -227,8 +227,7 @@ void RequestOrder::answer_read(Client& client, const Request& request, Outputs& 
 void RequestOrder::leader_lost() {
     lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
     for (auto& [id, client] : parts_.connections.all()) {
-        for (std::size_t i = 0; i < client.waiting.size(); ++i) {
-            auto& waiting = client.waiting[i];
+        for (auto& waiting : client.waiting) {
             using enum Waiting::For;
             if (waiting.lost || (waiting.what != kWrite && waiting.what != kBarrier)) continue;
             waiting.lost = true;

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "wire/requests.hpp"
 
+#include <algorithm>
 #include <string>
 
 namespace zabd::core {
@@ -68,12 +69,11 @@ void Forwarding::handle_refusal(std::string_view txn, Outputs& out) {
     wire::decode(in, refusal);
     ZABD_ASSERT(!in.failed());
     core_.pipeline.make_whole(out);  // reads that have waited for this write are answered at once
-    for (std::size_t i = 0; i < forwarded_.size(); ++i) {
-        if (forwarded_[i] != std::pair(header.session, header.xid)) continue;
-        forwarded_[i].first = SessionId::kNone;
-        if (i == 0) pop_forwarded();
-        return clients_.write_refused(header.session, header.xid, refusal.error, out);
-    }
+    const auto write = std::ranges::find(forwarded_, std::pair(header.session, header.xid));
+    if (write == forwarded_.end()) return;
+    write->first = SessionId::kNone;
+    if (write == forwarded_.begin()) pop_forwarded();
+    clients_.write_refused(header.session, header.xid, refusal.error, out);
 }
 
 void Forwarding::handle_answer(const wire::QuorumPacket& packet, Outputs& out) {
