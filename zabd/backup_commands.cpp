@@ -51,7 +51,8 @@ struct RestoreCommand {
 
     void declare(CLI::App& app) {
         app.add_option("--from", options.from, "Directory of a backup or an archive, or one backup file")->required();
-        app.add_option("--to", to, "New dataDir, or one for each member. It must be empty or not exist yet")
+        app.add_option("--to", to,
+                       "New dataDir, or one for each member. It must not exist yet, or hold nothing but myid")
             ->required();
         app.add_option("--log-to", log_to, "New dataLogDir, if that is set: one for each --to");
         const auto set_moment = [this](const std::string& text) { moment = text; };

@@ -68,7 +68,9 @@ void declare_conversions(CLI::App& app, Arguments& arguments) {
     auto* import = app.add_subcommand("import", "Convert a data directory of Apache ZooKeeper for zabd");
     import->add_option("--from", arguments.import.from, "dataDir of ZooKeeper. Stop the server first")->required();
     import->add_option("--log-from", arguments.import.log_from, "dataLogDir of ZooKeeper, if it is set");
-    import->add_option("--to", arguments.import.to, "New dataDir for zabd. It must be empty or not exist yet")
+    import
+        ->add_option("--to", arguments.import.to,
+                     "New dataDir for zabd. It must not exist yet, or hold nothing but myid")
         ->required();
     import->add_flag("!--ignore-digests", arguments.import.check_digests,
                      "Import the data even if their digest differs from the one that ZooKeeper recorded");
