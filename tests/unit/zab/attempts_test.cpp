@@ -1,4 +1,4 @@
-#include "zab/attempts.hpp"
+#include "zab/election/attempts.hpp"
 
 #include "tests/catch.hpp"
 

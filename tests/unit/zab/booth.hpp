@@ -1,7 +1,7 @@
 // An election that a test drives by hand.
 #pragma once
 
-#include "zab/election.hpp"
+#include "zab/election/election.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,7 +1,7 @@
 #include "zab/history.hpp"
 
 #include "tests/catch.hpp"
-#include "zab/sync_plan.hpp"
+#include "zab/leader/sync_plan.hpp"
 
 #include <initializer_list>
 #include <string>

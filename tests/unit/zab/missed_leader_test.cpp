@@ -1,4 +1,4 @@
-#include "zab/missed_leader.hpp"
+#include "zab/election/missed_leader.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/zab/booth.hpp"

@@ -1,4 +1,4 @@
-#include "zab/slow_commits.hpp"
+#include "zab/leader/slow_commits.hpp"
 
 #include "tests/catch.hpp"
 

@@ -2,7 +2,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/zab/booth.hpp"
 #include "tests/unit/zab/ensemble.hpp"
-#include "zab/election.hpp"
+#include "zab/election/election.hpp"
 
 #include <algorithm>
 #include <random>

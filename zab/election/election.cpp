@@ -1,4 +1,4 @@
-#include "zab/election.hpp"
+#include "zab/election/election.hpp"
 
 #include "base/assert.hpp"
 #include "zab/participant.hpp"

@@ -1,4 +1,4 @@
-#include "zab/learner.hpp"
+#include "zab/learner/learner.hpp"
 
 #include "base/assert.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "zab/new_ensemble.hpp"
+#include "zab/election/new_ensemble.hpp"
 
 #include <algorithm>
 

@@ -22,9 +22,9 @@
 #pragma once
 
 #include "zab/contact.hpp"
+#include "zab/leader/slow_commits.hpp"
+#include "zab/leader/sync_plan.hpp"
 #include "zab/replica.hpp"
-#include "zab/slow_commits.hpp"
-#include "zab/sync_plan.hpp"
 
 #include <cstdint>
 #include <deque>

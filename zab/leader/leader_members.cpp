@@ -1,7 +1,7 @@
 // Leader: changes of the members.
 #include "base/text.hpp"
 #include "wire/jute.hpp"
-#include "zab/leader.hpp"
+#include "zab/leader/leader.hpp"
 
 #include <utility>
 

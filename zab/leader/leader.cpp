@@ -1,4 +1,4 @@
-#include "zab/leader.hpp"
+#include "zab/leader/leader.hpp"
 
 #include "base/assert.hpp"
 #include "base/text.hpp"

@@ -1,4 +1,4 @@
-#include "zab/backing.hpp"
+#include "zab/election/backing.hpp"
 
 #include "base/assert.hpp"
 

@@ -26,10 +26,10 @@
 #include "base/time.hpp"
 #include "wire/election_packets.hpp"
 #include "zab/configuration.hpp"
+#include "zab/election/new_ensemble.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
-#include "zab/new_ensemble.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -4,7 +4,7 @@
 #include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
 #include "zab/ensemble_id.hpp"
-#include "zab/leader.hpp"
+#include "zab/leader/leader.hpp"
 #include "zab/snapshot_note.hpp"
 
 #include <algorithm>

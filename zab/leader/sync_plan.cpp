@@ -1,4 +1,4 @@
-#include "zab/sync_plan.hpp"
+#include "zab/leader/sync_plan.hpp"
 
 #include "base/assert.hpp"
 
