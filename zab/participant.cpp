@@ -57,14 +57,14 @@ struct Participant::Impl {
     void on(const StepDown& step_down, Outputs& out);
     void on(const RenewKey& renew, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
-    void on(const LogTruncated& truncated, Outputs& out);
-    void on(const LogReportsDelayed&, Outputs&) { replica.note_disk_alive(now); }
-    void on(const LogShort& log, Outputs&) { replica.on(log); }
+    void on(const LogTruncated&, Outputs& out);
+    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(now); }
+    void on(const LogShort& log, Outputs&) { replica.disk().on(log); }
     void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_disk(out); }
-    void on(const DiskFull& disk, Outputs&) { replica.on(disk); }
+    void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);
-    void on(const HardStateSaved& saved, Outputs& out);
+    void on(const HardStateSaved&, Outputs& out);
     void on(const LinkOpened& opened, Outputs& out);
     void on(const DialFailed& failed, Outputs& out);
     void on(const LinkClosed& closed, Outputs& out);
@@ -214,8 +214,8 @@ void Participant::Impl::on(const LogDurable& durable, Outputs& out) {
     on_disk(out);
 }
 
-void Participant::Impl::on(const LogTruncated& truncated, Outputs& out) {
-    replica.on(now, truncated);
+void Participant::Impl::on(const LogTruncated&, Outputs& out) {
+    replica.disk().finish_rewrite(now);
     on_disk(out);
 }
 
@@ -224,8 +224,8 @@ void Participant::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     on_disk(out);
 }
 
-void Participant::Impl::on(const HardStateSaved& saved, Outputs& out) {
-    replica.on(now, saved);
+void Participant::Impl::on(const HardStateSaved&, Outputs& out) {
+    replica.disk().finish_save(now);
     on_disk(out);
 }
 
@@ -457,7 +457,7 @@ void Participant::Impl::begin_election(Outputs& out) {
          .successor = std::exchange(successor, std::nullopt),
          .disk_is_new = disk_is_new(),
          .identity = replica.identity(),
-         .disk_full = replica.disk_full(),
+         .disk_full = replica.disk().full(),
          .priority = replica.options().priority,
          .designated = std::exchange(designated, std::nullopt)},
         out);

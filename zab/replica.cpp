@@ -28,7 +28,7 @@ void Replica::recover(const Logged& logged) {
 Result<void> Replica::append(Instant now, LogRecord record, Outputs& out) {
     if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
     save_members(out);
-    if (settled()) progress_at_ = now;
+    if (settled()) disk_.note_progress(now);
     out.emplace_back(AppendToLog{record.zxid, record.txn});
     history_.append(std::move(record));
     ++in_flight_;
@@ -37,27 +37,29 @@ Result<void> Replica::append(Instant now, LogRecord record, Outputs& out) {
 
 void Replica::truncate(Instant now, Zxid up_to, Outputs& out) {
     if (up_to == history_.last()) return;
+    ZABD_ASSERT(up_to < history_.last());
     ZABD_ASSERT(up_to >= committed_);
-    if (settled()) progress_at_ = now;
+    if (settled()) disk_.note_progress(now);
     history_.truncate(up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
     durable_ = std::min(durable_, up_to);
     in_flight_ = 0;
     for (auto at = delivered_; const auto* record = history_.next(at); at = record->zxid) ++in_flight_;
-    ++rewrites_pending_;
+    disk_.begin_rewrite();
     out.emplace_back(TruncateLog{up_to});
     members_.truncate(up_to);
     save_members(out);
 }
 
 void Replica::install(Instant now, Zxid zxid, Outputs& out) {
-    if (settled()) progress_at_ = now;
+    ZABD_ASSERT(zxid.epoch() <= hard_state_.accepted_epoch);
+    if (settled()) disk_.note_progress(now);
     history_.reset(zxid);
     in_flight_ = 0;
     reading_ = 0;
     committed_ = delivered_ = zxid;
     durable_ = std::min(durable_, zxid);
-    ++rewrites_pending_;
+    disk_.begin_rewrite();
     out.emplace_back(InstallSnapshot{zxid});
     members_.truncate(Zxid{});
     save_members(out);
@@ -65,10 +67,11 @@ void Replica::install(Instant now, Zxid zxid, Outputs& out) {
 
 void Replica::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.accepted_epoch >= hard_state_.accepted_epoch);
-    ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch && state.current_epoch <= state.accepted_epoch);
-    if (settled()) progress_at_ = now_;
+    ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch);
+    ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
+    if (settled()) disk_.note_progress(now_);
     hard_state_ = state;
-    ++saves_pending_;
+    disk_.begin_save();
     out.emplace_back(SaveHardState{state});
 }
 
@@ -79,7 +82,7 @@ void Replica::save_members(Outputs& out) {
     state.members = members_.stored();
     if (state.members == hard_state_.members) return;
     save(state, out);
-    saves_until_members_ = saves_pending_;
+    disk_.mark_members();
 }
 
 void Replica::set_mixed(bool mixed, Outputs& out) {
@@ -112,7 +115,7 @@ void Replica::commit(Zxid up_to, Outputs& out) {
 
 void Replica::deliver(Outputs& out) {
     const auto bound = std::min(committed_, durable_);
-    while (delivered_ < bound && reading_ == 0 && rewrites_pending_ == 0 && !saving_members() && !deliveries_held_) {
+    while (delivered_ < bound && reading_ == 0 && !disk_.rewriting() && !disk_.saving_members() && !deliveries_held_) {
         if (const auto* record = history_.next(delivered_)) {
             history_.expect_next(delivered_);
             deliver(*record, out);
@@ -136,31 +139,16 @@ void Replica::deliver(const LogRecord& record, Outputs& out) {
 }
 
 void Replica::on(Instant now, const LogDurable& durable) {
-    if (rewrites_pending_ != 0) return;  // about the log before the truncation or installation
+    if (disk_.rewriting()) return;  // about the log before the truncation or installation
     ZABD_ASSERT(durable.up_to <= history_.last());
     if (durable.up_to <= durable_) return;
     durable_ = durable.up_to;
-    progress_at_ = now;
-}
-
-void Replica::on(Instant now, const LogTruncated&) {
-    ZABD_ASSERT(rewrites_pending_ > 0);
-    --rewrites_pending_;
-    progress_at_ = now;
+    disk_.note_progress(now);
 }
 
 void Replica::on(Instant now, const SnapshotInstalled& installed) {
-    ZABD_ASSERT(rewrites_pending_ > 0);
-    --rewrites_pending_;
+    disk_.finish_rewrite(now);
     durable_ = std::max(durable_, std::min(installed.zxid, history_.last()));
-    progress_at_ = now;
-}
-
-void Replica::on(Instant now, const HardStateSaved&) {
-    ZABD_ASSERT(saves_pending_ > 0);
-    --saves_pending_;
-    if (saving_members()) --saves_until_members_;
-    progress_at_ = now;
 }
 
 bool Replica::on(const LogRead& read, Outputs& out) {
@@ -170,7 +158,7 @@ bool Replica::on(const LogRead& read, Outputs& out) {
         fatal("the log has no records after " + hex(delivered_) + ", which are not in the checkpoint yet");
     for (const auto& record : read.records) {
         if (record.zxid <= delivered_) continue;
-        if (record.zxid > std::min(committed_, durable_) || saving_members()) break;
+        if (record.zxid > std::min(committed_, durable_) || disk_.saving_members()) break;
         deliver(record, out);
     }
     return true;

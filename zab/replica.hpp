@@ -4,10 +4,12 @@
 // Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
 // Members   when other members are committed, nothing is delivered or acknowledged until they are on disk. Else the
 //           checkpoint could pass their transaction, or a restart could leave us with the former ones.
-// Invariants delivered <= committed <= last of the history; durable <= last of the history.
+// Invariants delivered <= committed <= last of the history; durable <= last of the history. The current epoch is not
+//           above the accepted one, and neither ever falls. Only a snapshot takes back what is committed.
 #pragma once
 
 #include "base/time.hpp"
+#include "zab/disk_state.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/history.hpp"
@@ -16,6 +18,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -51,18 +54,11 @@ public:
     }
 
     /// No write to the disk is pending.
-    [[nodiscard]] bool settled() const {
-        return rewrites_pending_ == 0 && durable_ == history_.last() && saves_pending_ == 0;
-    }
-    /// A truncation or the installation of a snapshot is pending.
-    [[nodiscard]] bool rewriting() const { return rewrites_pending_ != 0; }
-    /// A change of the hard state is pending.
-    [[nodiscard]] bool saving() const { return saves_pending_ != 0; }
-    [[nodiscard]] bool saving_members() const { return saves_until_members_ != 0; }
+    [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
     /// How long the disk has made no progress although writes are pending.
-    [[nodiscard]] Millis stalled(Instant now) const { return settled() ? Millis(0) : now - progress_at_; }
-    /// The disk has no room for new transactions.
-    [[nodiscard]] bool disk_full() const { return disk_full_; }
+    [[nodiscard]] Millis stalled(Instant now) const { return settled() ? Millis(0) : now - disk_.progress_at(); }
+    [[nodiscard]] const DiskState& disk() const { return disk_; }
+    [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
 
     void recover(const Logged& logged);
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
@@ -85,20 +81,13 @@ public:
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.
     void note_epoch(Epoch accepted) { epoch_noted_ = std::max(epoch_noted_, accepted); }
     [[nodiscard]] Epoch epoch_noted() const { return epoch_noted_; }
-    void on(const LogShort& log) { log_short_ = log.is_short; }
-    [[nodiscard]] bool log_short() const { return log_short_; }
-    void on(const DiskFull& disk) { disk_full_ = disk.full; }
     void on(const HoldDeliveries& hold) { deliveries_held_ = hold.held; }
     [[nodiscard]] bool deliveries_held() const { return deliveries_held_; }
-    /// The disk works, but the shell delays its reports.
-    void note_disk_alive(Instant now) { progress_at_ = now; }
     /// Delivers all records that are committed and durable, unless deliveries are held.
     void deliver(Outputs& out);
 
     void on(Instant now, const LogDurable& durable);
-    void on(Instant now, const LogTruncated& truncated);
     void on(Instant now, const SnapshotInstalled& installed);
-    void on(Instant now, const HardStateSaved& saved);
     void on(const LogBegins& begins) { history_.begin_at(begins.after); }
     /// False: the records were read for somebody else.
     bool on(const LogRead& read, Outputs& out);
@@ -123,12 +112,7 @@ private:
     Zxid committed_;
     Zxid delivered_;
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
-    int saves_pending_ = 0;
-    int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
-    int rewrites_pending_ = 0;  // truncations and installations. Until they are done, LogDurable is about the old log
-    Instant progress_at_{};     // when the disk last finished a write, or got one after having none
-    bool log_short_ = false;
-    bool disk_full_ = false;
+    DiskState disk_;
     bool deliveries_held_ = false;
     Epoch epoch_noted_ = 0;
     wire::RecordedEpochs recorded_;

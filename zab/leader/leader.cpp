@@ -275,7 +275,7 @@ void Leader::commit(Instant now, Outputs& out) {
 
 void Leader::on_disk(Instant now, Outputs& out) {
     if (failure_) return;
-    if (phase_ == Phase::kPromising && !replica_.saving()) {
+    if (phase_ == Phase::kPromising && !replica_.disk().saving()) {
         phase_ = Phase::kPromised;
         progress_at_ = now;
         promises_.add(self(), true);
@@ -284,7 +284,7 @@ void Leader::on_disk(Instant now, Outputs& out) {
         begin_sync(now, out);
     }
     if (phase_ == Phase::kSyncing) count_newleader_acks(now, out);
-    if (phase_ != Phase::kServing || replica_.saving_members()) return;
+    if (phase_ != Phase::kServing || replica_.disk().saving_members()) return;
     durable_[self()] = replica_.durable();
     slow_commits_.durable(now, self(), replica_.durable());
     commit(now, out);
@@ -328,7 +328,7 @@ std::optional<ServerId> Leader::best_successor() const {
     };
     for (const auto& [link, learner] : learners_) {
         if (!could_succeed(learner) || learner.acked != replica_.history().last()) continue;
-        if ((replica_.disk_full() && learner.disk_full) || learner.priority < priority_wanted_) continue;
+        if ((replica_.disk().full() && learner.disk_full) || learner.priority < priority_wanted_) continue;
         if (!best || rank(learner) > rank(*best)) best = &learner;
     }
     return best ? std::optional(best->server) : std::nullopt;
@@ -449,10 +449,10 @@ void Leader::check_disk(Instant now, Outputs& out) {
     const auto limit = replica_.ticks(replica_.options().sync_limit);
     if (stalled > limit || (stalled > kDiskPatience && goes_on_without_us()))
         return fail("our disk has not finished a write for " + std::to_string(stalled.count()) + " ms");
-    if (!replica_.disk_full() || !accepts() || now < hand_over_at_) return;
+    if (!replica_.disk().full() || !accepts() || now < hand_over_at_) return;
     const bool others_have_room = std::ranges::any_of(
         learners_, [&](const auto& entry) { return could_succeed(entry.second) && !entry.second.disk_full; });
-    if (!others_have_room && replica_.log_short() && recorded_.first != 0)
+    if (!others_have_room && replica_.disk().log_short() && recorded_.first != 0)
         return fail("the disks are full: beginning an epoch in which reconnects need no space");
     if (!others_have_room) return;
     hand_over_at_ = now + kHandOverPause;

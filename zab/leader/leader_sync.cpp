@@ -127,7 +127,7 @@ void Leader::choose_epoch(Outputs& out) {
         return fail("no epoch is left: a member has accepted " + std::to_string(accepted_max_));
     phase_ = Phase::kPromising;
     epoch_ = accepted_max_ + 1;
-    if (!replica_.log_short()) recorded_ = {first_recorded_epoch(), epoch_};
+    if (!replica_.disk().log_short()) recorded_ = {first_recorded_epoch(), epoch_};
     auto state = replica_.hard_state();
     ZABD_ASSERT(epoch_ > state.accepted_epoch);
     ZABD_ASSERT(epoch_ > history_initial_.epoch());
@@ -324,7 +324,7 @@ void Leader::handle_newleader_ack(Instant now, Learner& learner, Zxid zxid, Outp
 }
 
 bool Leader::counts_itself() const {
-    return phase_ >= Phase::kSyncing && !replica_.saving() && replica_.durable() >= history_initial_;
+    return phase_ >= Phase::kSyncing && !replica_.disk().saving() && replica_.durable() >= history_initial_;
 }
 
 void Leader::count_newleader_acks(Instant now, Outputs& out) {

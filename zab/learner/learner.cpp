@@ -117,9 +117,9 @@ void Learner::send_alive(Instant now, Outputs& out) {
     if (!alive_ || now - alive_sent_ < kAliveEvery) return;
     alive_sent_ = now;
     if (!contact_.exists())
-        return send(PacketType::kAlive, Zxid{}, replica_.disk_full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
+        return send(PacketType::kAlive, Zxid{}, replica_.disk().full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
     auto alive = contact_.next(now, now);
-    alive.disk_full = replica_.disk_full();
+    alive.disk_full = replica_.disk().full();
     send(PacketType::kAlive, Zxid{}, Bytes::copy_of(wire::encoded(alive)), out);
 }
 
@@ -141,7 +141,7 @@ void Learner::check_disk(Instant now, Millis limit) {
         replica_.deliveries_held())
         delivered_lived_ = replica_.lived();
     if (replica_.stalled(now) > limit || replica_.lived() - delivered_lived_ > limit)
-        fail(std::string(replica_.disk_full() ? "our disk is full, and" : "our disk") +
+        fail(std::string(replica_.disk().full() ? "our disk is full, and" : "our disk") +
              " has not finished a write for more than " + std::to_string(limit.count()) + " ms");
 }
 
@@ -447,12 +447,12 @@ void Learner::handle_up_to_date(Outputs& out) {
 
 void Learner::on_disk(Instant now, Outputs& out) {
     if (failure_) return;
-    if (phase_ == Phase::kPromising && !replica_.saving()) {
+    if (phase_ == Phase::kPromising && !replica_.disk().saving()) {
         heard_ = now;
         send_ack_epoch(out);
     } else if (phase_ == Phase::kFlushing) {
         save_epoch_when_durable(out);
-    } else if (phase_ == Phase::kSavingEpoch && !replica_.saving()) {
+    } else if (phase_ == Phase::kSavingEpoch && !replica_.disk().saving()) {
         heard_ = now;
         phase_ = Phase::kAcked;
         send(PacketType::kAck, start_of(epoch_), {}, out);
@@ -464,7 +464,7 @@ void Learner::on_disk(Instant now, Outputs& out) {
 
 /// Saves the current epoch as soon as all records from before NEWLEADER are durable.
 void Learner::save_epoch_when_durable(Outputs& out) {
-    if (replica_.rewriting() || replica_.durable() < flush_up_to_) return;
+    if (replica_.disk().rewriting() || replica_.durable() < flush_up_to_) return;
     phase_ = Phase::kSavingEpoch;
     auto state = replica_.hard_state();
     state.current_epoch = epoch_;
@@ -482,7 +482,7 @@ void Learner::save_epoch_when_durable(Outputs& out) {
 
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.
 void Learner::send_acks(Outputs& out) {
-    if (observes_ || replica_.saving_members()) return;
+    if (observes_ || replica_.disk().saving_members()) return;
     if (zabd_) {
         if (replica_.durable() > acked_) send(PacketType::kAck, replica_.durable(), {}, out);
         acked_ = std::max(acked_, replica_.durable());

@@ -1,0 +1,49 @@
+// What a server knows about its disk: which writes it still waits for, and whether there is room.
+//
+// Order     The shell answers saves of the hard state in the order in which they were asked for, each one once. The
+//           same holds for rewrites of the log, which are truncations and installations of a snapshot. So counting is
+//           enough.
+// Members   A save that carries other members is pending until it and all saves before it are done. Later saves do not
+//           prolong that.
+// Effects   It has none. Time is an argument.
+#pragma once
+
+#include "base/time.hpp"
+#include "zab/events.hpp"
+
+namespace zabd::zab {
+
+class DiskState {
+public:
+    void begin_save() { ++saves_pending_; }
+    /// The save that was begun last carries other members.
+    void mark_members();
+    void begin_rewrite() { ++rewrites_pending_; }
+
+    void finish_save(Instant now);
+    void finish_rewrite(Instant now);
+    /// The disk has finished a write, has got one after having none, or works while the shell delays its reports.
+    void note_progress(Instant now);
+    void on(const LogShort& log) { log_short_ = log.is_short; }
+    void on(const DiskFull& disk) { full_ = disk.full; }
+
+    [[nodiscard]] bool saving() const { return saves_pending_ != 0; }
+    [[nodiscard]] bool saving_members() const { return saves_until_members_ != 0; }
+    /// While this holds, LogDurable is about the log before the rewrite.
+    [[nodiscard]] bool rewriting() const { return rewrites_pending_ != 0; }
+    [[nodiscard]] Instant progress_at() const { return progress_at_; }
+    /// See LogShort.
+    [[nodiscard]] bool log_short() const { return log_short_; }
+    /// There is no room for new transactions.
+    [[nodiscard]] bool full() const { return full_; }
+
+private:
+    int saves_pending_ = 0;
+    int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
+    int rewrites_pending_ = 0;
+    Instant progress_at_{};
+    bool log_short_ = false;
+    bool full_ = false;
+};
+
+}  // namespace zabd::zab
