@@ -192,7 +192,7 @@ void Participant::Impl::on(const Start&, Outputs& out) {
         look_again_at = now;
         return;
     }
-    leader.emplace(replica, true);
+    leader.emplace(replica, true, now);
     leader->begin(now, out);
     if (replica.hard_state().has_history) return;
     auto state = replica.hard_state();
@@ -345,19 +345,19 @@ void Participant::Impl::check_leader(Outputs& out) {
 
 /// Between the end of our election and the connections that it should lead to.
 void Participant::Impl::check_backing(Outputs& out) {
-    const bool waits = leader ? !leader->established() : learner && learner->dialling();
+    const bool waits = leader ? !leader->epoch().established() : learner && learner->dialling();
     if (!waits || replica.options().election_patience() == Millis(0)) return;
     const auto lived = replica.lived();
     const auto& membership = replica.members().joint();
     if (backing.asks(lived)) {
-        auto asked = leader ? leader->absent() : std::vector{learner->leader()};
+        auto asked = leader ? leader->learners().absent() : std::vector{learner->leader()};
         std::erase_if(asked, [&](ServerId server) { return !membership.votes(server); });
         if (!asked.empty()) out.emplace_back(SendNotification{std::move(asked), state_told(true)});
     }
     if (!backing.due(lived)) return;
     auto backers = backing.backers(lived);
     if (leader) {
-        backers.merge(leader->voters_connected(now));
+        backers.merge(leader->learners().voters_connected(now));
         if (!membership.has_quorum(backers)) end_role("this server was elected, but no quorum follows it", out);
     } else if (!backers.contains(learner->leader()) && backing.is_zabd(learner->leader())) {
         end_role(server_name(learner->leader()) + " was elected, but does not say that it leads", out);
@@ -390,7 +390,8 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     if (designated_until && now >= *designated_until) {
         designated_until.reset();
         designated.reset();
-        if (leader && leader->epoch() == 0) end_role("no quorum follows this server, which was named to lead", out);
+        if (leader && leader->epoch().number() == 0)
+            end_role("no quorum follows this server, which was named to lead", out);
     }
     call_absent_members(out);
     check_leader(out);
@@ -425,12 +426,12 @@ void Participant::Impl::after_step(Outputs& out) {
     if (looking) {
         if (const auto winner = election.winner()) begin_role(*winner, out);
     }
-    if (!serving && ((leader && leader->may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
+    if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
     if (serving && (leader || learner->has_leaders_key()) && replica.name_history(out))
         election.established(replica.hard_state().current_epoch, replica.identity());
     if (serving)
         confirmed_at = std::max(confirmed_at, alone    ? now
-                                              : leader ? leader->confirmed_at()
+                                              : leader ? leader->learners().confirmed_at()
                                                        : learner->confirmed_at(now));
 }
 
@@ -471,7 +472,7 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
     replica.note_epoch(election.epoch_reported());
     if (winner == replica.options().self) {
         call_at = now;
-        leader.emplace(replica, false);
+        leader.emplace(replica, false, now);
         leader->begin(now, out);
         for (auto& [link, waiting] : std::exchange(early_learners, {})) {
             leader->on(now, LinkOpened{link, false, waiting.exposed});
@@ -490,7 +491,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
     RoleChanged changed{.serving = true, .leader = replica.options().self};
     if (leader) {
         changed.role = Role::kLeading;
-        changed.epoch = leader->epoch();
+        changed.epoch = leader->epoch().number();
     } else {
         changed.role = learner_role();
         changed.leader = learner->leader();
@@ -515,7 +516,7 @@ void Participant::Impl::end_role(std::string reason, Outputs& out) {
         successor = leader->successor();
     }
     if (learner) learner->end(out);
-    designated = leader ? leader->designated() : learner->designated();
+    designated = leader ? leader->epoch().designated() : learner->designated();
     designated_until = designated ? std::optional(now + kDesignatedPatience) : std::nullopt;
     leader.reset();
     learner.reset();
@@ -547,7 +548,7 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     }
     if (said.leader == static_cast<std::int64_t>(message.from) && looking && replica.members().outdate(said.config))
         return true;
-    if (theirs <= ours || learner || (leader && leader->established())) return false;
+    if (theirs <= ours || learner || (leader && leader->epoch().established())) return false;
     if (replica.history().last() != Zxid{} &&
         kinship(replica.identity(), replica.hard_state().current_epoch, said) != Kinship::kSame)
         return false;
@@ -565,7 +566,7 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
 void Participant::Impl::call_absent_members(Outputs& out) {
     if (!leader || replica.members().fixed() || now < call_at) return;
     call_at = now + std::min(kCallPause, replica.ticks(1));
-    if (auto absent = leader->absent(); !absent.empty())
+    if (auto absent = leader->learners().absent(); !absent.empty())
         out.emplace_back(SendNotification{std::move(absent), state_told(false)});
 }
 
@@ -586,7 +587,7 @@ Role Participant::role() const {
 }
 
 bool Participant::hears_quorum() const {
-    return impl_->leader && impl_->leader->hears_quorum(impl_->now, impl_->replica.options().tick);
+    return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
 bool Participant::serving() const { return impl_->serving; }
@@ -601,10 +602,10 @@ std::optional<ServerId> Participant::leader() const {
 const Members& Participant::members() const { return impl_->replica.members(); }
 const MemberReview& Participant::review() const { return impl_->self_check.review(); }
 std::string Participant::why_unable(const Membership& next) const {
-    return impl_->leader->why_unable(impl_->now, next);
+    return impl_->leader->learners().why_unable(impl_->now, next);
 }
 std::optional<ServerId> Participant::learner_with_fixed_members() const {
-    return impl_->leader->learner_with_fixed_members();
+    return impl_->leader->learners().learner_with_fixed_members();
 }
 
 const HardState& Participant::hard_state() const { return impl_->replica.hard_state(); }
@@ -612,18 +613,19 @@ Zxid Participant::zxid_proposed() const { return impl_->replica.history().last()
 Zxid Participant::zxid_durable() const { return impl_->replica.durable(); }
 Zxid Participant::zxid_committed() const { return impl_->replica.committed(); }
 std::size_t Participant::in_flight() const { return impl_->replica.in_flight(); }
-std::size_t Participant::synced_voters() const { return impl_->leader ? impl_->leader->synced(false) : 0; }
-std::size_t Participant::synced_observers() const { return impl_->leader ? impl_->leader->synced(true) : 0; }
+std::size_t Participant::synced_voters() const { return impl_->leader ? impl_->leader->learners().synced(false) : 0; }
+std::size_t Participant::synced_observers() const { return impl_->leader ? impl_->leader->learners().synced(true) : 0; }
 
 std::vector<LearnerStatus> Participant::learners() const {
-    return impl_->leader ? impl_->leader->learners() : std::vector<LearnerStatus>{};
+    return impl_->leader ? impl_->leader->learners().statuses() : std::vector<LearnerStatus>{};
 }
 
 std::string Participant::why_key_stays() const {
-    return impl_->serving && impl_->leader ? impl_->leader->why_key_stays() : "this server is not the leader";
+    return impl_->serving && impl_->leader ? impl_->leader->learners().why_key_stays()
+                                           : "this server is not the leader";
 }
 bool Participant::can_step_down() const { return impl_->serving && impl_->leader && impl_->leader->can_step_down(); }
 
-Zxid Participant::log_needed() const { return impl_->leader ? impl_->leader->log_needed() : kZxidUnknown; }
+Zxid Participant::log_needed() const { return impl_->leader ? impl_->leader->learners().log_needed() : kZxidUnknown; }
 
 }  // namespace zabd::zab

@@ -1,0 +1,107 @@
+// The parts of one role, with a replica under them, for tests that drive them by hand.
+#pragma once
+
+#include "wire/jute.hpp"
+#include "zab/leader/broadcast.hpp"
+#include "zab/leader/discovery.hpp"
+#include "zab/leader/leader_epoch.hpp"
+#include "zab/leader/learners.hpp"
+#include "zab/replica.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace zabd::zab {
+
+using Types = std::vector<wire::PacketType>;
+
+/// Server 1 of three voters. Its history ends at 1:5, and all of it is in the checkpoint.
+struct Bench {
+    static constexpr Zxid kHistoryEnd = Zxid::of(1, 5);
+
+    /// The types of the packets that were sent since the last call.
+    Types sent() {
+        Types types;
+        for (const auto& output : std::exchange(out, {}))
+            if (const auto* packet = std::get_if<SendPacket>(&output)) types.push_back(packet->packet.type);
+        return types;
+    }
+    template <class Kind>
+    [[nodiscard]] std::size_t count() const {
+        std::size_t found = 0;
+        for (const auto& output : out) found += std::holds_alternative<Kind>(output) ? 1U : 0U;
+        return found;
+    }
+    void finish_saves() {
+        while (replica.disk().saving()) replica.disk().finish_save(now);
+    }
+    /// The process runs all that time.
+    void wait(Millis time) {
+        for (const auto until = now + time; now < until;) replica.live_until(now += Millis(50));
+    }
+
+    Instant now{};
+    Outputs out;
+    Replica replica{{.membership = Membership({ServerId{1}, ServerId{2}, ServerId{3}})},
+                    {.applied = kHistoryEnd,
+                     .log_begin = kHistoryEnd,
+                     .hard_state = {.accepted_epoch = 1, .current_epoch = 1, .has_history = true}}};
+};
+
+/// That server as a leader. The link of a learner has the learner's number.
+struct LeaderBench : Bench {
+    LearnerHandler& connect(const wire::LearnerInfo& info, bool observes = false) {
+        const LinkId link{static_cast<std::uint64_t>(info.server)};
+        learners.add(now, {.link = link});
+        learners.find(link)->introduce(now, info, observes);
+        return *learners.find(link);
+    }
+    std::optional<Objection> promise(LearnerHandler& learner, std::int32_t current_epoch, Zxid last) {
+        const auto data = Bytes::copy_of(wire::encoded(current_epoch));
+        return discovery.handle_ack_epoch(now, learner, {wire::PacketType::kAckEpoch, last, data}, out);
+    }
+    /// Makes a learner with our history up to date. The first one establishes epoch 2.
+    LearnerHandler& join(const wire::LearnerInfo& info, bool observes = false) {
+        if (epoch.number() == 0) (void)discovery.begin(out);
+        auto& learner = connect(info, observes);
+        (void)discovery.admit(now, learner, 1, out);
+        finish_saves();
+        discovery.on_disk(now, out);
+        (void)promise(learner, 1, kHistoryEnd);
+        finish_saves();
+        learner.acknowledge_newleader(now);
+        epoch.count_newleader_ack(learner.server());
+        if (epoch.establish()) {
+            broadcast.begin(now, out);
+        } else {
+            broadcast.add(now, learner, out);
+        }
+        out.clear();
+        return learner;
+    }
+    Zxid propose() {
+        const auto zxid = broadcast.next_zxid();
+        broadcast.propose(now, {zxid, "txn"}, out);
+        return zxid;
+    }
+    void ack(LearnerHandler& learner, Zxid zxid) {
+        if (learner.acknowledge(now, zxid)) broadcast.count_ack(now, learner);
+        broadcast.commit(now, out);
+    }
+    void log(Zxid zxid) {
+        replica.on(now, LogDurable{zxid});
+        broadcast.count_own_log(now);
+        broadcast.commit(now, out);
+    }
+
+    LeaderEpoch epoch{replica, false, now};
+    Learners learners{replica, epoch, now};
+    Discovery discovery{replica, epoch, learners};
+    Broadcast broadcast{replica, epoch, learners};
+};
+
+}  // namespace zabd::zab

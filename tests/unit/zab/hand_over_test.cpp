@@ -1,0 +1,40 @@
+#include "zab/leader/hand_over.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
+
+namespace zabd::zab {
+namespace {
+
+TEST_CASE("a leader steps down when all is delivered, for the follower that has it", "[zab][leader]") {
+    LeaderBench bench;
+    auto& follower = bench.join({.server = 2, .zabd = true});
+    bench.join({.server = 3, .zabd = true});
+    HandOver hand_over(bench.replica, bench.epoch, bench.learners);
+    const auto zxid = bench.propose();
+    hand_over.step_down(bench.now);
+    bench.ack(follower, zxid);
+    CHECK_FALSE(hand_over.finish());
+
+    SECTION("in time") {
+        bench.log(zxid);
+        CHECK(hand_over.finish() == "stepping down in favour of server=2");
+    }
+    SECTION("too late") {
+        hand_over.tick(bench.now + bench.replica.options().tick, bench.out);
+        bench.log(zxid);
+        CHECK_FALSE(hand_over.finish());
+    }
+}
+
+TEST_CASE("a follower with a higher priority takes over after its probation", "[zab][leader]") {
+    LeaderBench bench;
+    bench.join({.server = 2, .zabd = true, .priority = 1});
+    HandOver hand_over(bench.replica, bench.epoch, bench.learners);
+    CHECK_FALSE(hand_over.wanted_for_priority(bench.now + Millis(2999), bench.out));
+    CHECK(hand_over.wanted_for_priority(bench.now + Millis(3000), bench.out));
+    CHECK(hand_over.pauses(bench.now + Millis(12'000)));
+}
+
+}  // namespace
+}  // namespace zabd::zab

@@ -1,0 +1,31 @@
+#include "zab/leader/learners.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
+
+namespace zabd::zab {
+namespace {
+
+TEST_CASE("only a voter that has ACKed NEWLEADER is heard", "[zab][leader]") {
+    LeaderBench bench;
+    const auto link = bench.join({.server = 2, .zabd = true}).link();
+    bench.connect({.server = 3, .zabd = true});
+    CHECK(bench.learners.hears_quorum(bench.now, Millis(0)));
+    CHECK(bench.learners.unheard(bench.now, Millis(0)) == " server=3");
+    CHECK(bench.learners.absent().empty());
+
+    CHECK(bench.learners.remove(link).has_value());
+    CHECK_FALSE(bench.learners.hears_quorum(bench.now, Millis(0)));
+    CHECK(bench.learners.absent() == std::vector{ServerId{2}});
+}
+
+TEST_CASE("an ensemble is mixed until every member is there and is zabd", "[zab][leader]") {
+    LeaderBench bench;
+    bench.join({.server = 2, .zabd = true, .mixed = true});
+    CHECK(bench.replica.hard_state().mixed());
+    bench.join({.server = 3, .zabd = true});
+    CHECK_FALSE(bench.replica.hard_state().mixed());
+}
+
+}  // namespace
+}  // namespace zabd::zab

@@ -1,0 +1,116 @@
+#include "zab/leader/broadcast.hpp"
+
+#include "base/assert.hpp"
+#include "base/bytes.hpp"
+
+#include <limits>
+#include <utility>
+
+namespace zabd::zab {
+
+void Broadcast::begin(Instant now, Outputs& out) {
+    ZABD_ASSERT(durable_.empty());
+    ZABD_ASSERT(replica_.durable() == epoch_.history_initial());
+    count_own_log(now);
+    replica_.members().commit_announced();
+    replica_.save_members(out);
+    replica_.commit(epoch_.history_initial(), out);
+    follow_members(now);
+    replica_.deliver(out);
+    for (auto& [link, learner] : learners_)
+        if (learner.phase() == LearnerHandler::Phase::kAcked) add(now, learner, out);
+}
+
+void Broadcast::add(Instant now, LearnerHandler& learner, Outputs& out) {
+    ZABD_ASSERT(!durable_.contains(learner.server()));  // what it acknowledged on an earlier link is forgotten
+    learner.finish_sync(now, learners_.confirmed_at(), out);
+    if (learner.votes()) durable_[learner.server()] = learner.feed().acked();
+    learners_.end_mixed_if_all_are_zabd(out);
+    out.emplace_back(LearnerChanged{.link = learner.link(),
+                                    .server = learner.server(),
+                                    .up_to_date = true,
+                                    .zabd = learner.info().zabd,
+                                    .committed_known = learner.feed().committed_known()});
+}
+
+// --- proposals -------------------------------------------------------------------------------------------------------
+
+Zxid Broadcast::next_zxid() const {
+    const auto last = epoch_.proposed();
+    // An ensemble gets above the epoch of its restore by the election.
+    if (const auto& state = replica_.hard_state(); epoch_.alone() && state.lineage.unused(last))
+        return Zxid::of(state.accepted_epoch + 1, 1);
+    if (last.counter() < replica_.options().counter_max) return Zxid::of(last.epoch(), last.counter() + 1);
+    ZABD_ASSERT(epoch_.alone());
+    ZABD_ASSERT(last.epoch() < std::numeric_limits<Epoch>::max());
+    return Zxid::of(last.epoch() + 1, 1);
+}
+
+void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
+    ZABD_ASSERT(epoch_.established());
+    ZABD_ASSERT(!replica_.members().proposed());
+    ZABD_ASSERT(submit.zxid == next_zxid());
+    ZABD_ASSERT(epoch_.alone() || submit.zxid.epoch() == epoch_.number());
+    slow_commits_.proposed(now, submit.zxid);
+    const auto appended = replica_.append(now, {submit.zxid, Bytes::copy_of(submit.txn)}, out);
+    ZABD_ASSERT(appended.has_value());
+    if (replica_.members().proposed()) follow_members(now);
+    for (auto& [link, learner] : learners_) learner.send_records(now, out);
+}
+
+// --- commits ---------------------------------------------------------------------------------------------------------
+
+void Broadcast::count_ack(Instant now, const LearnerHandler& learner) {
+    ZABD_ASSERT(learner.up_to_date());
+    ZABD_ASSERT(learner.votes());
+    auto& durable = durable_[learner.server()];
+    ZABD_ASSERT(learner.feed().acked() >= durable);
+    durable = learner.feed().acked();
+    slow_commits_.durable(now, learner.server(), durable);
+}
+
+void Broadcast::count_own_log(Instant now) {
+    ZABD_ASSERT(epoch_.established());
+    const auto self = replica_.options().self;
+    durable_[self] = replica_.durable();
+    slow_commits_.durable(now, self, replica_.durable());
+}
+
+void Broadcast::commit(Instant now, Outputs& out) {
+    ZABD_ASSERT(epoch_.established());
+    const auto& members = replica_.members();
+    const auto reached = members.joint().committed(durable_);
+    ZABD_ASSERT(reached <= replica_.history().last());
+    if (reached > replica_.committed()) {
+        const bool changes = members.proposed() && members.proposed()->version() <= reached;
+        replica_.commit(reached, out);
+        if (changes) activate(now, out);
+        if (auto line = slow_commits_.committed(now, reached)) out.emplace_back(Note{std::move(*line), true});
+        for (auto& [link, learner] : learners_) {
+            learner.send_commits(out);
+            if (learner.feed().observes() || changes) learner.send_records(now, out);
+        }
+    }
+    replica_.deliver(out);
+}
+
+// --- changes of the members ------------------------------------------------------------------------------------------
+
+void Broadcast::follow_members(Instant now) {
+    for (auto& [link, learner] : learners_) {
+        learner.follow_members(now);
+        if (learner.votes() && learner.up_to_date()) durable_[learner.server()] = learner.feed().acked();
+    }
+}
+
+/// A quorum of the new members has our whole history, so one of them can lead if we may not.
+void Broadcast::activate(Instant now, Outputs& out) {
+    follow_members(now);
+    learners_.end_mixed_if_all_are_zabd(out);
+    const auto self = replica_.options().self;
+    // If all disks are full there is no successor, and an election decides.
+    epoch_.designate(replica_.members().committed().version(),
+                     epoch_.removed() ? learners_.best_successor(0).value_or(self) : self);
+}
+
+}  // namespace zabd::zab

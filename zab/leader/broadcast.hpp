@@ -1,0 +1,56 @@
+// The proposals of an established epoch, their ACKs, and their commits.
+//
+// Zxids     Proposals have our epoch, and counters that rise by 1 from 1. Only a standalone server goes on in another
+//           epoch.
+// Counting  Each up-to-date voter is durable up to one zxid, and so is our own log. What a quorum has is committed, so
+//           transactions commit in order (hazard Z-28). A voter stops counting when its link closes.
+// Members   A reconfig commits with a quorum of the old members and one of the new. Nothing else is proposed until
+//           then, so each later transaction belongs to the new members alone (hazard Z-30).
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/events.hpp"
+#include "zab/leader/leader_epoch.hpp"
+#include "zab/leader/learner_handler.hpp"
+#include "zab/leader/learners.hpp"
+#include "zab/leader/slow_commits.hpp"
+#include "zab/replica.hpp"
+
+#include <map>
+
+namespace zabd::zab {
+
+class Broadcast {
+public:
+    /// The arguments outlive this.
+    Broadcast(Replica& replica, LeaderEpoch& epoch, Learners& learners)
+        : replica_(replica), epoch_(epoch), learners_(learners), slow_commits_(replica.options().self) {}
+
+    /// The epoch has just been established: commits its initial history, and adds the learners that have it.
+    void begin(Instant now, Outputs& out);
+    /// The learner has ACKed NEWLEADER. It gets UPTODATE, and counts from here on if it votes.
+    void add(Instant now, LearnerHandler& learner, Outputs& out);
+    /// The server's link has closed.
+    void forget(ServerId server) { durable_.erase(server); }
+
+    [[nodiscard]] Zxid next_zxid() const;
+    void propose(Instant now, const Submit& submit, Outputs& out);
+    /// An up-to-date voter has sent an ACK.
+    void count_ack(Instant now, const LearnerHandler& learner);
+    void count_own_log(Instant now);
+    /// Commits what a quorum has, tells the learners, and delivers.
+    void commit(Instant now, Outputs& out);
+
+private:
+    void follow_members(Instant now);
+    void activate(Instant now, Outputs& out);
+
+    Replica& replica_;
+    LeaderEpoch& epoch_;
+    Learners& learners_;
+    std::map<ServerId, Zxid> durable_;  // how far the log of each up-to-date voter is durable
+    SlowCommits slow_commits_;
+};
+
+}  // namespace zabd::zab

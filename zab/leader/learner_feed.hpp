@@ -1,0 +1,105 @@
+// The records on their way to one learner: what it was sent, which COMMITs it still lacks, and what it has
+// acknowledged.
+//
+// Cursor    We keep only the last zxid that it was sent. Later records come from the window in memory, or from the log.
+//           They go out in order and without a gap. A congested learner gets none until it has caught up reading
+//           (hazard Z-49).
+// Stages    It gets the records that it lacks, then NEWLEADER, and after UPTODATE each new record. Between the two
+//           packets it gets no COMMIT, because ZooKeeper's learners fail on one there (hazards Z-03, Z-25).
+// Observers An observer gets only committed records, as INFORMs once it is up to date. It sends no ACKs for them.
+// Acks      Logs are written in order, so one zxid says how far the learner is durable (hazard Z-28).
+// Invariants acked <= cursor, and both only grow. No COMMIT names a record that learners may not take as committed.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/log_record.hpp"
+#include "base/time.hpp"
+#include "wire/quorum.hpp"
+#include "zab/events.hpp"
+#include "zab/leader/leader_epoch.hpp"
+#include "zab/replica.hpp"
+
+#include <cstdint>
+#include <deque>
+
+namespace zabd::zab {
+
+class LearnerFeed {
+public:
+    /// `replica` and `epoch` outlive this.
+    LearnerFeed(Replica& replica, const LeaderEpoch& epoch, LinkId link, Instant now)
+        : replica_(replica), epoch_(epoch), link_(link), acked_at_(now) {}
+
+    /// Its FOLLOWERINFO or OBSERVERINFO says what it understands.
+    void introduce(const wire::LearnerInfo& info, bool observes);
+    /// It has become a voter. If it observes and can follow a change of the members, it gets proposals from here on.
+    void promote(Instant now);
+    /// After DIFF, TRUNC or the snapshot it has all records up to this one.
+    void place(Zxid cursor);
+    /// Records may follow on the link from here on.
+    void start();
+    /// It was sent UPTODATE.
+    void go_live();
+    void set_congested(bool congested) { congested_ = congested; }
+
+    /// Sends the records after the cursor, or asks the log for them. True: it has caught up, and was sent NEWLEADER.
+    [[nodiscard]] bool send_records(Instant now, Outputs& out);
+    /// Sends the records that the log was asked for. False: the log no longer has them.
+    [[nodiscard]] bool send_read(const LogRead& read, Outputs& out);
+    /// Sends COMMITs for what is committed by now.
+    void send_commits(Outputs& out);
+    /// Before a snapshot, which hides the changes of the members in it.
+    void send_members(Outputs& out) const;
+
+    /// False: it was not sent this record, and the ACK does not count.
+    [[nodiscard]] bool acknowledge(Instant now, Zxid zxid);
+    void acknowledge_newleader(Instant now);
+
+    /// The last record that it was sent, or had before.
+    [[nodiscard]] Zxid cursor() const { return cursor_; }
+    [[nodiscard]] Zxid acked() const { return acked_; }
+    /// On this link, whatever the members say.
+    [[nodiscard]] bool observes() const { return observes_; }
+    /// The tag of a ReadLog for it; 0: none is pending.
+    [[nodiscard]] std::uint64_t reading() const { return reading_; }
+    /// We have waited for its next ACK for longer than that.
+    [[nodiscard]] bool ack_overdue(Instant now, Millis limit) const;
+    /// It knows that all up to here is committed. COMMITs follow for the rest.
+    [[nodiscard]] Zxid committed_known() const;
+
+private:
+    enum class Stage : std::uint8_t {
+        kIdle,
+        kCatchingUp,
+        kAnnounced,  // from NEWLEADER until UPTODATE
+        kLive,
+    };
+
+    [[nodiscard]] Zxid target() const;
+    [[nodiscard]] bool waits_for_change() const;
+    void send_newleader(Outputs& out);
+    void send_record(const LogRecord& record, Outputs& out);
+    void send_commit(Zxid zxid, Outputs& out) const;
+    void send_inform(Zxid zxid, Bytes txn, Outputs& out) const;
+    void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
+
+    Replica& replica_;
+    const LeaderEpoch& epoch_;
+    LinkId link_;
+    Stage stage_ = Stage::kIdle;
+    bool zabd_ = false;
+    bool reconfigures_ = false;  // it is zabd, and follows changes of the members
+    bool observes_ = false;
+    bool congested_ = false;
+    Zxid cursor_;
+    Zxid committed_sent_;           // last record that it was sent together with its COMMIT
+    std::deque<Zxid> uncommitted_;  // records sent without their COMMIT, ascending
+    Zxid newleader_at_;             // NEWLEADER followed this record; its ACK makes all up to here durable
+    Zxid members_sent_;             // the version in its NEWLEADER
+    Zxid acked_;
+    Instant acked_at_;  // when acked_ last rose, or had reached the cursor
+    std::uint64_t reading_ = 0;
+};
+
+}  // namespace zabd::zab

@@ -1,0 +1,226 @@
+#include "zab/leader/learner_handler.hpp"
+
+#include "base/assert.hpp"
+#include "base/text.hpp"
+#include "zab/leader/sync_plan.hpp"
+#include "zab/membership.hpp"
+#include "zab/snapshot_note.hpp"
+
+#include <utility>
+
+namespace zabd::zab {
+
+using wire::PacketType;
+
+namespace {
+
+std::string sync_note(const SyncPlan& plan, const std::string& name, Zxid last, Zxid log_begin) {
+    if (last == kZxidUnknown) return name + " has no history that it can keep: sending SNAP";
+    const auto at = name + " is at " + hex(last);
+    switch (plan.kind) {
+        case SyncPlan::Kind::kDiff: return at + ": sending DIFF up to " + hex(plan.zxid);
+        case SyncPlan::Kind::kTrunc: return at + ", which is not in our history: sending TRUNC to " + hex(plan.zxid);
+        case SyncPlan::Kind::kSnap: break;
+    }
+    if (last < log_begin) return at + ", and our log begins after " + hex(log_begin) + ": sending SNAP";
+    return at + ", which DIFF or TRUNC cannot bring to our history: sending SNAP";
+}
+
+}  // namespace
+
+LearnerHandler::LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened)
+    : replica_(replica),
+      epoch_(epoch),
+      link_(opened.link),
+      exposed_(opened.exposed),
+      feed_(replica, epoch, opened.link, now),
+      pulse_(replica, now) {}
+
+// --- discovery -------------------------------------------------------------------------------------------------------
+
+void LearnerHandler::introduce(Instant now, const wire::LearnerInfo& info, bool observes) {
+    ZABD_ASSERT(phase_ == Phase::kNew);
+    ZABD_ASSERT(server_id(info.server));
+    ZABD_ASSERT(server_id(info.server) != replica_.options().self);
+    phase_ = Phase::kInfo;
+    info_ = info;
+    feed_.introduce(info, observes);
+    pulse_.introduce(info);
+    follow_members(now);
+}
+
+void LearnerHandler::follow_members(Instant now) {
+    if (phase_ == Phase::kNew) return;
+    const bool voter = replica_.members().joint().votes(server());
+    if (voter) feed_.promote(now);
+    votes_ = voter && !feed_.observes();
+}
+
+void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kInfo);
+    ZABD_ASSERT(epoch_.phase() >= LeaderEpoch::Phase::kPromised);
+    const auto& state = replica_.hard_state();
+    wire::LeaderInfo ours;
+    ours.withholds_secret = info_.zabd && exposed_;
+    if (info_.zabd && !exposed_) ours.secret = state.secret;
+    ours.lineage = state.lineage;
+    ours.mixed = state.mixed();
+    ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
+    if (info_.recorded) ours.recorded = epoch_.recorded();
+    phase_ = Phase::kPromised;
+    send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
+    send_alive(now, confirmed_at, out);  // so that it misses us if we stop now
+}
+
+void LearnerHandler::send_key(Outputs& out) const {
+    ZABD_ASSERT(up_to_date());
+    ZABD_ASSERT(!exposed_);
+    const wire::LeaderInfo ours{.secret = replica_.hard_state().secret};
+    send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
+}
+
+void LearnerHandler::acknowledge_epoch(Zxid last, bool promised_before) {
+    ZABD_ASSERT(phase_ == Phase::kPromised);
+    phase_ = Phase::kWaiting;
+    // A learner without a history gets a snapshot, shorter than the whole log, or a DIFF if we have no records.
+    last_ = no_history() && replica_.history().last() != Zxid{} ? kZxidUnknown : last;
+    promised_before_ = promised_before;
+}
+
+// --- synchronisation -------------------------------------------------------------------------------------------------
+
+void LearnerHandler::begin_sync(Instant now, std::optional<Zxid> unreadable_after, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kWaiting);
+    ZABD_ASSERT(epoch_.phase() >= LeaderEpoch::Phase::kSyncing);
+    const auto& history = replica_.history();
+    auto plan = plan_sync(history, epoch_.committed_for_learners(), {last_, info_.zabd, info_.provisional});
+    if (plan.cursor <= unreadable_after) plan = {};  // a snapshot
+    out.emplace_back(Note{sync_note(plan, name(), last_, history.begin())});
+    if (plan.kind == SyncPlan::Kind::kSnap) {
+        phase_ = Phase::kOpening;
+        return void(out.emplace_back(OpenSnapshot{link_}));
+    }
+    phase_ = Phase::kCatchingUp;
+    feed_.place(plan.cursor);
+    feed_.start();
+    send(plan.kind == SyncPlan::Kind::kDiff ? PacketType::kDiff : PacketType::kTrunc, plan.zxid, {}, out);
+    send_records(now, out);
+}
+
+void LearnerHandler::on(Instant now, const SnapshotOpened& opened, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kOpening);
+    ZABD_ASSERT(opened.zxid <= replica_.delivered());
+    phase_ = Phase::kStreaming;
+    feed_.place(opened.zxid);
+    pulse_.note_progress(now);
+    // Our checkpoint may still be a ZooKeeper leader's snapshot, which is consistent only with the records after it.
+    const bool fuzzy = opened.zxid < replica_.hard_state().fuzzy_until;
+    feed_.send_members(out);
+    send(PacketType::kSnap, opened.zxid, fuzzy ? Bytes::copy_of(kFuzzySnapshot) : Bytes{}, out);
+    out.emplace_back(StreamSnapshot{link_});
+}
+
+void LearnerHandler::on(Instant now, const SnapshotStreamed&, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kStreaming);
+    phase_ = Phase::kCatchingUp;
+    feed_.start();
+    pulse_.note_progress(now);
+    send_records(now, out);
+}
+
+void LearnerHandler::send_records(Instant now, Outputs& out) {
+    if (!feed_.send_records(now, out)) return;
+    ZABD_ASSERT(phase_ == Phase::kCatchingUp);
+    phase_ = Phase::kNewLeader;
+    pulse_.note_progress(now);
+}
+
+bool LearnerHandler::on(Instant now, const LogRead& read, Outputs& out) {
+    pulse_.note_progress(now);
+    if (!feed_.send_read(read, out)) return false;
+    send_records(now, out);
+    return true;
+}
+
+void LearnerHandler::on(Instant now, const LinkCongested& congested, Outputs& out) {
+    feed_.set_congested(congested.congested);
+    pulse_.note_progress(now);  // it reads what we send
+    send_records(now, out);
+}
+
+void LearnerHandler::acknowledge_newleader(Instant now) {
+    ZABD_ASSERT(phase_ == Phase::kNewLeader);
+    phase_ = Phase::kAcked;
+    feed_.acknowledge_newleader(now);
+}
+
+void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kAcked);
+    phase_ = Phase::kUpToDate;
+    up_to_date_at_ = now;
+    send_alive(now, confirmed_at, out);  // so that it may answer its clients at once
+    send(PacketType::kUpToDate, kZxidUnknown, {}, out);
+    feed_.go_live();
+    feed_.send_commits(out);
+    send_records(now, out);
+}
+
+// --- signs of life ---------------------------------------------------------------------------------------------------
+
+void LearnerHandler::ping(Outputs& out) {
+    ZABD_ASSERT(phase_ >= Phase::kCatchingUp);  // no packet may get into a snapshot
+    // To a zabd learner, data in a PING mean that a ZooKeeper server is a member.
+    const bool mixed = info_.zabd && replica_.hard_state().mixed();
+    send(PacketType::kPing, epoch_.proposed(), mixed ? Bytes::copy_of("m") : Bytes{}, out);
+    if (up_to_date()) pulse_.count_ping();  // the others do not answer
+}
+
+void LearnerHandler::send_alive(Instant now, Instant confirmed_at, Outputs& out) const {
+    if (!info_.knows_alive || phase_ == Phase::kStreaming) return;
+    send(PacketType::kAlive, Zxid{}, pulse_.alive(now, confirmed_at), out);
+}
+
+void LearnerHandler::send(PacketType type, Zxid zxid, Bytes data, Outputs& out) const {
+    out.emplace_back(SendPacket{link_, {type, zxid, std::move(data)}});
+}
+
+// --- status ----------------------------------------------------------------------------------------------------------
+
+std::string LearnerHandler::name() const { return phase_ == Phase::kNew ? "a learner" : server_name(server()); }
+
+bool LearnerHandler::no_history() const {
+    return info_.no_history && !(info_.intact && epoch_.history_initial() == Zxid{});
+}
+
+bool LearnerHandler::could_succeed() const {
+    return up_to_date() && votes_ && replica_.members().joint().may_lead(server());
+}
+
+LearnerStatus LearnerHandler::status() const {
+    ZABD_ASSERT(phase_ != Phase::kNew);
+    return {.server = server(),
+            .observes = feed_.observes() || replica_.members().joint().observers().contains(server()),
+            .up_to_date = up_to_date(),
+            .acked = feed_.observes() ? feed_.cursor() : feed_.acked(),
+            .multi_address = info_.multi_address || !info_.zabd};
+}
+
+std::string LearnerHandler::why_lost(Instant now) const {
+    const auto& options = replica_.options();
+    const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
+    const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
+    if (pulse_.silent_for(now) > limit) return "has been silent" + for_too_long();
+    if (up_to_date() && feed_.ack_overdue(now, limit))
+        return "has not acknowledged the records after " + hex(feed_.acked()) + for_too_long();
+    return "";
+}
+
+std::string LearnerHandler::why_not_ready(Instant now) const {
+    if (!up_to_date()) return "is still synchronising";
+    if (!pulse_.heard_within(now, replica_.ticks(2))) return "is silent";
+    if (feed_.observes() && !info_.reconfigures) return "is a ZooKeeper observer, which acknowledges nothing";
+    if (feed_.ack_overdue(now, replica_.ticks(2)) || feed_.reading() != 0) return "lags at " + hex(status().acked);
+    return "";
+}
+
+}  // namespace zabd::zab

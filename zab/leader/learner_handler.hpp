@@ -1,0 +1,123 @@
+// One learner as its leader sees it, from the opening of its link until that closes.
+//
+// Phases    They follow each other in order; only the two of a snapshot may be left out. The caller checks that a
+//           packet fits the phase, and drops the learner if it does not. Here the phase is asserted.
+// Order     A learner hears of the epoch after our own promise is on disk. It is synchronised after a quorum has
+//           promised, and gets UPTODATE after the epoch is established.
+// Votes     It votes if the members say so, old or new, and if it gets proposals on this link. A follower that loses
+//           its vote goes on getting proposals, and its ACKs do not count.
+// Parts     LearnerFeed has its records and ACKs, and LearnerPulse its signs of life.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/quorum.hpp"
+#include "zab/events.hpp"
+#include "zab/leader/leader_epoch.hpp"
+#include "zab/leader/learner_feed.hpp"
+#include "zab/leader/learner_pulse.hpp"
+#include "zab/participant.hpp"
+#include "zab/replica.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace zabd::zab {
+
+class LearnerHandler {
+public:
+    enum class Phase : std::uint8_t {
+        kNew,
+        kInfo,        // sent us FOLLOWERINFO or OBSERVERINFO
+        kPromised,    // was sent LEADERINFO
+        kWaiting,     // sent us ACKEPOCH; a quorum has not yet
+        kOpening,     // a snapshot for it is being opened
+        kStreaming,   // the snapshot is being sent
+        kCatchingUp,  // is being sent the records after its history or snapshot
+        kNewLeader,   // was sent NEWLEADER
+        kAcked,       // ACKed NEWLEADER
+        kUpToDate,    // was sent UPTODATE
+    };
+
+    /// `replica` and `epoch` outlive this.
+    LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Instant now, const LinkOpened& opened);
+
+    // From one phase to the next. `confirmed_at`: when a quorum last confirmed us.
+    /// `info` names a server other than ourselves.
+    void introduce(Instant now, const wire::LearnerInfo& info, bool observes);
+    void send_leader_info(Instant now, Instant confirmed_at, Outputs& out);
+    /// Its ACKEPOCH says that its log ends at `last`. See promised_before().
+    void acknowledge_epoch(Zxid last, bool promised_before);
+    /// Sends DIFF or TRUNC, or asks for a snapshot. `unreadable_after`: up to there, the log has failed to give
+    /// records.
+    void begin_sync(Instant now, std::optional<Zxid> unreadable_after, Outputs& out);
+    void on(Instant now, const SnapshotOpened& opened, Outputs& out);
+    void on(Instant now, const SnapshotStreamed& streamed, Outputs& out);
+    void acknowledge_newleader(Instant now);
+    /// Sends UPTODATE, and then the COMMITs that had to wait for it.
+    void finish_sync(Instant now, Instant confirmed_at, Outputs& out);
+
+    // In any phase from kCatchingUp on.
+    /// Sends the records after its cursor, and NEWLEADER when it has caught up. Earlier it does nothing.
+    void send_records(Instant now, Outputs& out);
+    void send_commits(Outputs& out) { feed_.send_commits(out); }
+    /// The answer to its ReadLog. False: the log no longer has the records that it needs.
+    [[nodiscard]] bool on(Instant now, const LogRead& read, Outputs& out);
+    /// False: it was not sent this record.
+    [[nodiscard]] bool acknowledge(Instant now, Zxid zxid) { return feed_.acknowledge(now, zxid); }
+    void ping(Outputs& out);
+
+    void on(Instant now, const LinkCongested& congested, Outputs& out);
+    /// The members may be others now.
+    void follow_members(Instant now);
+    void send_alive(Instant now, Instant confirmed_at, Outputs& out) const;
+    /// A second LEADERINFO carries the renewed key.
+    void send_key(Outputs& out) const;
+
+    [[nodiscard]] LinkId link() const { return link_; }
+    [[nodiscard]] Phase phase() const { return phase_; }
+    [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
+    [[nodiscard]] Instant up_to_date_at() const { return up_to_date_at_; }
+    /// From kInfo on.
+    [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }
+    [[nodiscard]] const wire::LearnerInfo& info() const { return info_; }
+    /// "server=2", for messages.
+    [[nodiscard]] std::string name() const;
+    /// See LinkOpened.
+    [[nodiscard]] bool exposed() const { return exposed_; }
+    [[nodiscard]] bool votes() const { return votes_; }
+    /// It may have lost an earlier promise, and transactions that it acknowledged.
+    [[nodiscard]] bool no_history() const;
+    /// It had promised our epoch already, perhaps to another leader. That does not count.
+    [[nodiscard]] bool promised_before() const { return promised_before_; }
+    /// It is an up-to-date voter that may lead.
+    [[nodiscard]] bool could_succeed() const;
+    [[nodiscard]] LearnerStatus status() const;
+    /// Why we give it up; empty: we do not. Like the next one, this continues a sentence that begins with its name.
+    [[nodiscard]] std::string why_lost(Instant now) const;
+    /// Why it would not acknowledge a proposal soon; empty: it would.
+    [[nodiscard]] std::string why_not_ready(Instant now) const;
+    [[nodiscard]] const LearnerFeed& feed() const { return feed_; }
+    [[nodiscard]] const LearnerPulse& pulse() const { return pulse_; }
+    [[nodiscard]] LearnerPulse& pulse() { return pulse_; }
+
+private:
+    void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
+
+    const Replica& replica_;
+    const LeaderEpoch& epoch_;
+    LinkId link_;
+    bool exposed_;
+    Phase phase_ = Phase::kNew;
+    wire::LearnerInfo info_;
+    bool votes_ = false;
+    bool promised_before_ = false;
+    Zxid last_;  // of its log. kZxidUnknown: it has none that it may keep
+    Instant up_to_date_at_{};
+    LearnerFeed feed_;
+    LearnerPulse pulse_;
+};
+
+}  // namespace zabd::zab

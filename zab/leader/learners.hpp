@@ -1,0 +1,102 @@
+// All learners of a leader, and what follows from them together: who is there, who is heard, and who could lead next.
+//
+// Order     They are kept in the order of their links, so that outputs do not depend on chance.
+// Servers   A server has one link at most. The caller closes the older link before it introduces a newer one.
+// Hearing   A voter counts towards the quorum that we hear once it has ACKed NEWLEADER. We always count ourselves.
+// Mixed     The ensemble is mixed from the moment that a ZooKeeper server is seen, until all members are connected and
+//           are zabd. An absent member may still be a ZooKeeper server.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/events.hpp"
+#include "zab/leader/leader_epoch.hpp"
+#include "zab/leader/learner_handler.hpp"
+#include "zab/membership.hpp"
+#include "zab/participant.hpp"
+#include "zab/replica.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace zabd::zab {
+
+class Learners {
+public:
+    /// `replica` and `epoch` outlive this.
+    Learners(Replica& replica, const LeaderEpoch& epoch, Instant now)
+        : replica_(replica), epoch_(epoch), ping_at_(now) {}
+
+    void add(Instant now, const LinkOpened& opened);
+    /// Returns the learner that had this link, if there was one.
+    std::optional<LearnerHandler> remove(LinkId link);
+    void close_all(const std::string& reason, Outputs& out);
+
+    /// Pairs of a link and its learner.
+    [[nodiscard]] auto begin() { return by_link_.begin(); }
+    [[nodiscard]] auto end() { return by_link_.end(); }
+    [[nodiscard]] auto begin() const { return by_link_.begin(); }
+    [[nodiscard]] auto end() const { return by_link_.end(); }
+    [[nodiscard]] LearnerHandler* find(LinkId link);
+    [[nodiscard]] const LearnerHandler* find(ServerId server) const;
+    /// The learner that waits for this ReadLog.
+    [[nodiscard]] LearnerHandler* find_reader(std::uint64_t tag);
+
+    void begin_sync(Instant now, LearnerHandler& learner, Outputs& out) const;
+    /// The log has failed to give the records after this one. A learner that needs them gets a snapshot from now on,
+    /// even if the log seems to have them by then (hazard Z-22).
+    void note_unreadable(Zxid after);
+    /// Sends the PINGs and ALIVEs that are due.
+    void keep_alive(Instant now, Outputs& out);
+    /// Raises confirmed_at() to the latest time at which a quorum still followed us.
+    void count_confirmations(Instant now);
+    /// Zabd learners learn of the change before they get the transactions that follow it.
+    void set_mixed(bool mixed, Outputs& out);
+    void end_mixed_if_all_are_zabd(Outputs& out);
+
+    /// See Participant::confirmed_at().
+    [[nodiscard]] Instant confirmed_at() const { return confirmed_at_; }
+    /// We have heard a quorum within that time.
+    [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
+    /// The names of the voters that we have not, each after a space.
+    [[nodiscard]] std::string unheard(Instant now, Millis within) const;
+    /// Ourselves, and the voters that are connected, are not silent, and can help to establish our epoch.
+    [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
+    /// Members, old or new, that are not connected.
+    [[nodiscard]] std::vector<ServerId> absent() const;
+    /// A quorum of followers has on disk what our own disk has not finished.
+    [[nodiscard]] bool go_on_without_us() const;
+    /// Of the followers with our whole history, and at least that priority, the one that would win an election.
+    [[nodiscard]] std::optional<ServerId> best_successor(std::uint8_t priority_min) const;
+    /// Before the epoch is established: who is missing, and who is loading. Whole sentences, each after a space.
+    [[nodiscard]] std::string waiting_for() const;
+
+    // These answer Participant's questions of the same names.
+    [[nodiscard]] std::size_t synced(bool observers) const;
+    [[nodiscard]] std::vector<LearnerStatus> statuses() const;
+    [[nodiscard]] std::string why_unable(Instant now, const Membership& next) const;
+    [[nodiscard]] std::string why_key_stays() const;
+    [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
+    [[nodiscard]] Zxid log_needed() const;
+
+private:
+    [[nodiscard]] std::set<ServerId> voters_heard(Instant now, Millis within) const;
+    [[nodiscard]] std::string voters_other_than(const std::set<ServerId>& servers) const;
+    [[nodiscard]] const Membership& membership() const { return replica_.members().joint(); }
+    [[nodiscard]] ServerId self() const { return replica_.options().self; }
+
+    Replica& replica_;
+    const LeaderEpoch& epoch_;
+    std::map<LinkId, LearnerHandler> by_link_;
+    std::optional<Zxid> unreadable_after_;
+    Instant ping_at_;
+    Instant alive_at_{};
+    Instant confirmed_at_{};
+};
+
+}  // namespace zabd::zab
