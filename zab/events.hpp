@@ -253,7 +253,7 @@ struct AnswerPing {
     Zxid zxid;
 };
 /// A packet for the core. From an up-to-date learner: REQUEST, REVALIDATE, PING. From the leader: REVALIDATE, SYNC, and
-/// the PROPOSAL of an error that is in no history (learner.cpp).
+/// the PROPOSAL of an error that is in no history (learner/intake.cpp).
 struct PacketForCore {
     LinkId link{};
     ServerId from{};

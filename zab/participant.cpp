@@ -9,6 +9,7 @@
 #include "zab/ensemble_id.hpp"
 #include "zab/leader/leader.hpp"
 #include "zab/learner/learner.hpp"
+#include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
 #include "zab/self_check.hpp"
 #include "zab/unserved_report.hpp"
@@ -111,7 +112,6 @@ struct Participant::Impl {
     /// True: the message does not count, because its sender or we went by outdated members.
     bool compare_members(const ElectionMessage& message, Outputs& out);
     void call_absent_members(Outputs& out);
-    [[nodiscard]] Role learner_role() const;
 
     // --- learners that connect while we look for a leader ---
     void refuse_early_learners(Outputs& out);
@@ -480,9 +480,9 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
         }
     } else {
         refuse_early_learners(out);
-        learner.emplace(replica, winner,
-                        Learner::Standing{no_history(), election.forms_new(), backing.is_zabd(winner)});
-        learner->begin(now, out);
+        learner.emplace(replica, winner, Promise::Standing{no_history(), election.forms_new(), backing.is_zabd(winner)},
+                        now);
+        learner->begin(out);
     }
 }
 
@@ -493,7 +493,7 @@ void Participant::Impl::begin_serving(Outputs& out) {
         changed.role = Role::kLeading;
         changed.epoch = leader->epoch().number();
     } else {
-        changed.role = learner_role();
+        changed.role = learner->role();
         changed.leader = learner->leader();
         changed.epoch = learner->epoch();
         changed.link = learner->link();
@@ -570,11 +570,6 @@ void Participant::Impl::call_absent_members(Outputs& out) {
         out.emplace_back(SendNotification{std::move(absent), state_told(false)});
 }
 
-Role Participant::Impl::learner_role() const {
-    const bool observes = replica.members().committed().membership.observers().contains(replica.options().self);
-    return observes ? Role::kObserving : Role::kFollowing;
-}
-
 // --- status ----------------------------------------------------------------------------------------------------------
 
 bool Participant::accepts() const { return impl_->serving && impl_->leader && impl_->leader->accepts(); }
@@ -583,7 +578,7 @@ Zxid Participant::next_zxid() const { return impl_->leader->next_zxid(); }
 Role Participant::role() const {
     if (impl_->leader) return Role::kLeading;
     if (!impl_->learner) return Role::kLooking;
-    return impl_->learner_role();
+    return impl_->learner->role();
 }
 
 bool Participant::hears_quorum() const {

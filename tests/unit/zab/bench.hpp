@@ -6,6 +6,8 @@
 #include "zab/leader/discovery.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learners.hpp"
+#include "zab/learner/leader_link.hpp"
+#include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
 
 #include <cstddef>
@@ -102,6 +104,28 @@ struct LeaderBench : Bench {
     Learners learners{replica, epoch, now};
     Discovery discovery{replica, epoch, learners};
     Broadcast broadcast{replica, epoch, learners};
+};
+
+/// That server as a follower of server 2, which is zabd. It has sent FOLLOWERINFO.
+struct LearnerBench : Bench {
+    LearnerBench() {
+        link.open(now, LinkId{7});
+        promise.send_info(false, out);
+        out.clear();
+    }
+    void hear_of_epoch(Epoch epoch) {
+        const wire::LeaderInfo info{.secret = ClusterSecret{42}};
+        promise.handle_leader_info({wire::PacketType::kLeaderInfo, start_of(epoch), encoded_info(info)}, false, out);
+    }
+    void promise_epoch(Epoch epoch) {
+        hear_of_epoch(epoch);
+        finish_saves();
+        promise.send_ack_epoch(out);
+        out.clear();
+    }
+
+    LeaderLink link{replica, ServerId{2}, now};
+    Promise promise{replica, link, {.zabd_leader = true}};
 };
 
 }  // namespace zabd::zab

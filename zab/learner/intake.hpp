@@ -1,0 +1,100 @@
+// The leader's history on its way into a learner's replica: first by DIFF, TRUNC or SNAP, then record by record.
+//
+// Begin     It takes nothing before our promise is given, and nothing of a later epoch than the one that we promised.
+// Order     The history, then the current epoch, are durable before the ACK of NEWLEADER. A record is durable before
+//           its ACK (hazards Z-01, Z-02).
+// Commits   Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader
+//           sends its uncommitted tail with COMMITs. The log and the commit index are the same in every phase; only
+//           COMMIT moves the index (hazard Z-03).
+// Role      A server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on
+//           the same link, by getting proposals. Under a ZooKeeper leader it connects again.
+// Errors    A packet that does not fit our phase or our history fails the link.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/quorum.hpp"
+#include "zab/events.hpp"
+#include "zab/learner/leader_link.hpp"
+#include "zab/learner/promise.hpp"
+#include "zab/replica.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace zabd::zab {
+
+class Intake {
+public:
+    enum class Phase : std::uint8_t {
+        kWaiting,      // for DIFF, TRUNC or SNAP
+        kReceiving,    // a snapshot
+        kSyncing,      // receiving records until NEWLEADER
+        kFlushing,     // NEWLEADER received; the history is being made durable
+        kSavingEpoch,  // saving the current epoch
+        kAcked,        // ACK of NEWLEADER sent
+        kUpToDate,
+    };
+    struct Snapshot {
+        Zxid zxid{};  // it is complete up to here
+        /// It was written while transactions were being applied: consistent only with the records up to NEWLEADER.
+        bool fuzzy = false;
+        Instant since_lived{};    // when it began, in Replica::lived()
+        std::uint64_t bytes = 0;  // received
+    };
+
+    /// The arguments outlive this.
+    Intake(Replica& replica, LeaderLink& link, Promise& promise)
+        : replica_(replica), link_(link), promise_(promise), observes_(is_observer()) {}
+
+    /// DIFF, TRUNC or SNAP.
+    void handle_sync_start(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    /// PROPOSAL or INFORM.
+    void handle_proposal(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_commit(Zxid zxid, Outputs& out);
+    /// The commit of a reconfig, which names the leader of the new members.
+    void handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    /// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.
+    void handle_members(const wire::QuorumPacket& packet, Outputs& out);
+    void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
+    void handle_up_to_date(Outputs& out);
+    /// In kReceiving.
+    void on(Instant now, const SnapshotProgress& progress, Outputs& out);
+    /// The log or the hard state made progress.
+    void on_disk(Instant now, Outputs& out);
+
+    [[nodiscard]] Phase phase() const { return phase_; }
+    [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
+    /// Everything that was committed when we got UPTODATE has been delivered.
+    [[nodiscard]] bool may_serve() const { return up_to_date() && replica_.delivered() >= serve_from_; }
+    /// On this link: we get INFORMs, and send no ACKs.
+    [[nodiscard]] bool observes() const { return observes_; }
+    /// From SNAP on. After kReceiving it has replaced our history.
+    [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
+    /// The server that the leader has named to lead the new members in its place.
+    [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }
+
+private:
+    void truncate(Instant now, Zxid up_to, Outputs& out);
+    void receive_snapshot(const wire::QuorumPacket& packet, Outputs& out);
+    void handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out);
+    void commit(Outputs& out);
+    void save_fuzzy_until(Zxid until, Outputs& out);
+    void save_epoch_when_durable(Outputs& out);
+    void send_acks(Outputs& out);
+    [[nodiscard]] bool is_observer() const;
+
+    Replica& replica_;
+    LeaderLink& link_;
+    Promise& promise_;
+    Phase phase_ = Phase::kWaiting;
+    bool observes_;
+    std::optional<Snapshot> snapshot_;
+    Zxid commit_seen_;  // highest zxid that the leader named as committed
+    Zxid acked_;        // up to here the leader expects no ACK, or has got it
+    Zxid flush_up_to_;  // last record before NEWLEADER
+    Zxid serve_from_;
+    std::optional<ServerId> designated_;
+};
+
+}  // namespace zabd::zab

@@ -1,0 +1,64 @@
+#include "zab/learner/leader_link.hpp"
+
+#include "base/assert.hpp"
+#include "wire/jute.hpp"
+#include "zab/alive.hpp"
+#include "zab/events.hpp"
+#include "zab/membership.hpp"
+
+#include <algorithm>
+
+namespace zabd::zab {
+
+using wire::PacketType;
+
+void LeaderLink::open(Instant now, LinkId link) {
+    ZABD_ASSERT(id_ == LinkId::kNone);
+    ZABD_ASSERT(leader_ != replica_.options().self);
+    id_ = link;
+    hear(now);
+}
+
+void LeaderLink::send(PacketType type, Zxid zxid, Bytes data, Outputs& out) const {
+    out.emplace_back(SendPacket{id_, {type, zxid, std::move(data)}});
+}
+
+void LeaderLink::hear(Instant now) {
+    ZABD_ASSERT(now >= heard_);
+    heard_ = now;
+    heard_lived_ = replica_.lived();
+}
+
+void LeaderLink::on_alive(Instant now, std::string_view data, Outputs& out) {
+    if (const auto alive = wire::decoded<wire::Alive>(data)) contact_.on(now, *alive);
+    pulses_ = true;
+    send_alive(now, out);
+}
+
+void LeaderLink::send_alive(Instant now, Outputs& out) {
+    if (!pulses_ || now - alive_sent_ < kAliveEvery) return;
+    alive_sent_ = now;
+    if (!contact_.exists())
+        return send(PacketType::kAlive, Zxid{}, replica_.disk().full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
+    auto alive = contact_.next(now, now);
+    alive.disk_full = replica_.disk().full();
+    send(PacketType::kAlive, Zxid{}, Bytes::copy_of(wire::encoded(alive)), out);
+}
+
+void LeaderLink::report_progress(Instant now, Outputs& out) {
+    if (heard_ <= progress_sent_ || now - progress_sent_ < replica_.options().tick / 2) return;
+    progress_sent_ = now;
+    send(PacketType::kPing, Zxid{}, Bytes::copy_of(""), out);
+}
+
+void LeaderLink::blame(const std::string& what) { fail(server_name(leader_) + " " + what); }
+
+void LeaderLink::reject(const char* packet) { blame(std::string("sent an unexpected or malformed ") + packet); }
+
+/// Other leaders do not say what they have heard. One without ALIVE speaks only twice a tick.
+Instant LeaderLink::confirmed_at(Instant now) const {
+    if (contact_.exists()) return contact_.confirmed_at().value_or(Instant::min());
+    return pulses_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);
+}
+
+}  // namespace zabd::zab

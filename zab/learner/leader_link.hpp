@@ -1,0 +1,72 @@
+// A learner's link to its leader: when it last heard the leader, and why it gives the link up.
+//
+// Lifetime  A learner has one link. When that fails, the role ends, and a new election decides whom to follow.
+// Silence   A zabd leader sends ALIVE ten times a second, and we answer. Silence is measured twice: by the clock, and
+//           in Replica::lived(), which leaves out our own pauses.
+// Loading   While we load, we send PINGs to a zabd leader to report progress, and only if there is some.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/quorum.hpp"
+#include "zab/contact.hpp"
+#include "zab/replica.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace zabd::zab {
+
+class LeaderLink {
+public:
+    /// We begin to dial. `replica` outlives this.
+    LeaderLink(const Replica& replica, ServerId leader, Instant now)
+        : replica_(replica), leader_(leader), heard_(now), progress_sent_(now) {}
+
+    void open(Instant now, LinkId link);
+    void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
+
+    /// A packet has come, or a part of one.
+    void hear(Instant now);
+    /// The leader has been waiting for our disk, so its silence until now does not count.
+    void excuse(Instant now) { heard_ = now; }
+    /// The data of the leader's ALIVE.
+    void on_alive(Instant now, std::string_view data, Outputs& out);
+    /// These two send only what is due.
+    void send_alive(Instant now, Outputs& out);
+    void report_progress(Instant now, Outputs& out);
+
+    void fail(std::string why) { failure_ = std::move(why); }
+    /// `what` continues a sentence that begins with the leader's name.
+    void blame(const std::string& what);
+    void reject(const char* packet);
+
+    [[nodiscard]] ServerId leader() const { return leader_; }
+    /// kNone while we dial.
+    [[nodiscard]] LinkId id() const { return id_; }
+    [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
+    /// The leader sends ALIVE.
+    [[nodiscard]] bool pulses() const { return pulses_; }
+    [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
+    /// The last packet, in Replica::lived().
+    [[nodiscard]] Instant heard_lived() const { return heard_lived_; }
+    /// See Participant::confirmed_at().
+    [[nodiscard]] Instant confirmed_at(Instant now) const;
+
+private:
+    const Replica& replica_;
+    ServerId leader_;
+    LinkId id_ = LinkId::kNone;
+    bool pulses_ = false;
+    Instant heard_;
+    Instant heard_lived_{};
+    Instant alive_sent_{};
+    Instant progress_sent_;
+    Contact contact_;
+    std::optional<std::string> failure_;
+};
+
+}  // namespace zabd::zab

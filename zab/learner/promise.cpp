@@ -1,0 +1,107 @@
+#include "zab/learner/promise.hpp"
+
+#include "base/assert.hpp"
+#include "base/bytes.hpp"
+#include "wire/ensemble_key.hpp"
+#include "wire/jute.hpp"
+#include "zab/ensemble_id.hpp"
+#include "zab/participant.hpp"
+
+#include <algorithm>
+#include <string>
+
+namespace zabd::zab {
+
+using wire::PacketType;
+
+void Promise::send_info(bool observes, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kDialling);
+    phase_ = Phase::kInfoSent;
+    const auto self = static_cast<std::int64_t>(replica_.options().self);
+    const auto last = replica_.history().last();
+    const auto identity = last == Zxid{} ? Identity{} : replica_.identity();
+    const wire::LearnerInfo info{
+        .server = self,
+        .config_version = static_cast<std::int64_t>(replica_.members().committed().version().value),
+        .zabd = true,
+        .no_history = no_history_,
+        .mixed = replica_.hard_state().mixed(),
+        .provisional = replica_.hard_state().provisional,
+        .intact = !no_history_ || forms_new_,
+        .knows_alive = true,
+        .ensemble = identity.ensemble,
+        .reconfigures = !replica_.members().fixed(),
+        .multi_address = replica_.options().multi_address,
+        .priority = replica_.options().priority,
+        .recorded = replica_.recorded(),
+        .history = identity.unused ? HistoryId::kNone : identity.history};
+    link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
+               start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
+}
+
+void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out) {
+    ZABD_ASSERT(!up_to_date || phase_ == Phase::kGiven);
+    const auto info = wire::decode_leader_info(packet.data.view());
+    if (up_to_date && secret_ && info && info->secret && info->secret != secret_) {  // a renewed key
+        auto state = replica_.hard_state();
+        secret_ = state.secret = *info->secret;
+        return replica_.save(state, out);
+    }
+    if (phase_ != Phase::kInfoSent || !info || packet.zxid.counter() != 0) return link_.reject("LEADERINFO");
+    epoch_ = packet.zxid.epoch();
+    zabd_ = info->secret || info->withholds_secret;
+    const auto known = std::max(replica_.hard_state().accepted_epoch, replica_.history().last().epoch());
+    if (epoch_ < known)
+        return link_.blame("leads in the old epoch " + std::to_string(epoch_) + ": we know of " +
+                           std::to_string(known));
+    if (epoch_ >= kEpochMax) return link_.blame("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
+    secret_ = info->secret;
+    lineage_ = info->lineage;
+    recorded_ = info->recorded;
+    replica_.set_mixed(!zabd_ || info->mixed, out);
+    auto state = replica_.hard_state();
+    // Before the first record: with a sibling's records under our own id, we would stay apart from it after a crash.
+    if (secret_ && state.lineage.unused(replica_.history().last())) state.lineage.id = lineage_.id;
+    counts_ = epoch_ > state.accepted_epoch;
+    if (!counts_ && state == replica_.hard_state()) return send_ack_epoch(out);
+    phase_ = Phase::kSaving;
+    state.accepted_epoch = epoch_;
+    // From here on our empty log counts as a valid history, even if this leader fails.
+    if (forms_new_ && (info->forms_new || !zabd_)) {
+        state.secret = secret_.value_or(state.secret);
+        wire::mark_as_new(state.secret);
+    }
+    replica_.save(state, out);
+}
+
+void Promise::send_ack_epoch(Outputs& out) {
+    const auto& state = replica_.hard_state();
+    const auto last = replica_.history().last();
+    ZABD_ASSERT(phase_ == Phase::kSaving || (phase_ == Phase::kInfoSent && !counts_));
+    ZABD_ASSERT(!counts_ || !replica_.disk().saving());
+    ZABD_ASSERT(state.accepted_epoch == epoch_);
+    ZABD_ASSERT(last.epoch() <= epoch_);
+    phase_ = Phase::kGiven;
+    std::string data;
+    wire::Encoder encoder(data);
+    const bool unfinished = last < state.fuzzy_until;
+    const auto current = unfinished ? 0 : static_cast<std::int32_t>(state.current_epoch);
+    encoder.put_int(counts_ ? current : -1);
+    // Report no history where a ZooKeeper leader would otherwise have us truncate to before the beginning of our log.
+    const bool unknown = (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) || (!zabd_ && state.provisional);
+    link_.send(PacketType::kAckEpoch, unknown ? kZxidUnknown : last, Bytes::copy_of(data), out);
+}
+
+void Promise::adopt_epoch(HardState state, Outputs& out) {
+    ZABD_ASSERT(phase_ == Phase::kGiven);
+    ZABD_ASSERT(state.accepted_epoch == epoch_);
+    ZABD_ASSERT(replica_.history().last().epoch() <= epoch_);
+    ZABD_ASSERT(!replica_.disk().rewriting());
+    state.current_epoch = epoch_;
+    state.has_history = true;
+    if (secret_) adopt_identity(state, *secret_, lineage_);
+    replica_.save(state, out);
+    replica_.set_recorded(recorded_);
+}
+
+}  // namespace zabd::zab

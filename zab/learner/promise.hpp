@@ -1,0 +1,77 @@
+// A learner's side of discovery: it says who it is, learns the leader's epoch, and promises to follow in it.
+//
+// Order     The accepted epoch is on disk before ACKEPOCH (hazard Z-17). We promise no epoch below one that we have
+//           accepted or have records of.
+// Once      If we promised this epoch before, perhaps to another leader, our ACKEPOCH says so and does not count.
+// History   The leader's epoch, key and lineage describe its history. They become ours when that history is durable
+//           here, and no earlier: if this leader fails before, the ensemble must not use its key.
+// Errors    A LEADERINFO that we cannot accept fails the link.
+#pragma once
+
+#include "base/hard_state.hpp"
+#include "base/ids.hpp"
+#include "base/lineage.hpp"
+#include "wire/quorum.hpp"
+#include "zab/learner/leader_link.hpp"
+#include "zab/replica.hpp"
+
+#include <cstdint>
+#include <optional>
+
+namespace zabd::zab {
+
+class Promise {
+public:
+    struct Standing {
+        bool no_history = false;   // our disk may have lost transactions that we acknowledged
+        bool forms_new = false;    // our disk is empty, and we elected the leader of a new ensemble
+        bool zabd_leader = false;  // by its notifications
+    };
+    enum class Phase : std::uint8_t {
+        kDialling,
+        kInfoSent,  // FOLLOWERINFO or OBSERVERINFO
+        kSaving,    // the accepted epoch
+        kGiven,     // ACKEPOCH sent
+    };
+
+    /// `replica` and `link` outlive this.
+    Promise(Replica& replica, LeaderLink& link, Standing standing)
+        : replica_(replica),
+          link_(link),
+          no_history_(standing.no_history),
+          forms_new_(standing.forms_new),
+          zabd_(standing.zabd_leader) {}
+
+    /// The link has opened.
+    void send_info(bool observes, Outputs& out);
+    /// `up_to_date`: we are, so a second LEADERINFO may bring a renewed key.
+    void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
+    /// The accepted epoch is on disk.
+    void send_ack_epoch(Outputs& out);
+    /// The leader's history is durable here. Saves `state`, with the leader's epoch as the current one and its
+    /// identity.
+    void adopt_epoch(HardState state, Outputs& out);
+
+    [[nodiscard]] Phase phase() const { return phase_; }
+    /// The leader's, from LEADERINFO on.
+    [[nodiscard]] Epoch epoch() const { return epoch_; }
+    [[nodiscard]] bool zabd_leader() const { return zabd_; }
+    [[nodiscard]] bool has_leaders_key() const { return secret_.has_value(); }
+    /// See Standing.
+    [[nodiscard]] bool no_history() const { return no_history_; }
+
+private:
+    Replica& replica_;
+    LeaderLink& link_;
+    bool no_history_;
+    bool forms_new_;
+    bool zabd_;  // the leader is
+    Phase phase_ = Phase::kDialling;
+    Epoch epoch_ = 0;
+    bool counts_ = false;                  // it is our first promise for that epoch
+    wire::RecordedEpochs recorded_;        // as the leader says
+    std::optional<ClusterSecret> secret_;  // the leader's key of session passwords
+    Lineage lineage_;                      // the leader's
+};
+
+}  // namespace zabd::zab
