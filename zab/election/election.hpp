@@ -8,14 +8,14 @@
 //           2. We vote only for a server that we heard ourselves in this round. Other voters may have a connection to
 //              it while we have none (hazard Z-56).
 //              A zabd server that has been silent for a second counts as not heard.
-//           3. Between equal histories, a voter whose disk is full does not stand against one with room, and then
-//              the higher priority wins. After 1 s without a decision neither counts, as ZooKeeper does not know them.
+//           3. Between equal histories, room on the disk and the priority count before the server id (ranking.hpp).
+// Rounds    a vote counts only in its own round (tally.hpp). After a decision our vote stays until the next round.
 // Disk      a voter whose disk does not finish its writes cannot vote. It says so, and nobody waits for it.
 // Successor a leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or
 //           until the link to that follower breaks. Then it votes as usual.
 // Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
 //           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: new_ensemble.hpp.
-// Foreign   a voter with a history follows no leader whose history is of another ensemble (ensemble_id.hpp).
+// Foreign   a voter with a history follows no leader whose history is of another ensemble (kin.hpp).
 // Members   only the committed ones elect. During a change their leader needs servers that have no vote yet, so these
 //           follow a server as soon as it says that it leads.
 // Lifetime  one object for the whole process: it answers voters that look for a leader also while we do not.
@@ -26,16 +26,17 @@
 #include "base/time.hpp"
 #include "wire/election_packets.hpp"
 #include "zab/configuration.hpp"
+#include "zab/election/attendance.hpp"
+#include "zab/election/kin.hpp"
 #include "zab/election/new_ensemble.hpp"
+#include "zab/election/ranking.hpp"
+#include "zab/election/tally.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -86,7 +87,7 @@ public:
     [[nodiscard]] std::string why_no_leader(Instant now) const;
     /// What we say to other voters now.
     [[nodiscard]] wire::Notification notification() const;
-    [[nodiscard]] std::vector<ServerId> other_voters() const;
+    [[nodiscard]] std::vector<ServerId> other_voters() const { return attendance_.other_voters(); }
 
 private:
     /// What our history, or the lack of one, permits.
@@ -96,48 +97,30 @@ private:
         kSupports,  // without a history: our vote counts if it is for another server
         kNew,       // no voter has a history: our vote counts
     };
-    struct PeerVote {
-        Vote vote;
-        std::int64_t round = 0;
-        wire::PeerState state = wire::PeerState::kLooking;
-    };
-    using Votes = std::map<ServerId, PeerVote>;
 
     [[nodiscard]] bool looking() const { return state_ == wire::PeerState::kLooking; }
-    [[nodiscard]] bool beats(const Vote& vote, const Vote& other) const;
     [[nodiscard]] bool admissible(const ElectionMessage& message) const;
-    void record_round(const ElectionMessage& message);
     void handle_looking(Instant now, const ElectionMessage& message, std::vector<Output>& out);
     void handle_settled(ServerId from, const PeerVote& peer);
     void check_superseded(const ElectionMessage& message);
-    [[nodiscard]] bool quorum_agrees(const Votes& votes, const PeerVote& peer) const;
-    [[nodiscard]] bool leader_agrees(const Votes& votes, const PeerVote& peer) const;
+    [[nodiscard]] bool quorum_agrees(Tally::Among among, const PeerVote& peer) const;
+    [[nodiscard]] bool leader_agrees(Tally::Among among, const PeerVote& peer) const;
     [[nodiscard]] bool takes_part() const { return standing_ != Standing::kNone; }
     [[nodiscard]] bool counted() const;
     void update_standing(Instant now, std::vector<Output>& out);
     void set_standing(Instant now, Standing standing, std::vector<Output>& out);
-    [[nodiscard]] Kinship kinship_of(ServerId server) const;
-    [[nodiscard]] bool foreign(ServerId server) const { return kinship_of(server) == Kinship::kForeign; }
-    [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;
-    void report_assumption(Instant now, std::vector<Output>& out) const;
-    void report_foreign(Instant now, ServerId server, std::vector<Output>& out);
     void answer(const ElectionMessage& message, std::vector<Output>& out) const;
     [[nodiscard]] Vote first_choice() const;
     [[nodiscard]] Vote best_vote() const;
     void forget_silent_voters(Instant now, std::vector<Output>& out);
     void drop_successor(Instant now, std::vector<Output>& out);
+    /// Changes our vote if a better one is known.
+    void reconsider(Instant now, std::vector<Output>& out);
     void change_vote(Instant now, const Vote& vote, std::vector<Output>& out);
     void look_for_quorum(Instant now);
     [[nodiscard]] bool all_heard() const;
     void decide(const Vote& vote);
     void send_to_all(std::vector<Output>& out) const;
-    /// What counts between equal histories.
-    struct Merit {
-        bool has_room = true;
-        std::uint8_t priority = 0;
-        friend auto operator<=>(const Merit&, const Merit&) = default;
-    };
-    [[nodiscard]] Merit merit_of(std::int64_t server) const;
 
     ServerId self_;
     Membership membership_;
@@ -147,8 +130,7 @@ private:
     enum class Part : std::uint8_t { kTakes, kLeft, kAbstains } part_ = Part::kTakes;
     wire::PeerState state_ = wire::PeerState::kLooking;
     bool established_ = false;  // the winner's epoch is
-    std::int64_t round_ = 0;
-    Vote own_;  // for ourselves
+    Vote own_;                  // for ourselves
     struct Successor {
         ServerId server{};
         Instant until{};
@@ -158,26 +140,18 @@ private:
     Standing standing_ = Standing::kHistory;
     bool may_form_;
     bool disk_is_new_ = false;
-    Epoch current_epoch_ = 0;
-    Identity identity_;
-    bool has_records_ = false;  // our history is not empty
-    NewEnsemble new_ensemble_;
     Epoch epoch_reported_ = 0;
     bool superseded_ = false;
 
-    Votes votes_;                                 // of this round
-    Votes settled_;                               // of voters that follow or lead
-    std::map<ServerId, std::int64_t> looked_in_;  // last round in which a voter with a history was looking
-    std::set<ServerId> unreachable_;
-    std::set<ServerId> abstaining_;
-    std::set<ServerId> astray_;                  // their last vote was for a server that is no voter for us
-    std::map<std::int64_t, Merit> merits_;       // of voters, as they say, ourselves included
-    std::optional<Instant> merit_counts_until_;  // nullopt: it does not count any more
-    std::optional<Instant> decide_at_;           // a quorum agrees, and we wait for better votes until then
-    Instant send_at_{};                          // when to send our vote again
+    std::optional<Instant> decide_at_;  // a quorum agrees, and we wait for better votes until then
+    Instant send_at_{};                 // when to send our vote again
     Millis send_pause_{0};
 
-    std::map<ServerId, Instant> foreign_reported_;
+    NewEnsemble new_ensemble_;
+    Attendance attendance_;
+    Kin kin_;
+    Ranking ranking_;
+    Tally tally_;
 };
 
 }  // namespace zabd::zab

@@ -1,0 +1,94 @@
+#include "zab/election/attendance.hpp"
+
+#include "base/assert.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+/// The servers in the lines "server.N=..." of a configuration, and which of them observe.
+std::set<std::pair<std::string_view, bool>> members_in(std::string_view config) {
+    constexpr std::string_view kKey = "server.";
+    std::set<std::pair<std::string_view, bool>> members;
+    while (!config.empty()) {
+        const auto line = config.substr(0, config.find('\n'));
+        config.remove_prefix(std::min(line.size() + 1, config.size()));
+        if (line.starts_with(kKey))
+            members.emplace(line.substr(0, line.find('=')), line.find(":observer") != line.npos);
+    }
+    return members;
+}
+
+/// Old servers send no configuration.
+bool same_members(std::string_view one, std::string_view other) {
+    return one.empty() || other.empty() || members_in(one) == members_in(other);
+}
+
+std::string names_of(const std::vector<ServerId>& servers) {
+    std::string names;
+    for (const auto server : servers) names += (names.empty() ? "" : " ") + server_name(server);
+    return names;
+}
+
+}  // namespace
+
+void Attendance::hear(ServerId server) {
+    unreachable_.erase(server);
+    abstaining_.erase(server);
+    astray_.erase(server);
+}
+
+void Attendance::note_abstains(ServerId voter) {
+    ZABD_ASSERT(membership_.votes(voter));
+    abstaining_.insert(voter);
+}
+
+void Attendance::note_astray(ServerId voter) {
+    ZABD_ASSERT(membership_.votes(voter));
+    astray_.insert(voter);
+}
+
+std::vector<ServerId> Attendance::other_voters() const {
+    return voters_that([](ServerId) { return true; });
+}
+
+std::vector<ServerId> Attendance::voters_that(const std::function<bool(ServerId)>& predicate) const {
+    std::vector<ServerId> found;
+    for (const auto voter : membership_.voters())
+        if (voter != self_ && predicate(voter)) found.push_back(voter);
+    return found;
+}
+
+std::string Attendance::why_no_leader(Instant now, std::string_view config_text) const {
+    const auto astray = [&](ServerId voter) { return astray_.contains(voter) && !unreachable_.contains(voter); };
+    const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter) && !astray(voter); });
+    const auto empty = voters_that([&](ServerId voter) {
+        const auto last = heard_.messages().find(voter);
+        return !heard_.absent(now, voter) && last->second.notification.zxid == -1;
+    });
+    const auto others = voters_that([&](ServerId voter) {
+        const auto last = heard_.messages().find(voter);
+        return astray(voter) ||
+               (last != heard_.messages().end() && !same_members(last->second.notification.config, config_text));
+    });
+    std::string text = "no leader yet:";
+    if (!absent.empty()) text += " not heard: " + names_of(absent) + ".";
+    if (!abstaining_.empty())
+        text += " kept from voting by their disks: " + names_of({abstaining_.begin(), abstaining_.end()}) + ".";
+    if (!empty.empty()) text += " without a history: " + names_of(empty) + ".";
+    if (!others.empty()) text += " with other server lines than ours: " + names_of(others) + ".";
+    if (text.ends_with(':')) text += " all voters are heard, but no quorum agrees.";
+    return text;
+}
+
+Note Attendance::assumption(Instant now) const {
+    const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter); });
+    return {"forming a new ensemble without " + names_of(absent) +
+                ": silent for 5 s, and assumed to be empty like the other voters. A server that has a history "
+                "after all will keep it and not join",
+            true};
+}
+
+}  // namespace zabd::zab

@@ -1,0 +1,58 @@
+// Which voters take no part in an election, and why.
+//
+// Excused   Nobody waits for the vote of a voter that cannot be reached, or that has said that its disk keeps it from
+//           voting.
+// Astray    A voter whose vote is for a server that is no voter for us has other server lines. That only goes into
+//           reports.
+// Return    Any message from a voter ends all three states. The caller then notes what the message says.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/election/new_ensemble.hpp"
+#include "zab/events.hpp"
+#include "zab/membership.hpp"
+
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::zab {
+
+class Attendance {
+public:
+    /// `heard` has the last message of each voter. It and `membership` outlive this.
+    Attendance(ServerId self, const Membership& membership, const NewEnsemble& heard)
+        : self_(self), membership_(membership), heard_(heard) {}
+
+    void hear(ServerId server);
+    void note_abstains(ServerId voter);
+    void note_astray(ServerId voter);
+    /// True: the server was unreachable until now.
+    bool link_up(ServerId server) { return unreachable_.erase(server) != 0; }
+    void link_down(ServerId server) { unreachable_.insert(server); }
+
+    [[nodiscard]] const std::set<ServerId>& unreachable() const { return unreachable_; }
+    [[nodiscard]] bool excused(ServerId voter) const {
+        return unreachable_.contains(voter) || abstaining_.contains(voter);
+    }
+    [[nodiscard]] std::vector<ServerId> other_voters() const;
+    /// As far as the others are the reason. Whole sentences. `config_text`: our server lines.
+    [[nodiscard]] std::string why_no_leader(Instant now, std::string_view config_text) const;
+    /// We form a new ensemble without the absent voters.
+    [[nodiscard]] Note assumption(Instant now) const;
+
+private:
+    [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;
+
+    ServerId self_;
+    const Membership& membership_;
+    const NewEnsemble& heard_;
+    std::set<ServerId> unreachable_;
+    std::set<ServerId> abstaining_;
+    std::set<ServerId> astray_;
+};
+
+}  // namespace zabd::zab

@@ -1,0 +1,35 @@
+#include "zab/election/ranking.hpp"
+
+#include <tuple>
+
+namespace zabd::zab {
+namespace {
+
+constexpr Millis kMeritCounts{1000};  // from the beginning of a round on
+
+}  // namespace
+
+void Ranking::begin(Instant now) { counts_until_ = now + kMeritCounts; }
+
+bool Ranking::expire(Instant now) {
+    if (!counts_until_ || now < *counts_until_) return false;
+    counts_until_.reset();
+    return true;
+}
+
+bool Ranking::beats(const Vote& vote, const Vote& other) const {
+    const auto leader = server_id(vote.leader);
+    if (!leader || !membership_.may_lead(*leader)) return false;
+    const auto rank = [this](const Vote& one) {
+        const auto server = server_id(one.leader);
+        return std::tuple(one.epoch, one.zxid, counts_until_ && server ? merit_of(*server) : Merit{}, one.leader);
+    };
+    return rank(vote) > rank(other);
+}
+
+Ranking::Merit Ranking::merit_of(ServerId voter) const {
+    const auto found = merits_.find(voter);
+    return found == merits_.end() ? Merit{} : found->second;
+}
+
+}  // namespace zabd::zab

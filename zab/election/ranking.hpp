@@ -1,0 +1,50 @@
+// Which of two votes is the better one.
+//
+// Order     The higher epoch wins, then the higher zxid, then the merit, then the higher server id. So a merit decides
+//           only between equal histories, and never costs a transaction.
+// Merit     A voter with room on its disk comes before one without, and then the higher priority wins. After 1 s
+//           without a decision merits do not count, as ZooKeeper does not know them.
+// Effects   It has none. Time is an argument.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/election/new_ensemble.hpp"
+#include "zab/membership.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <map>
+#include <optional>
+
+namespace zabd::zab {
+
+class Ranking {
+public:
+    struct Merit {
+        bool has_room = true;
+        std::uint8_t priority = 0;
+        friend auto operator<=>(const Merit&, const Merit&) = default;
+    };
+
+    /// `membership` outlives this, and may change.
+    explicit Ranking(const Membership& membership) : membership_(membership) {}
+
+    /// We begin a round.
+    void begin(Instant now);
+    /// What a voter says of itself, or we of ourselves.
+    void note(ServerId voter, Merit merit) { merits_[voter] = merit; }
+    /// True: merits have just stopped counting, so another vote may be the best one.
+    [[nodiscard]] bool expire(Instant now);
+
+    /// A vote for a server that may not lead beats none.
+    [[nodiscard]] bool beats(const Vote& vote, const Vote& other) const;
+    [[nodiscard]] Merit merit_of(ServerId voter) const;
+
+private:
+    const Membership& membership_;
+    std::map<ServerId, Merit> merits_;
+    std::optional<Instant> counts_until_;  // nullopt: merits do not count any more
+};
+
+}  // namespace zabd::zab
