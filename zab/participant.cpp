@@ -2,11 +2,9 @@
 
 #include "base/assert.hpp"
 #include "wire/ensemble_key.hpp"
-#include "zab/election/attempts.hpp"
-#include "zab/election/backing.hpp"
-#include "zab/election/election.hpp"
-#include "zab/election/missed_leader.hpp"
-#include "zab/ensemble_id.hpp"
+#include "zab/election/voter.hpp"
+#include "zab/inquiry.hpp"
+#include "zab/leader/early_learners.hpp"
 #include "zab/leader/leader.hpp"
 #include "zab/learner/learner.hpp"
 #include "zab/learner/promise.hpp"
@@ -15,19 +13,12 @@
 #include "zab/unserved_report.hpp"
 
 #include <algorithm>
-#include <map>
+#include <cstdint>
 #include <utility>
 
 namespace zabd::zab {
 
 namespace {
-
-/// How long our disk may keep us from an election before we tell the others.
-constexpr Millis kVotePatience{100};
-/// How long a designated leader waits for its disk and for a quorum, before an election decides.
-constexpr Millis kDesignatedPatience{2000};
-constexpr Millis kTellPause{100};   // between two answers to servers that know older members
-constexpr Millis kCallPause{1000};  // between two calls of a leader to absent members
 
 /// A server without learners needs no records in memory for them.
 Options without_window(Options options) {
@@ -42,11 +33,7 @@ const char* const kTooOld =
 
 struct Participant::Impl {
     Impl(const Options& options, const Recovered& recovered)
-        : alone(options.alone()),
-          replica(alone ? without_window(options) : options, recovered),
-          election(options.self, options.membership, options.config_text, options.may_form_ensemble),
-          missed_leader(options.self, options.membership),
-          backing(options.election_patience()) {}
+        : alone(options.alone()), replica(alone ? without_window(options) : options, recovered) {}
 
     // --- inputs ---
     void on(const Logged& logged, Outputs& out);
@@ -84,69 +71,28 @@ struct Participant::Impl {
     // --- roles ---
     void on_disk(Outputs& out);
     void after_step(Outputs& out);
-    void withdraw(Outputs& out);
-    void begin_election(Outputs& out);
     void begin_role(ServerId winner, Outputs& out);
     void begin_serving(Outputs& out);
-    void confirm_history(Outputs& out);
     void end_role(std::string reason, Outputs& out);
-    void check_leader(Outputs& out);
-    void check_backing(Outputs& out);
-    void check_whether_we_can_vote(Outputs& out);
-    [[nodiscard]] wire::Notification state_told(bool asks) const;
     [[nodiscard]] std::string why_not_serving() const;
-    /// Our disk may have lost transactions that we acknowledged, or holds a fuzzy snapshot without the records that
-    /// make it consistent.
-    [[nodiscard]] bool no_history() const {
-        const auto& state = replica.hard_state();
-        return (!state.has_history && !founder(state)) || unfinished();
-    }
-    [[nodiscard]] bool unfinished() const { return replica.history().last() < replica.hard_state().fuzzy_until; }
-    /// Nothing on our disk says that there has ever been an ensemble.
-    [[nodiscard]] bool disk_is_new() const {
-        return replica.hard_state().accepted_epoch == 0 && replica.history().last() == Zxid{};
-    }
 
-    // --- the members ---
-    void follow_members();
+    // --- the election port ---
     /// True: the message does not count, because its sender or we went by outdated members.
     bool compare_members(const ElectionMessage& message, Outputs& out);
-    void call_absent_members(Outputs& out);
-
-    // --- learners that connect while we look for a leader ---
-    void refuse_early_learners(Outputs& out);
+    void tell(ServerId server, Outputs& out) const;
 
     bool alone;
     Replica replica;
-    Election election;
-    bool started = false;
-    bool looking = false;   // an election is in progress
-    bool abstains = false;  // our disk keeps us from one, and we have said so
-    bool serving = false;
+    Voter voter{replica};
+    Inquiry inquiry{replica, voter};
+    SelfCheck self_check{replica};
+    EarlyLearners early_learners{replica.ticks(replica.options().init_limit)};
+    UnservedReport unserved;
     std::optional<Leader> leader;
     std::optional<Learner> learner;
-    std::optional<ServerId> successor;   // chosen when we stepped down; we vote for it in the next election
-    std::optional<ServerId> designated;  // by a leader that a change has removed: it leads next, without an election
-    std::optional<Instant> designated_until;
-    std::optional<Zxid> members_version;  // that the election has
-    Instant tell_at{};
-    Instant call_at{};
-    MissedLeader missed_leader;
-    Backing backing;
-    Attempts attempts;
-    SelfCheck self_check{replica};
-    UnservedReport unserved;
-
-    /// The other voters may have elected us before we know it. Their links wait until our election is decided.
-    struct EarlyLearner {
-        Instant since;
-        std::optional<wire::QuorumPacket> first_packet;
-        bool exposed = false;
-    };
-    std::map<LinkId, EarlyLearner> early_learners;
-
+    bool started = false;
+    bool serving = false;
     Instant now{};
-    std::optional<Instant> look_again_at;  // when to begin the next election
     Instant confirmed_at{};
 };
 
@@ -168,7 +114,8 @@ void Participant::step(Instant now, const Input& input, std::vector<Output>& out
     ZABD_ASSERT(self.replica.durable() <= self.replica.history().last());
     ZABD_ASSERT(self.replica.hard_state().current_epoch <= self.replica.hard_state().accepted_epoch);
     ZABD_ASSERT(!self.leader || !self.learner);
-    ZABD_ASSERT(!self.looking || (!self.leader && !self.learner));
+    ZABD_ASSERT(self.alone || self.voter.has_role() == (self.leader || self.learner));
+    ZABD_ASSERT(!self.voter.looking() || (!self.leader && !self.learner));
     ZABD_ASSERT(!self.serving || self.leader || self.learner);
 }
 
@@ -188,10 +135,7 @@ void Participant::Impl::on(const Start&, Outputs& out) {
     confirmed_at = now;
     self_check.start();
     replica.save_members(out);
-    if (!alone) {
-        look_again_at = now;
-        return;
-    }
+    if (!alone) return voter.start(now);
     leader.emplace(replica, true, now);
     leader->begin(now, out);
     if (replica.hard_state().has_history) return;
@@ -245,10 +189,10 @@ void Participant::Impl::on(const LinkOpened& opened, Outputs& out) {
     const auto& membership = replica.members().joint();
     if (learner && (opened.dialled || membership.may_lead(learner->leader()))) return learner->on(now, opened, out);
     const auto members = membership.voters().size() + membership.observers().size();
-    if (opened.dialled || abstains || early_learners.size() >= 4 * members) {
+    if (opened.dialled || voter.abstains() || early_learners.size() >= 4 * members) {
         out.emplace_back(CloseLink{opened.link, "this server does not lead"});
     } else {
-        early_learners.emplace(opened.link, EarlyLearner{now, std::nullopt, opened.exposed});
+        early_learners.add(now, opened);
     }
 }
 
@@ -257,7 +201,7 @@ void Participant::Impl::on(const DialFailed& failed, Outputs&) {
 }
 
 void Participant::Impl::on(const LinkClosed& closed, Outputs& out) {
-    early_learners.erase(closed.link);
+    early_learners.on(closed);
     if (leader) leader->on(now, closed, out);
     if (learner) learner->on(closed);
 }
@@ -274,19 +218,7 @@ void Participant::Impl::on(const LinkCongested& congested, Outputs& out) {
 void Participant::Impl::on(const Packet& packet, Outputs& out) {
     if (leader) return leader->on(now, packet, out);
     if (learner && packet.link == learner->link()) return learner->on(now, packet, out);
-    const auto waiting = early_learners.find(packet.link);
-    if (waiting == early_learners.end()) return;
-    if (!waiting->second.first_packet) {
-        waiting->second.first_packet = packet.packet;
-        return;
-    }
-    early_learners.erase(waiting);
-    out.emplace_back(CloseLink{packet.link, "a learner sent a second packet before LEADERINFO"});
-}
-
-void Participant::Impl::refuse_early_learners(Outputs& out) {
-    for (const auto& [link, waiting] : early_learners) out.emplace_back(CloseLink{link, "this server does not lead"});
-    early_learners.clear();
+    early_learners.on(packet, out);
 }
 
 void Participant::Impl::on(const SnapshotOpened& opened, Outputs& out) {
@@ -317,171 +249,103 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
     if (self_check.distrusts() || compare_members(message, out)) return;
-    election.on(now, message, out);
-    missed_leader.on(now, message);
-    backing.on(replica.lived(), message);
-    if (message.notification.zabd && message.notification.zabd->asks)
-        out.emplace_back(SendNotification{{message.from}, state_told(false)});
+    voter.on(now, message, out);
+    inquiry.on(now, message);
+    if (message.notification.zabd && message.notification.zabd->asks) tell(message.from, out);
 }
 
-wire::Notification Participant::Impl::state_told(bool asks) const {
-    auto state = election.notification();
-    state.zabd->misses_leader = learner && learner->misses_leader();
-    state.zabd->asks = asks;
-    return state;
+/// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
+bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
+    if (replica.members().fixed()) return false;
+    const auto& said = message.notification;
+    replica.members().note_own_line(said.config);
+    if (voter.corrects(now, said)) tell(message.from, out);
+    const bool stands = said.leader == static_cast<std::int64_t>(message.from);
+    if (stands && voter.looking() && replica.members().outdate(said.config)) return true;
+    if (learner || (leader && leader->epoch().established())) return false;
+    auto members = voter.newer_members(said);
+    if (!members) return false;
+    if (leader) end_role(server_name(message.from) + " knows newer members", out);
+    voter.learn(now, std::move(*members), out);
+    return true;
 }
 
-/// Asks the others about a silent leader, and leaves it if a quorum misses it.
-void Participant::Impl::check_leader(Outputs& out) {
-    if (!learner || !learner->misses_leader()) return;
-    const auto silent = learner->leader();
-    if (missed_leader.by_quorum(now, silent)) {
-        election.on(now, ElectionLink{silent, false}, out);  // nobody should wait for its vote
-        return learner->leave_silent_leader();
-    }
-    if (!missed_leader.asks(now)) return;
-    out.emplace_back(SendNotification{election.other_voters(), state_told(true)});
-}
-
-/// Between the end of our election and the connections that it should lead to.
-void Participant::Impl::check_backing(Outputs& out) {
-    const bool waits = leader ? !leader->epoch().established() : learner && learner->dialling();
-    if (!waits || replica.options().election_patience() == Millis(0)) return;
-    const auto lived = replica.lived();
-    const auto& membership = replica.members().joint();
-    if (backing.asks(lived)) {
-        auto asked = leader ? leader->learners().absent() : std::vector{learner->leader()};
-        std::erase_if(asked, [&](ServerId server) { return !membership.votes(server); });
-        if (!asked.empty()) out.emplace_back(SendNotification{std::move(asked), state_told(true)});
-    }
-    if (!backing.due(lived)) return;
-    auto backers = backing.backers(lived);
-    if (leader) {
-        backers.merge(leader->learners().voters_connected(now));
-        if (!membership.has_quorum(backers)) end_role("this server was elected, but no quorum follows it", out);
-    } else if (!backers.contains(learner->leader()) && backing.is_zabd(learner->leader())) {
-        end_role(server_name(learner->leader()) + " was elected, but does not say that it leads", out);
-    }
-}
-
-/// If our disk does not finish what was written in our last role, other voters and learners must not wait for us.
-void Participant::Impl::check_whether_we_can_vote(Outputs& out) {
-    if (leader || learner || looking || abstains || !look_again_at || now < *look_again_at + kVotePatience) return;
-    if (designated) return;
-    abstains = true;
-    election.abstain(out);
-    refuse_early_learners(out);
+void Participant::Impl::tell(ServerId server, Outputs& out) const {
+    voter.tell({server}, {.misses_leader = learner && learner->misses_leader()}, out);
 }
 
 void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
     if (alone) return;
     self_check.on(link);
-    election.on(now, link, out);
+    voter.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl says nothing until it sees whether our first bytes are a login.
-    if (link.up && serving && replica.hard_state().mixed())
-        out.emplace_back(SendNotification{{link.peer}, state_told(false)});
+    if (link.up && serving && replica.hard_state().mixed()) tell(link.peer, out);
     if (learner && !link.up && link.peer == learner->leader()) learner->on_leader_lost();
 }
+
+// --- roles -----------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const Tick&, Outputs& out) {
     if (leader) leader->tick(now, out);
     if (learner) learner->tick(now, out);
-    if (looking) election.tick(now, out);
-    if (designated_until && now >= *designated_until) {
-        designated_until.reset();
-        designated.reset();
-        if (leader && leader->epoch().number() == 0)
-            end_role("no quorum follows this server, which was named to lead", out);
+    voter.tick(now, out);
+    if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
+        end_role("no quorum follows this server, which was named to lead", out);
+    if (leader || learner) {
+        auto why = leader ? inquiry.check(now, *leader, out) : inquiry.check(now, *learner, out);
+        if (why) end_role(std::move(*why), out);
     }
-    call_absent_members(out);
-    check_leader(out);
-    check_backing(out);
-    check_whether_we_can_vote(out);
+    if (voter.abstain_if_late(now, out)) early_learners.refuse(out);
     if (!alone && unserved.due(now, serving)) out.emplace_back(Unserved{why_not_serving()});
-    std::erase_if(early_learners, [&](const auto& entry) {
-        const bool late = now - entry.second.since > replica.ticks(replica.options().init_limit);
-        if (late) out.emplace_back(CloseLink{entry.first, "no leader was elected within initLimit"});
-        return late;
-    });
+    early_learners.tick(now, out);
 }
 
 std::string Participant::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (leader) return leader->why_not_serving(now);
     if (learner) return learner->why_not_serving(now);
-    if (!looking && !replica.settled())
-        return "no leader yet: our disk has not finished a write for " + seconds_text(replica.stalled(now)) +
-               ", and until then this server cannot vote.";
-    return election.why_no_leader(now);
+    return voter.why_no_leader(now);
 }
 
 /// Changes of role that an input has brought about.
 void Participant::Impl::after_step(Outputs& out) {
-    follow_members();
+    if (voter.follow_members()) inquiry.follow_members();
     if (leader && leader->failure()) end_role(*leader->failure(), out);
     if (learner && learner->failure()) end_role(*learner->failure(), out);
-    if (!serving && (leader || learner) && election.superseded()) end_role("a quorum follows another server", out);
-    if (self_check.distrusts() && !serving) return withdraw(out);
-    if (!leader && !learner && !looking) begin_election(out);
-    if (looking) {
-        if (const auto winner = election.winner()) begin_role(*winner, out);
+    if (!serving && (leader || learner) && voter.election().superseded())
+        end_role("a quorum follows another server", out);
+    if (self_check.distrusts() && !serving) {
+        if (leader || learner) end_role("this server distrusts its data", out);
+        voter.withdraw(out);
+        return early_learners.refuse(out);
+    }
+    if (!leader && !learner) {
+        if (const auto winner = voter.elect(now, out)) begin_role(*winner, out);
     }
     if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
-    if (serving && (leader || learner->has_leaders_key()) && replica.name_history(out))
-        election.established(replica.hard_state().current_epoch, replica.identity());
-    if (serving)
-        confirmed_at = std::max(confirmed_at, alone    ? now
-                                              : leader ? leader->learners().confirmed_at()
-                                                       : learner->confirmed_at(now));
-}
-
-void Participant::Impl::withdraw(Outputs& out) {
-    if (leader || learner) end_role("this server distrusts its data", out);
-    if (std::exchange(looking, false)) election.leave();
-    if (!std::exchange(abstains, true)) election.abstain(out);
-    refuse_early_learners(out);
-}
-
-/// A vote promises a history that survives a power cut, so we vote only when no write to the disk is pending. A server
-/// whose disk is stalled does not take part (hazard Z-48).
-void Participant::Impl::begin_election(Outputs& out) {
-    if (now < look_again_at.value_or(now) || !replica.settled()) return;
-    looking = true;
-    abstains = false;
-    std::optional<Zxid> zxid;
-    if (!no_history()) zxid = replica.history().last();
-    election.begin(
-        now,
-        {.zxid = zxid,
-         // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
-         .current_epoch = unfinished() ? 0 : replica.hard_state().current_epoch,
-         .successor = std::exchange(successor, std::nullopt),
-         .disk_is_new = disk_is_new(),
-         .identity = replica.identity(),
-         .disk_full = replica.disk().full(),
-         .priority = replica.options().priority,
-         .designated = std::exchange(designated, std::nullopt)},
-        out);
+    if (!serving) return;
+    if ((leader || learner->has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
+    confirmed_at = std::max(confirmed_at, alone    ? now
+                                          : leader ? leader->learners().confirmed_at()
+                                                   : learner->confirmed_at(now));
+    ZABD_ASSERT(confirmed_at <= now);
 }
 
 void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
-    looking = false;
-    attempts.begin(now);
-    backing.begin(replica.lived(), winner, election.notification().round);
-    // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
-    replica.note_epoch(election.epoch_reported());
+    inquiry.begin(now, winner);
     if (winner == replica.options().self) {
-        call_at = now;
         leader.emplace(replica, false, now);
         leader->begin(now, out);
-        for (auto& [link, waiting] : std::exchange(early_learners, {})) {
-            leader->on(now, LinkOpened{link, false, waiting.exposed});
-            if (waiting.first_packet) leader->on(now, Packet{link, std::move(*waiting.first_packet)}, out);
+        for (const auto& [link, waiting] : early_learners.take()) {
+            leader->on(now, waiting.opened);
+            if (waiting.first_packet) leader->on(now, *waiting.first_packet, out);
         }
     } else {
-        refuse_early_learners(out);
-        learner.emplace(replica, winner, Promise::Standing{no_history(), election.forms_new(), backing.is_zabd(winner)},
-                        now);
+        early_learners.refuse(out);
+        const Promise::Standing standing{.no_history = voter.no_history(),
+                                         .forms_new = voter.election().forms_new(),
+                                         .zabd_leader = inquiry.is_zabd(winner)};
+        learner.emplace(replica, winner, standing, now);
         learner->begin(out);
     }
 }
@@ -498,76 +362,27 @@ void Participant::Impl::begin_serving(Outputs& out) {
         changed.epoch = learner->epoch();
         changed.link = learner->link();
     }
-    attempts.serves(changed.epoch);
-    confirm_history(out);
-    election.established(changed.epoch, replica.identity());
+    // We serve the history of the newest epoch that we have promised to follow in.
+    ZABD_ASSERT(alone || changed.epoch == replica.hard_state().current_epoch);
+    ZABD_ASSERT(alone || changed.epoch == replica.hard_state().accepted_epoch);
+    ZABD_ASSERT(alone || changed.epoch >= replica.history().last().epoch());
+    replica.confirm_history(out);
+    voter.serve(changed.epoch);
     out.emplace_back(std::move(changed));
-}
-
-void Participant::Impl::confirm_history(Outputs& out) {
-    auto state = replica.hard_state();
-    if (!std::exchange(state.provisional, false)) return;
-    replica.save(state, out);
 }
 
 void Participant::Impl::end_role(std::string reason, Outputs& out) {
     if (leader) {
         leader->end(out);
-        successor = leader->successor();
+        voter.end_role(now, {.successor = leader->successor(), .designated = leader->epoch().designated()});
+    } else {
+        learner->end(out);
+        voter.end_role(now, {.designated = learner->designated()});
     }
-    if (learner) learner->end(out);
-    designated = leader ? leader->epoch().designated() : learner->designated();
-    designated_until = designated ? std::optional(now + kDesignatedPatience) : std::nullopt;
     leader.reset();
     learner.reset();
-    election.leave();
     serving = false;
-    look_again_at = attempts.end(now);
     out.emplace_back(RoleChanged{.role = Role::kLooking, .reason = std::move(reason)});
-}
-
-// --- the members -----------------------------------------------------------------------------------------------------
-
-void Participant::Impl::follow_members() {
-    const auto& members = replica.members().committed();
-    if (replica.members().fixed() || std::exchange(members_version, members.version()) == members.version()) return;
-    election.set_members(members);
-    missed_leader = MissedLeader(replica.options().self, members.membership);
-}
-
-/// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
-bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
-    if (replica.members().fixed()) return false;
-    const auto& said = message.notification;
-    replica.members().note_own_line(said.config);
-    const auto theirs = wire::version_in(said.config);
-    const auto ours = replica.members().committed().version();
-    if (theirs < ours && now >= tell_at && (looking || leader || learner)) {
-        tell_at = now + kTellPause;
-        out.emplace_back(SendNotification{{message.from}, state_told(false)});
-    }
-    if (said.leader == static_cast<std::int64_t>(message.from) && looking && replica.members().outdate(said.config))
-        return true;
-    if (theirs <= ours || learner || (leader && leader->epoch().established())) return false;
-    if (replica.history().last() != Zxid{} &&
-        kinship(replica.identity(), replica.hard_state().current_epoch, said) != Kinship::kSame)
-        return false;
-    auto members = Configuration::parse(said.config);
-    if (!members || members->version() != theirs) return false;
-    if (leader) end_role(server_name(message.from) + " knows newer members", out);
-    if (std::exchange(looking, false)) election.leave();
-    look_again_at = now;
-    replica.members().learn(std::move(*members));
-    replica.save_members(out);
-    return true;
-}
-
-/// A member that was away may know none of the others any more.
-void Participant::Impl::call_absent_members(Outputs& out) {
-    if (!leader || replica.members().fixed() || now < call_at) return;
-    call_at = now + std::min(kCallPause, replica.ticks(1));
-    if (auto absent = leader->learners().absent(); !absent.empty())
-        out.emplace_back(SendNotification{std::move(absent), state_told(false)});
 }
 
 // --- status ----------------------------------------------------------------------------------------------------------

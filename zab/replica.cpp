@@ -105,6 +105,11 @@ bool Replica::name_history(Outputs& out) {
     return true;
 }
 
+void Replica::confirm_history(Outputs& out) {
+    auto state = hard_state_;
+    if (std::exchange(state.provisional, false)) save(state, out);
+}
+
 void Replica::commit(Zxid up_to, Outputs& out) {
     ZABD_ASSERT(up_to <= history_.last());
     committed_ = std::max(committed_, up_to);

@@ -76,6 +76,8 @@ public:
     /// Gives a migrated history its id, if that is due. Only while we serve, with the key that a quorum has. True:
     /// done.
     bool name_history(Outputs& out);
+    /// We serve, so a leader has confirmed our history: it is not provisional any more.
+    void confirm_history(Outputs& out);
     /// Everything up to here is committed. Never goes back.
     void commit(Zxid up_to, Outputs& out);
     /// Some member has accepted this epoch: when we lead the next time, ours must be higher.

@@ -1,0 +1,32 @@
+#include "zab/inquiry.hpp"
+
+#include "tests/catch.hpp"
+#include "tests/unit/zab/bench.hpp"
+
+namespace zabd::zab {
+namespace {
+
+TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum backs it", "[zab][election]") {
+    Bench bench;
+    Voter voter(bench.replica);
+    Inquiry inquiry(bench.replica, voter);
+    voter.end_role(bench.now, {.designated = ServerId{1}});
+    inquiry.begin(bench.now, voter.elect(bench.now, bench.out).value());
+    const Leader leader(bench.replica, false, bench.now);
+
+    bench.wait(Backing::kAskEvery);
+    CHECK_FALSE(inquiry.check(bench.now, leader, bench.out));
+    const auto question = std::get<SendNotification>(bench.out.back());
+    CHECK(question.to == std::vector{ServerId{2}, ServerId{3}});
+    CHECK(question.notification.zabd->asks);
+
+    const std::int64_t followed = GENERATE(1, 3);
+    bench.wait(bench.replica.options().election_patience());
+    inquiry.on(bench.now,
+               {ServerId{2},
+                {.state = wire::PeerState::kFollowing, .leader = followed, .zabd = wire::NotificationExtension{}}});
+    CHECK(inquiry.check(bench.now, leader, bench.out).has_value() == (followed != 1));
+}
+
+}  // namespace
+}  // namespace zabd::zab

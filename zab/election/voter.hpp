@@ -1,0 +1,106 @@
+// When this server takes part in an election, with which history, and by which members. An observer is a voter here
+// too, although nobody counts its vote.
+//
+// Phases    It pauses, looks for a leader, and has a role, again and again. Attempts says how long the pause is. A
+//           standalone server never looks.
+// Disk      A vote promises a history that survives a power cut, so we look only when no write to the disk is pending.
+//           If that takes long we abstain, and the others do not wait for us (hazard Z-48).
+// History   We vote with the end of our log and our current epoch. If the disk may have lost transactions that we
+//           acknowledged, we report no history.
+// Members   The election goes by the committed members, and every notification has them. A server that hears of newer
+//           ones leaves its round, saves them, and looks again.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "wire/election_packets.hpp"
+#include "zab/configuration.hpp"
+#include "zab/election/attempts.hpp"
+#include "zab/election/election.hpp"
+#include "zab/events.hpp"
+#include "zab/replica.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace zabd::zab {
+
+class Voter {
+public:
+    /// Who shall lead after a role has ended.
+    struct Heirs {
+        std::optional<ServerId> successor{};   // chosen when we stepped down; we vote for it
+        std::optional<ServerId> designated{};  // by a leader that a change has removed: it leads without an election
+    };
+    /// What a notification says besides our vote.
+    struct Remarks {
+        bool misses_leader = false;
+        bool asks = false;
+    };
+
+    /// `replica` outlives this.
+    explicit Voter(Replica& replica);
+
+    /// Recovery is over, and there are other members.
+    void start(Instant now) { look_again_at_ = now; }
+    void on(Instant now, const ElectionMessage& message, Outputs& out) { election_.on(now, message, out); }
+    void on(Instant now, const ElectionLink& link, Outputs& out) { election_.on(now, link, out); }
+    void tick(Instant now, Outputs& out);
+    void tell(std::vector<ServerId> to, Remarks remarks, Outputs& out) const;
+
+    /// We have no role. Begins a round if that is due. Returns the winner when there is one, and then our role begins.
+    [[nodiscard]] std::optional<ServerId> elect(Instant now, Outputs& out);
+    /// Our role serves from here on.
+    void serve(Epoch epoch);
+    /// Our history has got its id while we serve.
+    void announce_identity();
+    void end_role(Instant now, const Heirs& heirs);
+    /// True: the time is over in which a designated leader may gather its quorum.
+    [[nodiscard]] bool designation_expires(Instant now);
+    /// True: our disk has kept us from the election for too long, and we have just said so.
+    [[nodiscard]] bool abstain_if_late(Instant now, Outputs& out);
+    /// We have no role, and take part in no election any more.
+    void withdraw(Outputs& out);
+
+    /// True: the committed members are others now, and the election has got them.
+    [[nodiscard]] bool follow_members();
+    /// True: the sender goes by older members, and it is time to tell it ours.
+    [[nodiscard]] bool corrects(Instant now, const wire::Notification& said);
+    /// The sender's members, if they are newer than ours and of our ensemble.
+    [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& said) const;
+    /// We have no role.
+    void learn(Instant now, Configuration members, Outputs& out);
+
+    [[nodiscard]] const Election& election() const { return election_; }
+    [[nodiscard]] bool looking() const { return phase_ == Phase::kLooking; }
+    [[nodiscard]] bool has_role() const { return phase_ == Phase::kInRole; }
+    /// We take no part, and have said so.
+    [[nodiscard]] bool abstains() const { return abstains_; }
+    /// Our disk may have lost transactions that we acknowledged, or holds a fuzzy snapshot without the records that
+    /// make it consistent.
+    [[nodiscard]] bool no_history() const;
+    /// Whole sentences.
+    [[nodiscard]] std::string why_no_leader(Instant now) const;
+
+private:
+    enum class Phase : std::uint8_t { kPausing, kLooking, kInRole };
+
+    void begin_round(Instant now, Outputs& out);
+    void leave_round();
+    [[nodiscard]] bool unfinished() const { return replica_.history().last() < replica_.hard_state().fuzzy_until; }
+
+    Replica& replica_;
+    Election election_;
+    Attempts attempts_;
+    Phase phase_ = Phase::kPausing;
+    bool abstains_ = false;
+    std::optional<Instant> look_again_at_;  // when to begin the next round
+    Heirs heirs_;                           // for that round
+    std::optional<Instant> designated_until_;
+    std::optional<Zxid> members_version_;  // that the election has
+    Instant correct_at_{};
+};
+
+}  // namespace zabd::zab

@@ -1,0 +1,81 @@
+#include "zab/inquiry.hpp"
+
+#include "base/assert.hpp"
+#include "zab/membership.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+constexpr Millis kCallPause{1000};  // between two calls of a leader to absent members
+
+}  // namespace
+
+Inquiry::Inquiry(const Replica& replica, Voter& voter)
+    : replica_(replica),
+      voter_(voter),
+      missed_leader_(replica.options().self, replica.options().membership),
+      backing_(replica.options().election_patience()) {}
+
+void Inquiry::on(Instant now, const ElectionMessage& message) {
+    missed_leader_.on(now, message);
+    backing_.on(replica_.lived(), message);
+}
+
+void Inquiry::follow_members() {
+    missed_leader_ = MissedLeader(replica_.options().self, replica_.members().committed().membership);
+}
+
+void Inquiry::begin(Instant now, ServerId winner) {
+    ZABD_ASSERT(voter_.has_role());
+    ZABD_ASSERT(voter_.election().winner() == winner);
+    backing_.begin(replica_.lived(), winner, voter_.election().notification().round);
+    call_at_ = now;
+}
+
+std::optional<std::string> Inquiry::check(Instant now, const Leader& leader, Outputs& out) {
+    call_absent_members(now, leader.learners(), out);
+    if (leader.epoch().established() || !ask_for_backing(leader.learners().absent(), out)) return std::nullopt;
+    auto backers = backing_.backers(replica_.lived());
+    backers.merge(leader.learners().voters_connected(now));
+    if (replica_.members().joint().has_quorum(backers)) return std::nullopt;
+    return "this server was elected, but no quorum follows it";
+}
+
+std::optional<std::string> Inquiry::check(Instant now, Learner& learner, Outputs& out) {
+    const auto leader = learner.leader();
+    ZABD_ASSERT(voter_.election().winner() == leader);
+    if (learner.misses_leader()) check_silence(now, learner, out);
+    if (!learner.dialling() || !ask_for_backing({leader}, out)) return std::nullopt;
+    if (backing_.backers(replica_.lived()).contains(leader) || !backing_.is_zabd(leader)) return std::nullopt;
+    return server_name(leader) + " was elected, but does not say that it leads";
+}
+
+void Inquiry::call_absent_members(Instant now, const Learners& learners, Outputs& out) {
+    if (replica_.members().fixed() || now < call_at_) return;
+    call_at_ = now + std::min(kCallPause, replica_.ticks(1));
+    if (auto absent = learners.absent(); !absent.empty()) voter_.tell(std::move(absent), {}, out);
+}
+
+void Inquiry::check_silence(Instant now, Learner& learner, Outputs& out) {
+    const auto silent = learner.leader();
+    if (missed_leader_.by_quorum(now, silent)) {
+        voter_.on(now, ElectionLink{silent, false}, out);  // nobody should wait for its vote
+        return learner.leave_silent_leader();
+    }
+    if (missed_leader_.asks(now))
+        voter_.tell(voter_.election().other_voters(), {.misses_leader = true, .asks = true}, out);
+}
+
+bool Inquiry::ask_for_backing(std::vector<ServerId> servers, Outputs& out) {
+    if (replica_.options().election_patience() == Millis(0)) return false;
+    if (backing_.asks(replica_.lived())) {
+        std::erase_if(servers, [&](ServerId server) { return !replica_.members().joint().votes(server); });
+        if (!servers.empty()) voter_.tell(std::move(servers), {.asks = true}, out);
+    }
+    return backing_.due(replica_.lived());
+}
+
+}  // namespace zabd::zab

@@ -1,0 +1,56 @@
+// What a server that has a role asks the other members on the election port, and what it concludes from their answers.
+//
+// Backing   From the end of our election until the connections that it should lead to, we ask whether the others stand
+//           behind its winner. If too few do, the role ends (backing.hpp).
+// Silence   A learner asks the others about a silent leader, and leaves it if a quorum misses it (missed_leader.hpp).
+// Absent    A leader tells absent members where it is, because one that was away may know none of the others any more.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "zab/election/backing.hpp"
+#include "zab/election/missed_leader.hpp"
+#include "zab/election/voter.hpp"
+#include "zab/events.hpp"
+#include "zab/leader/leader.hpp"
+#include "zab/learner/learner.hpp"
+#include "zab/replica.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace zabd::zab {
+
+class Inquiry {
+public:
+    /// The arguments outlive this.
+    Inquiry(const Replica& replica, Voter& voter);
+
+    /// What another server says about itself, at any time.
+    void on(Instant now, const ElectionMessage& message);
+    /// The committed members are others now.
+    void follow_members();
+    /// Our election has ended.
+    void begin(Instant now, ServerId winner);
+    /// At every tick. They return why the role must end; nullopt: it goes on.
+    [[nodiscard]] std::optional<std::string> check(Instant now, const Leader& leader, Outputs& out);
+    [[nodiscard]] std::optional<std::string> check(Instant now, Learner& learner, Outputs& out);
+
+    /// By its last message.
+    [[nodiscard]] bool is_zabd(ServerId server) const { return backing_.is_zabd(server); }
+
+private:
+    void call_absent_members(Instant now, const Learners& learners, Outputs& out);
+    void check_silence(Instant now, Learner& learner, Outputs& out);
+    /// Asks the voters among these servers, if it is time to. True: they have had the time to answer.
+    [[nodiscard]] bool ask_for_backing(std::vector<ServerId> servers, Outputs& out);
+
+    const Replica& replica_;
+    Voter& voter_;
+    MissedLeader missed_leader_;
+    Backing backing_;
+    Instant call_at_{};
+};
+
+}  // namespace zabd::zab
