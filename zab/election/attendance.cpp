@@ -63,11 +63,12 @@ std::vector<ServerId> Attendance::voters_that(const std::function<bool(ServerId)
 
 std::string Attendance::why_no_leader(Instant now, std::string_view config_text) const {
     const auto astray = [&](ServerId voter) { return astray_.contains(voter) && !unreachable_.contains(voter); };
-    const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter) && !astray(voter); });
-    const auto empty = voters_that([&](ServerId voter) {
-        const auto last = heard_.messages().find(voter);
-        return !heard_.absent(now, voter) && last->second.notification.zxid == -1;
-    });
+    const auto unheard = [&](ServerId voter) {
+        return !heard_.messages().contains(voter) || heard_.absent(now, voter);
+    };
+    const auto absent = voters_that([&](ServerId voter) { return unheard(voter) && !astray(voter); });
+    const auto empty = voters_that(
+        [&](ServerId voter) { return !unheard(voter) && heard_.messages().at(voter).notification.zxid == -1; });
     const auto others = voters_that([&](ServerId voter) {
         const auto last = heard_.messages().find(voter);
         return astray(voter) ||

@@ -24,5 +24,14 @@ TEST_CASE("a voter is excused until it is heard again", "[zab][election]") {
     CHECK_FALSE(attendance.link_up(kTwo));
 }
 
+TEST_CASE("a voter that was never heard is said to be unheard, also early in the first round", "[zab][election]") {
+    Booth booth;
+    booth.begin(Zxid::of(1, 5));
+    booth.wait(Millis(1000));
+    booth.looking(kTwo, 2, -1);
+    CHECK(booth.election.why_no_leader(booth.now) ==
+          "no leader yet: not heard: server=3. without a history: server=2.");
+}
+
 }  // namespace
 }  // namespace zabd::zab
