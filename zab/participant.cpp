@@ -71,10 +71,10 @@ struct Participant::Impl {
     // --- roles ---
     void on_disk(Outputs& out);
     void after_step(Outputs& out);
-    void begin_role(ServerId winner, Outputs& out);
+    [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
     void begin_serving(Outputs& out);
-    void end_role(std::string reason, Outputs& out);
-    [[nodiscard]] std::string why_not_serving() const;
+    [[gnu::cold]] void end_role(std::string reason, Outputs& out);
+    [[nodiscard, gnu::cold]] std::string why_not_serving() const;
 
     // --- the election port ---
     /// True: the message does not count, because its sender or we went by outdated members.

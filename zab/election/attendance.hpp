@@ -40,9 +40,9 @@ public:
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
     /// As far as the others are the reason. Whole sentences. `config_text`: our server lines.
-    [[nodiscard]] std::string why_no_leader(Instant now, std::string_view config_text) const;
+    [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now, std::string_view config_text) const;
     /// We form a new ensemble without the absent voters.
-    [[nodiscard]] Note assumption(Instant now) const;
+    [[nodiscard, gnu::cold]] Note assumption(Instant now) const;
 
 private:
     [[nodiscard]] std::vector<ServerId> voters_that(const std::function<bool(ServerId)>& predicate) const;

@@ -84,7 +84,7 @@ public:
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
     void established(Epoch epoch, const Identity& identity);
     /// As far as we know. Whole sentences.
-    [[nodiscard]] std::string why_no_leader(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// What we say to other voters now.
     [[nodiscard]] wire::Notification notification() const;
     [[nodiscard]] std::vector<ServerId> other_voters() const { return attendance_.other_voters(); }

@@ -33,7 +33,7 @@ public:
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
     /// The server is foreign, or a sibling that gets no vote.
-    void report(Instant now, ServerId server, std::vector<Output>& out);
+    [[gnu::cold]] void report(Instant now, ServerId server, std::vector<Output>& out);
 
 private:
     [[nodiscard]] Kinship kinship_of(ServerId server) const;

@@ -56,7 +56,7 @@ public:
     void serve(Epoch epoch);
     /// Our history has got its id while we serve.
     void announce_identity();
-    void end_role(Instant now, const Heirs& heirs);
+    [[gnu::cold]] void end_role(Instant now, const Heirs& heirs);
     /// True: the time is over in which a designated leader may gather its quorum.
     [[nodiscard]] bool designation_expires(Instant now);
     /// True: our disk has kept us from the election for too long, and we have just said so.
@@ -82,7 +82,7 @@ public:
     /// make it consistent.
     [[nodiscard]] bool no_history() const;
     /// Whole sentences.
-    [[nodiscard]] std::string why_no_leader(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
 
 private:
     enum class Phase : std::uint8_t { kPausing, kLooking, kInRole };

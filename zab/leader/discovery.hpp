@@ -41,9 +41,10 @@ public:
     /// Counts ourselves. An objection is against the leader.
     [[nodiscard]] std::optional<Objection> begin(Outputs& out);
     /// The learner has just introduced itself, and has accepted that epoch.
-    [[nodiscard]] std::optional<Objection> admit(Instant now, LearnerHandler& learner, Epoch accepted, Outputs& out);
-    [[nodiscard]] std::optional<Objection> handle_ack_epoch(Instant now, LearnerHandler& learner,
-                                                            const wire::QuorumPacket& packet, Outputs& out);
+    [[nodiscard, gnu::cold]] std::optional<Objection> admit(Instant now, LearnerHandler& learner, Epoch accepted,
+                                                            Outputs& out);
+    [[nodiscard, gnu::cold]] std::optional<Objection> handle_ack_epoch(Instant now, LearnerHandler& learner,
+                                                                       const wire::QuorumPacket& packet, Outputs& out);
     /// The server's link has closed. A promise that it has given stays.
     void forget(ServerId server);
     /// The hard state may be saved by now.
@@ -62,12 +63,12 @@ private:
     };
 
     [[nodiscard]] bool enough(const Voters& voters) const;
-    [[nodiscard]] std::optional<Objection> examine(const LearnerHandler& learner) const;
+    [[nodiscard, gnu::cold]] std::optional<Objection> examine(const LearnerHandler& learner) const;
     void note_zookeeper(Instant now, Outputs& out);
-    [[nodiscard]] std::optional<Objection> choose_epoch(Outputs& out);
+    [[nodiscard, gnu::cold]] std::optional<Objection> choose_epoch(Outputs& out);
     [[nodiscard]] Epoch first_recorded_epoch(Epoch chosen) const;
     void send_leader_infos(Instant now, Outputs& out);
-    void begin_sync(Instant now, Outputs& out);
+    [[gnu::cold]] void begin_sync(Instant now, Outputs& out);
     void announce_first_version(Outputs& out);
 
     Replica& replica_;

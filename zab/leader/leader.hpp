@@ -60,7 +60,7 @@ public:
     [[nodiscard]] const LeaderEpoch& epoch() const { return epoch_; }
     [[nodiscard]] const Learners& learners() const { return learners_; }
     /// Whole sentences.
-    [[nodiscard]] std::string why_not_serving(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_not_serving(Instant now) const;
     [[nodiscard]] bool accepts() const;
     [[nodiscard]] Zxid next_zxid() const { return broadcast_.next_zxid(); }
     [[nodiscard]] bool can_step_down() const { return !failure_ && hand_over_.possible(); }
@@ -69,7 +69,8 @@ public:
 
 private:
     void handle(Instant now, LearnerHandler& learner, const wire::QuorumPacket& packet, Outputs& out);
-    void handle_info(Instant now, LearnerHandler& learner, const wire::QuorumPacket& packet, Outputs& out);
+    [[gnu::cold]] void handle_info(Instant now, LearnerHandler& learner, const wire::QuorumPacket& packet,
+                                   Outputs& out);
     void handle_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out);
     void handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out);
     void establish(Instant now, Outputs& out);

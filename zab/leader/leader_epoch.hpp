@@ -40,7 +40,7 @@ public:
     /// Our own promise is on disk.
     void promise_saved(Instant now);
     /// A quorum has promised to follow in this epoch.
-    void begin_sync(Instant now);
+    [[gnu::cold]] void begin_sync(Instant now);
     void count_newleader_ack(ServerId voter);
     /// The voter's link has closed.
     void forget(ServerId voter) { newleader_acks_.erase(voter); }

@@ -52,7 +52,7 @@ public:
     void acknowledge_epoch(Zxid last, bool promised_before);
     /// Sends DIFF or TRUNC, or asks for a snapshot. `unreadable_after`: up to there, the log has failed to give
     /// records.
-    void begin_sync(Instant now, std::optional<Zxid> unreadable_after, Outputs& out);
+    [[gnu::cold]] void begin_sync(Instant now, std::optional<Zxid> unreadable_after, Outputs& out);
     void on(Instant now, const SnapshotOpened& opened, Outputs& out);
     void on(Instant now, const SnapshotStreamed& streamed, Outputs& out);
     void acknowledge_newleader(Instant now);
@@ -98,7 +98,7 @@ public:
     /// Why we give it up; empty: we do not. Like the next one, this continues a sentence that begins with its name.
     [[nodiscard]] std::string why_lost(Instant now) const;
     /// Why it would not acknowledge a proposal soon; empty: it would.
-    [[nodiscard]] std::string why_not_ready(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_not_ready(Instant now) const;
     [[nodiscard]] const LearnerFeed& feed() const { return feed_; }
     [[nodiscard]] const LearnerPulse& pulse() const { return pulse_; }
     [[nodiscard]] LearnerPulse& pulse() { return pulse_; }

@@ -47,7 +47,7 @@ public:
     /// The learner that waits for this ReadLog.
     [[nodiscard]] LearnerHandler* find_reader(std::uint64_t tag);
 
-    void begin_sync(Instant now, LearnerHandler& learner, Outputs& out) const;
+    [[gnu::cold]] void begin_sync(Instant now, LearnerHandler& learner, Outputs& out) const;
     /// The log has failed to give the records after this one. A learner that needs them gets a snapshot from now on,
     /// even if the log seems to have them by then (hazard Z-22).
     void note_unreadable(Zxid after);
@@ -64,7 +64,7 @@ public:
     /// We have heard a quorum within that time.
     [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
     /// The names of the voters that we have not, each after a space.
-    [[nodiscard]] std::string unheard(Instant now, Millis within) const;
+    [[nodiscard, gnu::cold]] std::string unheard(Instant now, Millis within) const;
     /// Ourselves, and the voters that are connected, are not silent, and can help to establish our epoch.
     [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
     /// Members, old or new, that are not connected.
@@ -74,19 +74,19 @@ public:
     /// Of the followers with our whole history, and at least that priority, the one that would win an election.
     [[nodiscard]] std::optional<ServerId> best_successor(std::uint8_t priority_min) const;
     /// Before the epoch is established: who is missing, and who is loading. Whole sentences, each after a space.
-    [[nodiscard]] std::string waiting_for() const;
+    [[nodiscard, gnu::cold]] std::string waiting_for() const;
 
     // These answer Participant's questions of the same names.
     [[nodiscard]] std::size_t synced(bool observers) const;
     [[nodiscard]] std::vector<LearnerStatus> statuses() const;
-    [[nodiscard]] std::string why_unable(Instant now, const Membership& next) const;
-    [[nodiscard]] std::string why_key_stays() const;
+    [[nodiscard, gnu::cold]] std::string why_unable(Instant now, const Membership& next) const;
+    [[nodiscard, gnu::cold]] std::string why_key_stays() const;
     [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
     [[nodiscard]] Zxid log_needed() const;
 
 private:
     [[nodiscard]] std::set<ServerId> voters_heard(Instant now, Millis within) const;
-    [[nodiscard]] std::string voters_other_than(const std::set<ServerId>& servers) const;
+    [[nodiscard, gnu::cold]] std::string voters_other_than(const std::set<ServerId>& servers) const;
     [[nodiscard]] const Membership& membership() const { return replica_.members().joint(); }
     [[nodiscard]] ServerId self() const { return replica_.options().self; }
 

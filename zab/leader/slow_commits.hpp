@@ -30,7 +30,7 @@ public:
     [[nodiscard]] std::optional<std::string> committed(Instant now, Zxid up_to);
 
 private:
-    [[nodiscard]] std::string line(Millis took) const;
+    [[nodiscard, gnu::cold]] std::string line(Millis took) const;
 
     ServerId self_;
     struct Sample {

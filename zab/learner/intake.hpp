@@ -55,7 +55,7 @@ public:
     /// The commit of a reconfig, which names the leader of the new members.
     void handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     /// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.
-    void handle_members(const wire::QuorumPacket& packet, Outputs& out);
+    [[gnu::cold]] void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
     /// In kReceiving.
@@ -75,8 +75,8 @@ public:
     [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }
 
 private:
-    void truncate(Instant now, Zxid up_to, Outputs& out);
-    void receive_snapshot(const wire::QuorumPacket& packet, Outputs& out);
+    [[gnu::cold]] void truncate(Instant now, Zxid up_to, Outputs& out);
+    [[gnu::cold]] void receive_snapshot(const wire::QuorumPacket& packet, Outputs& out);
     void handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out);
     void commit(Outputs& out);
     void save_fuzzy_until(Zxid until, Outputs& out);

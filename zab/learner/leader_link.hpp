@@ -37,12 +37,12 @@ public:
     void on_alive(Instant now, std::string_view data, Outputs& out);
     /// These two send only what is due.
     void send_alive(Instant now, Outputs& out);
-    void report_progress(Instant now, Outputs& out);
+    [[gnu::cold]] void report_progress(Instant now, Outputs& out);
 
     void fail(std::string why) { failure_ = std::move(why); }
     /// `what` continues a sentence that begins with the leader's name.
-    void blame(const std::string& what);
-    void reject(const char* packet);
+    [[gnu::cold]] void blame(const std::string& what);
+    [[gnu::cold]] void reject(const char* packet);
 
     [[nodiscard]] ServerId leader() const { return leader_; }
     /// kNone while we dial.

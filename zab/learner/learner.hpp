@@ -54,7 +54,7 @@ public:
     /// Why we cannot follow this leader any more; nullopt while we can.
     [[nodiscard]] const std::optional<std::string>& failure() const { return link_.failure(); }
     /// Whole sentences.
-    [[nodiscard]] std::string why_not_serving(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_not_serving(Instant now) const;
     /// By the committed members.
     [[nodiscard]] Role role() const;
     [[nodiscard]] ServerId leader() const { return link_.leader(); }

@@ -45,7 +45,7 @@ public:
     /// The link has opened.
     void send_info(bool observes, Outputs& out);
     /// `up_to_date`: we are, so a second LEADERINFO may bring a renewed key.
-    void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
+    [[gnu::cold]] void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
     /// The accepted epoch is on disk.
     void send_ack_epoch(Outputs& out);
     /// The leader's history is durable here. Saves `state`, with the leader's epoch as the current one and its
