@@ -3,7 +3,6 @@
 #include "base/assert.hpp"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 namespace zabd::zab {
@@ -71,8 +70,7 @@ const LogRecord* History::next(Zxid after) const {
     // Within an epoch the index follows from the counter.
     const auto guess = after.value - window_.front().zxid.value + 1;
     if (guess < window_.size() && window_[guess].zxid.value == after.value + 1) return &window_[guess];
-    const auto indices = std::views::iota(std::size_t{0}, window_.size());
-    return &window_[*std::ranges::upper_bound(indices, after, {}, [&](std::size_t i) { return window_[i].zxid; })];
+    return &*std::ranges::upper_bound(window_, after, {}, &LogRecord::zxid);
 }
 
 void History::expect_next(Zxid after) const {
