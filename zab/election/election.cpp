@@ -95,6 +95,7 @@ void Election::leave() {
     part_ = Part::kLeft;
     state_ = PeerState::kLooking;
     vote_ = {};
+    successor_.reset();  // else the loss of its link would bring back a vote of the round that we have left
 }
 
 void Election::abstain(std::vector<Output>& out) {

@@ -35,6 +35,20 @@ TEST_CASE("a server that cannot vote says so, and answers who looks for a leader
     CHECK_FALSE(booth.election.winner());
 }
 
+TEST_CASE("a server that abstains sends no old vote when it loses its former successor", "[zab][election]") {
+    Booth booth;
+    booth.election.begin(booth.now, {.zxid = Zxid::of(1, 5), .current_epoch = 1, .successor = kTwo}, booth.out);
+    booth.looking(kTwo, 2, 0x100000005, 1, 1);
+    booth.looking(kThree, 2, 0x100000005, 1, 1);
+    REQUIRE(booth.election.winner() == kTwo);
+    booth.election.leave();
+    booth.election.abstain(booth.out);
+    booth.out.clear();
+    booth.election.on(booth.now, ElectionLink{kTwo, false}, booth.out);
+    CHECK_FALSE(booth.said());
+    CHECK(booth.election.notification().leader == wire::kNoVote);
+}
+
 TEST_CASE("between equal histories a voter with room on its disk wins, for a second", "[zab][election]") {
     Booth booth;
     booth.begin(Zxid::of(1, 5), 1);
