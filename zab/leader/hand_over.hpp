@@ -38,7 +38,7 @@ public:
 
     /// Our disk is full. True: we shall step down, and the operator is told why.
     [[nodiscard]] bool wanted_for_room(Instant now, Outputs& out);
-    /// True likewise.
+    /// True: we shall step down for a follower with a higher priority, and the operator is told why.
     [[nodiscard]] bool wanted_for_priority(Instant now, Outputs& out);
     void step_down(Instant now);
     /// Why the leadership ends now; nullopt: it goes on.

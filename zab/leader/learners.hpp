@@ -63,7 +63,7 @@ public:
     [[nodiscard]] Instant confirmed_at() const { return confirmed_at_; }
     /// We have heard a quorum within that time.
     [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
-    /// The names of the voters that we have not, each after a space.
+    /// The names of the voters that we have not heard within that time, each after a space.
     [[nodiscard, gnu::cold]] std::string unheard(Instant now, Millis within) const;
     /// Ourselves, and the voters that are connected, are not silent, and can help to establish our epoch.
     [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
@@ -76,7 +76,7 @@ public:
     /// Before the epoch is established: who is missing, and who is loading. Whole sentences, each after a space.
     [[nodiscard, gnu::cold]] std::string waiting_for() const;
 
-    // These answer Participant's questions of the same names.
+    // For Participant's status; see there.
     [[nodiscard]] std::size_t synced(bool observers) const;
     [[nodiscard]] std::vector<LearnerStatus> statuses() const;
     [[nodiscard, gnu::cold]] std::string why_unable(Instant now, const Membership& next) const;

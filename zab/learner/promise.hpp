@@ -4,7 +4,9 @@
 //           accepted or have records of.
 // Once      If we promised this epoch before, perhaps to another leader, our ACKEPOCH says so and does not count.
 // History   The leader's epoch, key and lineage describe its history. They become ours when that history is durable
-//           here, and no earlier: if this leader fails before, the ensemble must not use its key.
+//           here, and no earlier: if this leader fails before, the ensemble must not use its key. There are two
+//           exceptions, both saved with the promise: the key of a new ensemble, and the leader's history id if we have
+//           written nothing since a restore.
 // Errors    A LEADERINFO that we cannot accept fails the link.
 #pragma once
 
@@ -44,7 +46,7 @@ public:
 
     /// The link has opened.
     void send_info(bool observes, Outputs& out);
-    /// `up_to_date`: we are, so a second LEADERINFO may bring a renewed key.
+    /// If we are `up_to_date`, a second LEADERINFO may bring a renewed key.
     [[gnu::cold]] void handle_leader_info(const wire::QuorumPacket& packet, bool up_to_date, Outputs& out);
     /// The accepted epoch is on disk.
     void send_ack_epoch(Outputs& out);
