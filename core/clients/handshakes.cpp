@@ -185,10 +185,17 @@ void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
     if (core_.pipeline.knows(session)) return parts_.disconnector.close(client, out);
-    if (parts_.read_only.is_reader(session))
-        return parts_.member.takes_writes() ? create_session(client, out) : parts_.disconnector.close(client, out);
+    if (parts_.read_only.is_reader(session)) return promote_reader(client, out);
     out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
     refuse(client, out);
+}
+
+void Handshakes::promote_reader(Client& client, Outputs& out) {
+    if (!parts_.member.takes_writes()) return parts_.disconnector.close(client, out);
+    if (!parts_.connections.owner_of(client.session)) return create_session(client, out);
+    // An earlier reconnect has forwarded the createSession since this one asked. A new question arrives after that.
+    parts_.disconnector.disconnect(client.session, out);
+    ask_leader(client, out);
 }
 
 // --- the connect reply -----------------------------------------------------------------------------------------------

@@ -70,6 +70,8 @@ private:
     /// `valid`: the leader says that the client's session is open.
     void validated(Client& client, bool valid, Outputs& out);
     void attach(Client& client, bool valid, Outputs& out);
+    /// The leader does not know the client's session, which is a reader's.
+    void promote_reader(Client& client, Outputs& out);
     void greet(Client& client, Outputs& out);
     void refuse(Client& client, Outputs& out);
     [[nodiscard]] SessionId new_session();

@@ -2,6 +2,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/core/ensemble.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -320,5 +321,39 @@ TEST_CASE("without a leader clients that asked for it may read", "[core][ensembl
     const auto again = connect_read_only(server, true, &local);
     CHECK(again.id == local.id);
     CHECK(server.create(again, "/e", CreateMode::kEphemeral) == ErrorCode::kOk);
+    CHECK(ensemble.same_state());
+}
+
+TEST_CASE("two reconnects of a reader at a follower create its session once, and the later one gets it",
+          "[core][ensemble][read-only]") {
+    auto options = default_options();
+    options.read_only_enabled = true;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto lead = ensemble.leader(), at = ensemble.follower();
+    auto& server = ensemble[at];
+    ensemble.isolate(at);
+    ensemble.pass(2100ms);
+    const auto reader = connect_read_only(server, true);
+    REQUIRE(reader.id != SessionId::kNone);
+    ensemble.rejoin(at);
+    REQUIRE(ensemble.elect());
+    REQUIRE(ensemble.leader() == lead);
+
+    ensemble.delay(at, lead, true);
+    const auto first = server.reattach(reader), second = server.reattach(reader);
+    ensemble.delay(at, lead, false);
+    ensemble.pass(100ms);
+    CHECK(server.closed(first));
+    const auto reply = server.connect_reply(second.connection);
+    REQUIRE(reply);
+    CHECK(reply->session == reader.id);
+    // The leader would turn a second createSession into an error transaction with the same xid.
+    const auto is_creation = [&](const auto& record) {
+        const auto header = wire::decoded<wire::TxnHeader>(record.txn.view());
+        return header && header->session == reader.id && header->xid == 0;
+    };
+    CHECK(std::ranges::count_if(server.log(), is_creation) == 1);
+    CHECK(server.create(second, "/e", CreateMode::kEphemeral) == ErrorCode::kOk);
     CHECK(ensemble.same_state());
 }
