@@ -48,6 +48,8 @@ public:
         if (pinged_) answered(*pinged_);
         pinged_.reset();
     }
+    /// When server_is_silent() becomes true, unless bytes are received before.
+    [[nodiscard]] Instant silent_at() const { return heard_ + timeout() * 2 / 3; }
     [[nodiscard]] bool server_is_silent(Instant now) const { return now >= silent_at(); }
     /// When ping_due() or server_is_silent() becomes true, unless bytes are sent or received before.
     [[nodiscard]] Instant next_wakeup() const { return pinged_ ? silent_at() : std::min(silent_at(), ping_at()); }
@@ -57,7 +59,6 @@ public:
 
 private:
     [[nodiscard]] Instant ping_at() const { return spoke_ + timeout() / 3; }
-    [[nodiscard]] Instant silent_at() const { return heard_ + timeout() * 2 / 3; }
 
     std::atomic<Millis> timeout_;
     Instant heard_{};                     // when the last bytes were received

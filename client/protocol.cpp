@@ -341,7 +341,9 @@ void Protocol::tick(Instant now) {
 
 Instant Protocol::next_wakeup() const {
     const auto deadline = queue_.size() != 0 || identities_.has_calls() ? first_deadline_ : Instant::max();
-    return greeted() ? std::min(deadline, heartbeat_.next_wakeup()) : deadline;
+    if (!greeted()) return deadline;
+    // While closing, tick() sends no ping. The ping's time would stay in the past, and the shell's timer would spin.
+    return std::min(deadline, closing_ ? heartbeat_.silent_at() : heartbeat_.next_wakeup());
 }
 
 }  // namespace zabd::client

@@ -273,6 +273,18 @@ TEST_CASE("closing ends the session at the server, and all that waits", "[client
     CHECK(talk.protocol.next_wakeup() == Instant::max());
 }
 
+TEST_CASE("a closing client sends no ping, and asks for no wakeup for one", "[client]") {
+    Dialogue talk;
+    talk.connect();
+    talk.protocol.close(nullptr, talk.now);
+    REQUIRE(ops_of(talk.hear()) == Ops{OpCode::kCloseSession});
+    talk.pass(4s);
+    CHECK(talk.hear().empty());
+    CHECK(talk.protocol.next_wakeup() == talk.now + 2s);
+    talk.pass(2s);
+    CHECK(talk.protocol.fault() != nullptr);
+}
+
 TEST_CASE("closing ends with the connection, or at once without one", "[client]") {
     Dialogue talk;
     const auto closed = std::make_shared<Outcome>();
