@@ -3,7 +3,6 @@
 
 #include "client/multi.hpp"
 #include "client/types.hpp"
-#include "wire/acl_text.hpp"
 
 #include <CLI/CLI.hpp>
 
