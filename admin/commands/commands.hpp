@@ -31,7 +31,7 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 [[nodiscard]] CommandResult too_many(const char* what, const char* address);
 [[nodiscard]] http::Response command_reply(CommandResult result, std::string_view command, unsigned status);
 
-// commands_lists.cpp
+// lists.cpp
 [[nodiscard]] CommandAnswer connections_command(Services& services);
 [[nodiscard]] CommandAnswer stats_command(Services& services);  // server_stats and a short list of connections
 [[nodiscard]] CommandAnswer dump_command(Services& services, Sight sight);
@@ -39,7 +39,7 @@ using CommandAnswer = boost::asio::awaitable<CommandResult>;
 [[nodiscard]] CommandAnswer watches_by_path_command(Services& services, Sight sight);
 [[nodiscard]] CommandAnswer watch_summary_command(Services& services);
 
-// commands_server.cpp
+// server.cpp
 [[nodiscard]] CommandAnswer monitor_command(Services& services);
 [[nodiscard]] CommandAnswer server_stats_command(Services& services);
 [[nodiscard]] CommandAnswer dirs_command(Services& services);
