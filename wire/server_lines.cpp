@@ -105,6 +105,13 @@ std::set<ServerId> servers_of_kind(const EnsembleLines& lines, bool observer) {
     return servers;
 }
 
+/// The parts before and after the first "=".
+std::pair<std::string_view, std::string_view> key_and_value(std::string_view line) {
+    const auto equals = line.find('=');
+    return {trimmed(line.substr(0, equals)),
+            equals == line.npos ? std::string_view() : trimmed(line.substr(equals + 1))};
+}
+
 Result<void> add_group(std::string_view number, std::string_view value, EnsembleLines& lines) {
     const auto group = config_number(number);
     if (!group) return bad_line("has an invalid group number. Write a line such as group.1=1:2:3");
@@ -209,14 +216,24 @@ std::vector<std::string_view> list_items(std::string_view text) {
 Result<EnsembleLines> parse_server_lines(std::string_view text) {
     EnsembleLines lines;
     for (const auto line : list_items(text)) {
-        const auto equals = line.find('=');
-        const auto value = equals == line.npos ? std::string_view() : trimmed(line.substr(equals + 1));
-        if (auto added = lines.add(trimmed(line.substr(0, equals)), value); !added)
-            return bad_line(printable(line) + " " + added.error().where);
+        const auto [key, value] = key_and_value(line);
+        if (auto added = lines.add(key, value); !added) return bad_line(printable(line) + " " + added.error().where);
     }
     for (const auto& [id, server] : lines.servers)
         if (!may_be_host(server.host) || (server.client && !may_be_host(server.client->host)))
             return bad_line(printable(server_line(id, server)) + " has an invalid host name");
+    return lines;
+}
+
+EnsembleLines readable_server_lines(std::string_view text) {
+    constexpr std::string_view kServer = "server.";
+    EnsembleLines lines;
+    for (const auto line : list_items(text)) {
+        const auto [key, value] = key_and_value(line);
+        if (lines.add(key, value) || !key.starts_with(kServer)) continue;
+        const auto number = parse_number<std::uint32_t>(key.substr(kServer.size()));
+        if (auto server = parse_server(value); number && server) lines.servers[ServerId{*number}] = std::move(*server);
+    }
     return lines;
 }
 

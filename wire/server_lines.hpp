@@ -86,6 +86,8 @@ struct EnsembleLines {
 [[nodiscard]] std::vector<std::string_view> list_items(std::string_view text);
 /// Such a list of lines. The error quotes the line.
 Result<EnsembleLines> parse_server_lines(std::string_view text);
+/// The lines of another server, which may be ZooKeeper: numbers may have 32 bits, and invalid lines are left out.
+[[nodiscard]] EnsembleLines readable_server_lines(std::string_view text);
 /// The lines in ascending order, each with its line end, and without the version.
 [[nodiscard]] std::string lines_text_of(const EnsembleLines& lines);
 /// The text that servers send to each other and to clients: the same, and then the version.

@@ -96,18 +96,23 @@ Result<EnsembleLines> with_increment(EnsembleLines lines, const wire::ReconfigRe
 
 }  // namespace
 
-Result<Membership> membership_of(const EnsembleLines& lines) {
+Result<Membership> quorums_of(const EnsembleLines& lines) {
     if (lines.servers.empty()) return invalid("there are no servers. At least one must be a participant");
     if (lines.voters().empty()) return invalid("all servers are observers. At least one must be a participant");
+    if (!lines.groups.empty()) return membership_by_groups(lines);
+    return Membership(lines.voters(), lines.observers());
+}
+
+Result<Membership> membership_of(const EnsembleLines& lines) {
+    if (lines.voters().empty()) return quorums_of(lines);
     if (auto checked = check_numbers(lines); !checked) return std::unexpected(checked.error());
     for (const auto& [server, weight] : lines.weights)
         if (!lines.servers.contains(server))
             return invalid("weight." + digits_of(server) + " has no line " + server_key(server) +
                            ". Remove the weight or add the server");
-    if (!lines.groups.empty()) return membership_by_groups(lines);
-    if (!lines.weights.empty())
+    if (lines.groups.empty() && !lines.weights.empty())
         return invalid("weight lines need group lines, but there are none. Add the groups or remove the weights");
-    return Membership(lines.voters(), lines.observers());
+    return quorums_of(lines);
 }
 
 Result<void> check_hosts(const EnsembleLines& lines) {

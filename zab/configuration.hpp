@@ -17,7 +17,9 @@ struct ReconfigRequest;
 
 namespace zabd::zab {
 
-/// Checks the lines, and returns the voters, observers, groups and weights.
+/// The voters, observers, groups and weights of any ensemble, also of one whose lines zabd itself would refuse.
+Result<Membership> quorums_of(const wire::EnsembleLines& lines);
+/// The same, if zabd can run with these lines.
 Result<Membership> membership_of(const wire::EnsembleLines& lines);
 
 /// Whether each server can dial each other one, as far as the lines tell.

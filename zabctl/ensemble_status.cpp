@@ -56,10 +56,6 @@ asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeou
     co_return status;
 }
 
-wire::EnsembleLines members_in(std::string_view config_text) {
-    return wire::parse_server_lines(config_text).value_or(wire::EnsembleLines{});
-}
-
 std::optional<client::Host> client_host(const wire::EnsembleServer& member) {
     const auto endpoint = member.for_clients();
     return endpoint ? std::optional(client::Host{endpoint->host, endpoint->port}) : std::nullopt;
@@ -73,7 +69,7 @@ std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
 }
 
 std::string health_text(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers) {
-    const auto membership = zab::membership_of(members);
+    const auto membership = zab::quorums_of(members);
     if (!membership) return {};
     std::map<ServerId, ops::MemberHealth> health;
     for (const auto& member : members.servers) {

@@ -11,7 +11,6 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace zabd::zabctl {
@@ -26,8 +25,6 @@ struct ServerStatus {
 boost::asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeout,
                                                std::optional<client::Tls> tls);
 
-/// The members in the text of /zookeeper/config. None: the server is standalone, or the text is invalid.
-[[nodiscard]] wire::EnsembleLines members_in(std::string_view config_text);
 /// nullopt: the member's line has no client port.
 [[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member);
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);

@@ -1,6 +1,7 @@
 #include "zab/election/attendance.hpp"
 
 #include "base/assert.hpp"
+#include "wire/server_lines.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,22 +9,12 @@
 namespace zabd::zab {
 namespace {
 
-/// The servers in the lines "server.N=..." of a configuration, and which of them observe.
-std::set<std::pair<std::string_view, bool>> members_in(std::string_view config) {
-    constexpr std::string_view kKey = "server.";
-    std::set<std::pair<std::string_view, bool>> members;
-    while (!config.empty()) {
-        const auto line = config.substr(0, config.find('\n'));
-        config.remove_prefix(std::min(line.size() + 1, config.size()));
-        if (line.starts_with(kKey))
-            members.emplace(line.substr(0, line.find('=')), line.find(":observer") != line.npos);
-    }
-    return members;
-}
-
 /// Old servers send no configuration.
 bool same_members(std::string_view one, std::string_view other) {
-    return one.empty() || other.empty() || members_in(one) == members_in(other);
+    if (one.empty() || other.empty()) return true;
+    const auto ours = wire::readable_server_lines(one);
+    const auto theirs = wire::readable_server_lines(other);
+    return ours.voters() == theirs.voters() && ours.observers() == theirs.observers();
 }
 
 std::string names_of(const std::vector<ServerId>& servers) {

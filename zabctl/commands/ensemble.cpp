@@ -83,7 +83,7 @@ class Status : public Command {
         const client::ReadOptions read;
         const auto [error, node] = co_await client.get(kConfigPath, read, kAsValue);
         co_await client.close();
-        co_return members_in(node.data);
+        co_return wire::readable_server_lines(node.data);
     }
 
     static std::vector<client::Host> others(const wire::EnsembleLines& ensemble,
@@ -180,7 +180,7 @@ class Config : public Command {
 
     static std::string client_form(std::string_view configuration) {
         std::string text;
-        for (const auto& host : client_hosts(members_in(configuration)))
+        for (const auto& host : client_hosts(wire::readable_server_lines(configuration)))
             text += (text.empty() ? "" : ",") + text_of(host);
         return text;
     }

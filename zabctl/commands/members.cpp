@@ -48,7 +48,7 @@ class MembersCommand : public Command {
         const std::string path(znode::kConfigPath);
         const auto node = co_await at(path, client->get(path));
         auto members = Json::array();
-        for (const auto& [id, member] : members_in(node.data).servers) {
+        for (const auto& [id, member] : wire::readable_server_lines(node.data).servers) {
             const auto host = client_host(member);
             members.push_back({{"id", static_cast<std::uint32_t>(id)},
                                {"role", member.observer ? "observer" : "participant"},
