@@ -164,8 +164,9 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through ma
     foreach(target core zab znode)
         target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
     endforeach()
-    # No client's request passes through the HTTP endpoint, which is a large part of the program.
-    target_compile_options(zabd_admin PRIVATE $<$<CONFIG:Release>:-Os>)
+    foreach(target admin ops scaling past)      # a large part of the program, and no client's request passes through them
+        target_compile_options(zabd_${target} PRIVATE $<$<CONFIG:Release>:-Os>)
+    endforeach()
 endif()
 
 # Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces
