@@ -92,7 +92,7 @@ Refused unauthorized(std::string_view message) {
     return refusal;
 }
 
-Caller named(Role role, std::string user) {
+Caller named(AccessRole role, std::string user) {
     Caller caller;
     caller.role = role;
     caller.user = std::move(user);
@@ -160,16 +160,16 @@ std::optional<Refused> Access::check_site(const http::Request& request) const {
     return std::nullopt;
 }
 
-std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Role needs, Instant now,
+std::variant<Caller, Refused> Access::caller_of(const http::Request& request, AccessRole needs, Instant now,
                                                 bool takes_file) {
-    if (needs == Role::kNobody) return named(Role::kNobody, "anonymous");
-    auto caller = named(Role::kReader, "anonymous");
+    if (needs == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
+    auto caller = named(AccessRole::kReader, "anonymous");
     const auto authorization = request.header("authorization");
-    const bool may_be_anonymous = needs == Role::kReader && !config_.reading_is_closed() && authorization.empty();
+    const bool may_be_anonymous = needs == AccessRole::kReader && !config_.reading_is_closed() && authorization.empty();
     if (authorization.empty() && !request.certificate.empty()) {
         const bool operates = std::ranges::any_of(
             request.certificate, [&](const auto& subject) { return among(config_.operator_certificates, subject); });
-        caller = named(operates ? Role::kOperator : Role::kReader, "x509:" + request.certificate.front());
+        caller = named(operates ? AccessRole::kOperator : AccessRole::kReader, "x509:" + request.certificate.front());
     } else if (!config_.has_credentials() && config_.reading_is_closed()) {
         return refused(
             403, "Forbidden",
@@ -213,8 +213,8 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
     if (equal_but_for_case("bearer", scheme)) {
         const bool is_operator = same_secret(config_.operator_token, given);
         const bool is_reader = same_secret(config_.reader_token, given);
-        if (is_operator) return named(Role::kOperator, "token:operator");
-        if (is_reader) return named(Role::kReader, "token:reader");
+        if (is_operator) return named(AccessRole::kOperator, "token:operator");
+        if (is_reader) return named(AccessRole::kReader, "token:reader");
         return std::nullopt;
     }
     const bool plain = scheme == "digest";  // ZooKeeper's form: user:password as it is
@@ -226,10 +226,10 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
                              same_secret(super_digest_, znode::digest_identity(*digest, digest_algorithm_));
     const bool is_reader = among(config_.readers, identity);
     if (!is_operator && !is_reader) return std::nullopt;
-    return user_of(*digest, is_operator ? Role::kOperator : Role::kReader);
+    return user_of(*digest, is_operator ? AccessRole::kOperator : AccessRole::kReader);
 }
 
-Caller Access::user_of(const std::string& digest, Role role) const {
+Caller Access::user_of(const std::string& digest, AccessRole role) const {
     const auto identity = znode::digest_identity(digest, digest_algorithm_);
     auto caller = named(role, "digest:" + digest.substr(0, digest.find(':')));
     if (!digest_identities_) return caller;  // digest authentication is off for ZooKeeper clients too

@@ -45,9 +45,9 @@ public:
 
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
     [[nodiscard]] std::optional<Refused> check_site(const http::Request& request) const;
-    /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. Role::kNobody: everybody
+    /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody: everybody
     /// is accepted, as an anonymous caller without a role. `takes_file`: the body need not be JSON.
-    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, Role needs, Instant now,
+    [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, AccessRole needs, Instant now,
                                                           bool takes_file = false);
 
 private:
@@ -57,7 +57,7 @@ private:
     };
     [[nodiscard]] bool is_own_host(std::string_view host) const;
     [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
-    [[nodiscard]] Caller user_of(const std::string& digest, Role role) const;
+    [[nodiscard]] Caller user_of(const std::string& digest, AccessRole role) const;
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     server::AdminConfig config_;

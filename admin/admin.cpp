@@ -2,7 +2,6 @@
 
 #include "admin/access.hpp"
 #include "admin/audit/audit_log.hpp"
-#include "admin/clients.hpp"
 #include "admin/dispatch.hpp"
 #include "admin/figures/metrics.hpp"
 #include "admin/figures/role_changes.hpp"
@@ -11,6 +10,7 @@
 #include "admin/figures/stages.hpp"
 #include "admin/http/http.hpp"
 #include "admin/member_queries.hpp"
+#include "admin/own_clients.hpp"
 #include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
@@ -245,7 +245,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     StageHistograms stages;
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
-    Clients clients;
+    OwnClients clients;
     OwnedSessions owned_sessions{services};
     WaitingRoom waiting_locks{admin_options(config).connections_max / 2};
     WaitingRoom waiting_reads{admin_options(config).connections_max / 4};

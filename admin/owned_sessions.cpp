@@ -3,7 +3,7 @@
 #include "admin/ask.hpp"
 #include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
-#include "admin/clients.hpp"
+#include "admin/own_clients.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "base/assert.hpp"
@@ -29,7 +29,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr const char* kSecretHeader = "x-zabd-session";
 
-static_assert(AuditLog::kSessionsNamedMax >= OwnedSessions::kVisitsMax + Clients::kSessionsMax);
+static_assert(AuditLog::kSessionsNamedMax >= OwnedSessions::kVisitsMax + OwnClients::kSessionsMax);
 
 std::unexpected<http::Response> no_visit(std::string_view why) {
     return std::unexpected(error_reply(503, "NotServing", why));
@@ -106,7 +106,7 @@ asio::awaitable<ClientOrRefusal> OwnedSessions::connect(const Call& call, client
     timeout = std::min(std::max(timeout, config.session_timeout_min), config.session_timeout_max);
     visit->client = services_.clients.apart(call.caller, session, timeout);
     if (!visit->client) co_return no_visit("the server is stopping: try another member");
-    const auto [error] = co_await visit->client->connected(Clients::kOperationMax, kAsValue);
+    const auto [error] = co_await visit->client->connected(OwnClients::kOperationMax, kAsValue);
     if (error == client::Errc::kSessionExpired && !opens) co_return std::unexpected(session_ended_reply());
     if (error) co_return no_visit("the server's client port did not answer in time: try another member");
     services_.audit.name_session(visit->client->session_id(), call.caller.digest.empty() ? call.caller.user : "");
@@ -116,10 +116,10 @@ asio::awaitable<ClientOrRefusal> OwnedSessions::connect(const Call& call, client
 /// Null: it did not come in time. New sessions take turns too, so their count is exact.
 asio::awaitable<std::shared_ptr<void>> OwnedSessions::take_turn(SessionId id) {
     if (!turns_) turns_ = std::make_shared<Turns>(Turns{.taken = {}, .freed = asio::steady_timer(services_.io)});
-    const auto deadline = Clock::now() + Clients::kOperationMax;
+    const auto deadline = Clock::now() + OwnClients::kOperationMax;
     while (turns_->taken.size() == kVisitsMax || turns_->taken.contains(id)) {
         if (Clock::now() >= deadline) co_return nullptr;
-        if (turns_->freed.expiry() <= Clock::now()) turns_->freed.expires_after(Clients::kOperationMax / 10);
+        if (turns_->freed.expiry() <= Clock::now()) turns_->freed.expires_after(OwnClients::kOperationMax / 10);
         co_await turns_->freed.async_wait(kAsValue);
     }
     turns_->taken.insert(id);

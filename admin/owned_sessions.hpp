@@ -6,7 +6,7 @@
 // Turns     A session has one connection. Its visits at this member therefore take turns. A visit at another member
 //           takes the connection away: the client connects again, and a write that was in flight fails with
 //           kConnectionLoss. Nothing waits for long in a visit.
-// Bounds    kVisitsMax visits at a time; others wait for Clients::kOperationMax. Of the open sessions, this process has
+// Bounds    kVisitsMax visits at a time; others wait for OwnClients::kOperationMax. Of the open sessions, this process has
 //           opened at most kOpenedMax, and at most maxClientCnxns for one address.
 // Threads   Used on the admin thread only.
 #pragma once

@@ -17,11 +17,11 @@
 
 namespace zabd::admin {
 
-enum class Role { kNobody, kReader, kOperator };
+enum class AccessRole { kNobody, kReader, kOperator };
 
 /// The authenticated caller of a request.
 struct Caller {
-    Role role = Role::kNobody;
+    AccessRole role = AccessRole::kNobody;
     std::string user;                  // as in the audit log: "digest:ben", "token:operator", "anonymous"
     std::string digest;                // "user:password" for addauth in ZooKeeper sessions; empty: none. Secret.
     std::vector<wire::Id> identities;  // the caller's identities for ACLs, including "super" for the super user
@@ -38,7 +38,7 @@ using Handler = std::function<boost::asio::awaitable<http::Response>(Call)>;
 struct Route {
     std::string method;   // GET also serves HEAD
     std::string pattern;  // or with a * at the end: "/api/v1/tree*"; the longest match wins
-    Role needs = Role::kReader;
+    AccessRole needs = AccessRole::kReader;
     Handler handler;
     std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
     bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
@@ -50,7 +50,7 @@ public:
     void add(Route route) { routes_.push_back(std::move(route)); }
     /// For health checks, which know neither credentials nor which names the server accepts.
     void add_probe(std::string path, Handler handler) {
-        add({"GET", std::move(path), Role::kNobody, std::move(handler), 0, true});
+        add({"GET", std::move(path), AccessRole::kNobody, std::move(handler), 0, true});
     }
     [[nodiscard]] const std::vector<Route>& routes() const { return routes_; }
 

@@ -17,7 +17,7 @@ class DataAccess;
 namespace zabd::admin {
 
 class AuditLog;         // audit_log.hpp
-class Clients;          // clients.hpp: client sessions with this server, used for writes
+class OwnClients;       // own_clients.hpp: client sessions with this server, used for writes
 class MemberQueries;    // member_queries.hpp
 class OwnedSessions;    // owned_sessions.hpp: the sessions of POST /api/v1/sessions
 class RoleChanges;      // role_changes.hpp
@@ -31,7 +31,7 @@ struct Services {
     const server::Config& config;
     server::Queries& queries;
     server::DataAccess& data;
-    Clients& clients;
+    OwnClients& clients;
     OwnedSessions& owned_sessions;
     WaitingRoom& waiting_locks;
     WaitingRoom& waiting_reads;

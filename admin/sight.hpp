@@ -22,7 +22,7 @@ struct Sight {
     std::vector<wire::Id> identities{};
 
     [[nodiscard]] static Sight of(const Caller& caller) {
-        if (caller.role == Role::kOperator) return {.everything = true};
+        if (caller.role == AccessRole::kOperator) return {.everything = true};
         return {.identities = caller.identities};
     }
     /// Call it in a query.

@@ -5,19 +5,19 @@
 // Shell     Engine decides when to connect. It calls connected() and disconnected(), passes what it reads to receive(),
 //           writes what to_send() returns, and reports the written bytes with sent(). After each input, if fault() is
 //           set, it closes the connection and calls disconnected(). It calls tick() by next_wakeup() at the latest.
-// Parts     RequestQueue, Identities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each keep a part
+// Parts     RequestQueue, AddedIdentities, KnownSession, Heartbeat, SaslLogin, EventRouter and EventReplay each keep a part
 //           of the state. Protocol keeps the phase of the connection and the client's State, and completes the calls.
 // Order     replies match requests first in, first out. The replies to identities (add_auth) are matched separately.
 // Source    ZooKeeper's client protocol. Pings, identities and setWatches have the xids that ZooKeeper's clients use.
 #pragma once
 
 #include "base/time.hpp"
+#include "client/added_identities.hpp"
 #include "client/call.hpp"
 #include "client/counters.hpp"
 #include "client/event_replay.hpp"
 #include "client/event_router.hpp"
 #include "client/heartbeat.hpp"
-#include "client/identities.hpp"
 #include "client/known_session.hpp"
 #include "client/login.hpp"
 #include "client/options.hpp"
@@ -146,7 +146,7 @@ private:
     EventRouter router_;
     EventReplay replay_;
     RequestQueue queue_;
-    Identities identities_;
+    AddedIdentities identities_;
     Instant first_deadline_ = Instant::max();  // no request and no identity has an earlier deadline
 
     Count sessions_lost_, requests_, answers_, repeated_, events_, bytes_sent_, bytes_received_;

@@ -126,7 +126,7 @@ private:
     }
 
     void run_query(Queries::Query& query);
-    [[nodiscard]] takeover::Shell::Parts take_over_parts();
+    [[nodiscard]] takeover::TakeoverShell::Parts take_over_parts();
     void on_ready();
     void end_without_closing_clients();
     void start_ticking();
@@ -167,7 +167,7 @@ private:
     ServiceManager& service_manager_ = surroundings_.service_manager;
     ReloadSignals reloads_{io_, service_manager_, config_.take_over_timeout};
     std::unique_ptr<LocalDoor> role_door_;
-    std::optional<takeover::Shell> take_over_;
+    std::optional<takeover::TakeoverShell> take_over_;
     std::optional<takeover::Succession> succession_;
     Result<void> outcome_;
     asio::steady_timer tick_timer_{io_};
@@ -197,7 +197,7 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     return peers_ ? peers_->listen() : Result<void>();
 }
 
-takeover::Shell::Parts Runtime::Impl::take_over_parts() {
+takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
     const auto objection = [this]() -> std::string {
         if (has_only_copy()) return "its files are damaged. Stop it, so that it writes them anew";
         return members_.client_port_moves() ? "it does not listen where its line says" : "";

@@ -26,7 +26,7 @@ bool known_to_differ(Id one, Id other) {
 }
 
 /// For the case that only one of the two has an ensemble's number.
-bool foreign_without_number(const Identity& own, std::int64_t epoch, const wire::Notification& said) {
+bool foreign_without_number(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said) {
     const auto other = said.zabd ? said.zabd->ensemble : 0;
     // The other never had a ZooKeeper server beside it, as we had. So we were not in its ensemble, unless we have its
     // key.
@@ -61,7 +61,7 @@ void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& l
     state.secret = key;
 }
 
-Identity identity_of(const HardState& state, Zxid last) {
+HistoryIdentity identity_of(const HardState& state, Zxid last) {
     if (!has_known_history(state, last)) return {};
     return {.ensemble = ensemble_id(state, last),
             .history = state.lineage.id,
@@ -69,7 +69,7 @@ Identity identity_of(const HardState& state, Zxid last) {
             .unused = state.lineage.unused(last)};
 }
 
-Kinship kinship(const Identity& own, std::int64_t epoch, const wire::Notification& said) {
+Kinship kinship(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said) {
     const auto other = said.zabd.value_or(wire::NotificationExtension{});
     if (foreign(own, {.ensemble = other.ensemble, .history = other.history}))
         return own.unused && own.ensemble == other.ensemble ? Kinship::kSibling : Kinship::kForeign;
@@ -78,7 +78,7 @@ Kinship kinship(const Identity& own, std::int64_t epoch, const wire::Notificatio
     return one_has_number && foreign_without_number(own, epoch, said) ? Kinship::kForeign : Kinship::kSame;
 }
 
-bool foreign(const Identity& one, const Identity& other) {
+bool foreign(const HistoryIdentity& one, const HistoryIdentity& other) {
     return known_to_differ(one.ensemble, other.ensemble) || known_to_differ(one.history, other.history);
 }
 

@@ -32,19 +32,19 @@ inline constexpr Epoch kRestoreEpochGap = 500;
 void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders);
 
 /// What a server knows of its own history.
-struct Identity {
+struct HistoryIdentity {
     std::uint64_t ensemble = 0;            // ensemble_id()
     HistoryId history = HistoryId::kNone;  // as stored
     std::uint64_t key = 0;                 // the number in the key; 0 without a history
     bool unused = false;                   // restored, and nothing was logged since
 };
-[[nodiscard]] Identity identity_of(const HardState& state, Zxid last);
+[[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);
 
 enum class Kinship : std::uint8_t { kSame, kSibling, kForeign };  // the first also if nothing speaks against it
 /// Of the sender of a notification. `epoch`: our current one.
-[[nodiscard]] Kinship kinship(const Identity& own, std::int64_t epoch, const wire::Notification& said);
+[[nodiscard]] Kinship kinship(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said);
 /// Are both known, and different? Then a server with the one history would lose it to a leader of the other.
-[[nodiscard]] bool foreign(const Identity& one, const Identity& other);
+[[nodiscard]] bool foreign(const HistoryIdentity& one, const HistoryIdentity& other);
 
 /// Our disk dates from when the ensemble was new, and we have not synchronised since. So it holds everything that we
 /// ever acknowledged, which is nothing.

@@ -45,7 +45,7 @@ public:
     [[nodiscard]] Instant lived() const { return lived_; }
     void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
-    [[nodiscard]] Identity identity() const { return identity_of(hard_state_, history_.last()); }
+    [[nodiscard]] HistoryIdentity identity() const { return identity_of(hard_state_, history_.last()); }
 
     /// They end with our current epoch, or there are none. Only in memory: after a restart the others tell us.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }

@@ -30,17 +30,17 @@ public:
     virtual boost::asio::awaitable<void> run(Context& context) = 0;
 };
 
-enum class Use : std::uint8_t { kAnywhere, kShellOnly };
+enum class CommandUse : std::uint8_t { kAnywhere, kShellOnly };
 
 struct CommandEntry {
     std::string_view name;
     std::string_view summary;
     std::unique_ptr<Command> (*make)();
-    Use use = Use::kAnywhere;
+    CommandUse use = CommandUse::kAnywhere;
 };
 
 template <class T>
-CommandEntry entry(std::string_view name, std::string_view summary, Use use = Use::kAnywhere) {
+CommandEntry entry(std::string_view name, std::string_view summary, CommandUse use = CommandUse::kAnywhere) {
     return {name, summary, [] { return std::unique_ptr<Command>(std::make_unique<T>()); }, use};
 }
 

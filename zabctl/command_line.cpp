@@ -78,7 +78,7 @@ void CommandLine::declare_settings() {
 void CommandLine::declare_commands(Place place) {
     for (const auto& family : command_families()) {
         for (const auto& entry : family.commands) {
-            if (entry.use == Use::kShellOnly && place == Place::kProcess) continue;
+            if (entry.use == CommandUse::kShellOnly && place == Place::kProcess) continue;
             auto* parser = app_.add_subcommand(std::string(entry.name), std::string(entry.summary));
             parser->group(std::string(family.title))->ignore_case()->fallthrough();
             commands_.push_back(entry.make());

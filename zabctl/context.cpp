@@ -113,7 +113,7 @@ asio::awaitable<void> Context::close() {
 
 client::State Context::state() const { return client_ ? client_->state() : client::State::kClosed; }
 
-asio::awaitable<void> Context::add_identity(Identity identity) {
+asio::awaitable<void> Context::add_identity(AuthArguments identity) {
     auto* connected = co_await client();
     co_await at(identity.scheme, connected->add_auth(identity.scheme, identity.credentials));
     settings.identities.push_back(std::move(identity));

@@ -24,7 +24,7 @@ public:
 
     Settings settings;
     Output output;  // of the current command
-    Watches watches;
+    OpenWatches watches;
     Shell* shell = nullptr;  // nullptr outside the shell
     int exit_code = kOk;     // set by commands that pass on a program's exit code; failures are thrown instead
 
@@ -44,7 +44,7 @@ public:
     /// The connection's state, for the prompt.
     [[nodiscard]] client::State state() const;
     /// Adds the identity to this connection and to later ones.
-    boost::asio::awaitable<void> add_identity(Identity identity);
+    boost::asio::awaitable<void> add_identity(AuthArguments identity);
 
     [[nodiscard]] client::Options client_options() const;
     [[nodiscard]] std::string chroot() const;

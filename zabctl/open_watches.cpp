@@ -24,27 +24,27 @@ const char* name_of(WatcherType type) {
     return "?";
 }
 
-void Watches::attach(client::Client& client) {
+void OpenWatches::attach(client::Client& client) {
     armed_.clear();
     watch_ = client.make_watch();
 }
 
-void Watches::detach() {
+void OpenWatches::detach() {
     armed_.clear();
     watch_.close();
 }
 
-void Watches::forward_events(const asio::any_io_executor& executor, OnEvent on_event) {
+void OpenWatches::forward_events(const asio::any_io_executor& executor, OnEvent on_event) {
     asio::co_spawn(executor, forward_to(std::move(on_event)), asio::detached);
 }
 
-void Watches::forget(const std::string& path, WatcherType type) {
+void OpenWatches::forget(const std::string& path, WatcherType type) {
     std::erase_if(armed_, [&](const ArmedWatch& armed) {
         return armed.path == path && (type == WatcherType::kAny || armed.type == type);
     });
 }
 
-asio::awaitable<std::optional<client::Event>> Watches::next() {
+asio::awaitable<std::optional<client::Event>> OpenWatches::next() {
     auto [error, event] = co_await watch_.next(client::kAsValue);
     if (error) co_return std::nullopt;  // do not access *this: it may be destroyed
     const bool of_children = event.type == EventType::kChildrenChanged || event.type == EventType::kDeleted;
@@ -54,7 +54,7 @@ asio::awaitable<std::optional<client::Event>> Watches::next() {
     co_return std::move(event);
 }
 
-asio::awaitable<void> Watches::forward_to(OnEvent on_event) {
+asio::awaitable<void> OpenWatches::forward_to(OnEvent on_event) {
     while (const auto event = co_await next()) on_event(*event);
 }
 

@@ -21,7 +21,7 @@ struct ArmedWatch {
 };
 [[nodiscard]] const char* name_of(client::WatcherType type);
 
-class Watches {
+class OpenWatches {
 public:
     using OnEvent = std::function<void(const client::Event&)>;
 

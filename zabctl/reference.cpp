@@ -28,7 +28,7 @@ std::string usage_of(const CLI::App& parser) {
 
 std::string section_of(const CommandEntry& entry, const CLI::App& parser) {
     auto text = fmt::format("#### `{}`\n\n{}.{}\n", usage_of(parser), entry.summary,
-                            entry.use == Use::kShellOnly ? " Available only in the shell." : "");
+                            entry.use == CommandUse::kShellOnly ? " Available only in the shell." : "");
     std::string rows;
     for (const auto* option : parser.get_options()) {
         if (option->get_name() == "--help" || option->get_name() == kJsonFlag) continue;

@@ -120,7 +120,7 @@ std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
 
 }  // namespace
 
-Identity parse_identity(const std::string& word) {
+AuthArguments parse_identity(const std::string& word) {
     const auto colon = word.find(':');
     if (colon == std::string::npos || colon == 0)
         throw Failure(kUsage, "--auth: expected scheme:credentials, such as digest:bob:secret");

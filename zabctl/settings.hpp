@@ -13,19 +13,19 @@ inline constexpr const char* kDefaultServer = "127.0.0.1:2181";
 inline constexpr const char* kServerVariable = "ZABD_SERVER";
 
 /// The arguments of client::Client::add_auth().
-struct Identity {
+struct AuthArguments {
     std::string scheme;
     std::string credentials;
 };
 
 /// Of "scheme:credentials". Throws Failure (kUsage).
-[[nodiscard]] Identity parse_identity(const std::string& word);
+[[nodiscard]] AuthArguments parse_identity(const std::string& word);
 
 struct Settings {
     std::string server = kDefaultServer;  // connection string: servers and chroot
     client::Millis timeout{10'000};       // for connecting and for each operation
     client::Millis session_timeout{10'000};
-    std::vector<Identity> identities;
+    std::vector<AuthArguments> identities;
     bool read_only = false;  // also use a server without a quorum
     bool json = false;
     std::optional<client::Tls> tls;

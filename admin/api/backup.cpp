@@ -66,11 +66,11 @@ boost::asio::awaitable<http::Response> post_archive(Services& services, DataJobs
 
 void add_backup_routes(Router& router, Services& services) {
     router.add(
-        {"GET", "/api/v1/backup", Role::kOperator, [&services, backups = std::make_shared<Backups>()](Call call) {
+        {"GET", "/api/v1/backup", AccessRole::kOperator, [&services, backups = std::make_shared<Backups>()](Call call) {
              return get_backup(services, *backups, std::move(call));
          }});
     router.add(
-        {"POST", "/api/v1/archive", Role::kOperator, [&services, jobs = std::make_shared<DataJobs>()](Call call) {
+        {"POST", "/api/v1/archive", AccessRole::kOperator, [&services, jobs = std::make_shared<DataJobs>()](Call call) {
              return post_archive(services, *jobs, std::move(call));
          }});
 }

@@ -99,7 +99,7 @@ private:
     }
 
     void add_role(const core::Status& status) {
-        const Role role{status.state, status.leader, status.epoch};
+        const AccessRole role{status.state, status.leader, status.epoch};
         if (std::exchange(role_, role) == role) return;
         json data{{"at_ms", now_ms()}, {"role", role_name(role.state)}, {"leader", nullptr}, {"epoch", role.epoch}};
         if (role.leader) data["leader"] = static_cast<unsigned>(*role.leader);
@@ -186,18 +186,18 @@ private:
         for (const auto& node : nodes_) add("node", {{"path", node.path()}, {"type", "children"}});
     }
 
-    struct Role {
+    struct AccessRole {
         core::ServerState state;
         std::optional<ServerId> leader;
         Epoch epoch;
-        bool operator==(const Role&) const = default;
+        bool operator==(const AccessRole&) const = default;
     };
 
     Services& services_;
     std::shared_ptr<const std::vector<wire::Id>> who_;
     std::vector<NodeFollower> nodes_;
     std::size_t turn_ = 0;
-    std::optional<Role> role_;
+    std::optional<AccessRole> role_;
     std::optional<WallTime> sample_at_;
     std::optional<Zxid> applied_;
     std::string text_;
@@ -264,7 +264,7 @@ asio::awaitable<http::Response> get_events(Services& services, Places places, Ca
 void add_event_routes(Router& router, Services& services) {
     router.add({.method = "GET",
                 .pattern = "/api/v1/events",
-                .needs = Role::kReader,
+                .needs = AccessRole::kReader,
                 .handler = [&services, places = Places()](Call call) {
                     return get_events(services, places, std::move(call));
                 }});

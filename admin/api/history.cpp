@@ -31,20 +31,20 @@ json rounded(float value) {
 
 struct Column {
     const char* name;
-    json (*value)(const Point& point);
+    json (*value)(const FigurePoint& point);
 };
 constexpr Column kColumns[] = {
-    {"ops", [](const Point& point) { return rounded(point.ops); }},
-    {"latency_avg_ms", [](const Point& point) { return rounded(point.latency_avg_ms); }},
-    {"latency_max_ms", [](const Point& point) { return rounded(point.latency_max_ms); }},
-    {"sync_avg_us", [](const Point& point) { return rounded(point.sync_avg_us); }},
-    {"sync_max_us", [](const Point& point) { return rounded(point.sync_max_us); }},
-    {"outstanding", [](const Point& point) { return json(point.outstanding); }},
-    {"connections", [](const Point& point) { return json(point.connections); }},
-    {"nodes", [](const Point& point) { return json(point.nodes); }},
-    {"sessions", [](const Point& point) { return json(point.sessions); }},
-    {"watches", [](const Point& point) { return json(point.watches); }},
-    {"zxid_rate", [](const Point& point) { return rounded(point.zxid_rate); }},
+    {"ops", [](const FigurePoint& point) { return rounded(point.ops); }},
+    {"latency_avg_ms", [](const FigurePoint& point) { return rounded(point.latency_avg_ms); }},
+    {"latency_max_ms", [](const FigurePoint& point) { return rounded(point.latency_max_ms); }},
+    {"sync_avg_us", [](const FigurePoint& point) { return rounded(point.sync_avg_us); }},
+    {"sync_max_us", [](const FigurePoint& point) { return rounded(point.sync_max_us); }},
+    {"outstanding", [](const FigurePoint& point) { return json(point.outstanding); }},
+    {"connections", [](const FigurePoint& point) { return json(point.connections); }},
+    {"nodes", [](const FigurePoint& point) { return json(point.nodes); }},
+    {"sessions", [](const FigurePoint& point) { return json(point.sessions); }},
+    {"watches", [](const FigurePoint& point) { return json(point.watches); }},
+    {"zxid_rate", [](const FigurePoint& point) { return rounded(point.zxid_rate); }},
 };
 
 struct Wanted {
@@ -100,7 +100,7 @@ asio::awaitable<http::Response> get_history(Services& services, Call call) {
 }  // namespace
 
 void add_history_routes(Router& router, Services& services) {
-    router.add({"GET", "/api/v1/history", Role::kReader,
+    router.add({"GET", "/api/v1/history", AccessRole::kReader,
                 [&services](Call call) { return get_history(services, std::move(call)); }});
 }
 

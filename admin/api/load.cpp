@@ -113,12 +113,12 @@ private:
 
 // --- one member ------------------------------------------------------------------------------------------------------
 
-Point figures_of_span(const PastFigures& figures, const LoadQuestion& question) {
+FigurePoint figures_of_span(const PastFigures& figures, const LoadQuestion& question) {
     const auto oldest_second = std::to_underlying(backup::wall_clock()) / 1000 - std::int64_t{PastFigures::kSeconds};
     const bool recent = std::to_underlying(question.from()) / 1000 >= oldest_second;
     const auto interval = recent ? Interval::kSecond : Interval::kMinute;
     const auto count = static_cast<std::size_t>(question.seconds / std::to_underlying(interval)) + 1;
-    Point sum;
+    FigurePoint sum;
     for (const auto& point : figures.rows(interval, count, std::to_underlying(question.until) / 1000))
         if (point) sum.merge(*point);
     return sum;
@@ -251,8 +251,8 @@ asio::awaitable<http::Response> get_load(Services& services, Call call) {
 void add_load_routes(Router& router, Services& services) {
     services.members.serve<LoadQuestion>(
         [&services](LoadQuestion question) { return answer_load(services, question); });
-    router.add(
-        {"GET", "/api/v1/load", Role::kReader, [&services](Call call) { return get_load(services, std::move(call)); }});
+    router.add({"GET", "/api/v1/load", AccessRole::kReader,
+                [&services](Call call) { return get_load(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

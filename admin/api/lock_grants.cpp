@@ -1,5 +1,5 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request visits its session only to enter the queue. It waits
-// through the caller's shared session (clients.hpp).
+// through the caller's shared session (own_clients.hpp).
 #include "admin/api/writer.hpp"
 #include "admin/body.hpp"
 #include "admin/locks/lock_claim.hpp"
@@ -164,8 +164,9 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
 void add_grant_routes(Router& router, Services& services) {
     for (const bool election : {false, true}) {
         const auto* pattern = election ? "/api/v1/elections/*" : "/api/v1/locks/*";
-        router.add({"POST", pattern, Role::kOperator, std::bind_front(request_grant, std::ref(services), election)});
-        router.add({"DELETE", pattern, Role::kOperator, std::bind_front(release_grant, std::ref(services))});
+        router.add(
+            {"POST", pattern, AccessRole::kOperator, std::bind_front(request_grant, std::ref(services), election)});
+        router.add({"DELETE", pattern, AccessRole::kOperator, std::bind_front(release_grant, std::ref(services))});
     }
 }
 

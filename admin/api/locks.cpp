@@ -185,7 +185,7 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<An
 
 void add_lock_routes(Router& router, Services& services) {
     const auto answers = std::make_shared<Answers>();
-    router.add({"GET", "/api/v1/locks", Role::kReader,
+    router.add({"GET", "/api/v1/locks", AccessRole::kReader,
                 [&services, answers](Call call) { return get_locks(services, answers, std::move(call)); }});
 }
 

@@ -19,7 +19,7 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
         Body body(call.request.body);
         const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
         const auto change =
-            ops::scaling::Change::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
+            ops::scaling::MemberChange::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
         auto steps = nlohmann::json::array();
         const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
                                             .patience = kNewcomerPatience,
@@ -50,7 +50,7 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
 }  // namespace
 
 void add_member_routes(Router& router, Services& services) {
-    router.add({"POST", "/api/v1/members", Role::kOperator,
+    router.add({"POST", "/api/v1/members", AccessRole::kOperator,
                 [&services](Call call) { return change_members(services, std::move(call)); }});
 }
 

@@ -102,7 +102,7 @@ asio::awaitable<http::Response> post_multi(Services& services, Call call) {
 }  // namespace
 
 void add_multi_routes(Router& router, Services& services) {
-    router.add({"POST", "/api/v1/multi", Role::kOperator, std::bind_front(post_multi, std::ref(services))});
+    router.add({"POST", "/api/v1/multi", AccessRole::kOperator, std::bind_front(post_multi, std::ref(services))});
 }
 
 }  // namespace zabd::admin

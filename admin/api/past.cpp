@@ -173,8 +173,8 @@ void add_past_routes(Router& router, Services& services) {
     const auto handler = [&services, jobs = std::make_shared<DataJobs>()](Call call) {
         return answer_past(services, *jobs, std::move(call));
     };
-    router.add({"GET", "/api/v1/past*", Role::kOperator, handler});
-    router.add({"POST", "/api/v1/undo*", Role::kOperator, handler});
+    router.add({"GET", "/api/v1/past*", AccessRole::kOperator, handler});
+    router.add({"POST", "/api/v1/undo*", AccessRole::kOperator, handler});
 }
 
 }  // namespace zabd::admin

@@ -95,11 +95,11 @@ asio::awaitable<http::Response> put_raw(Services& services, Call call) {
 }  // namespace
 
 void add_raw_routes(Router& router, Services& services) {
-    router.add({"GET", "/api/v1/raw*", Role::kReader,
+    router.add({"GET", "/api/v1/raw*", AccessRole::kReader,
                 blocking_read(services, Watched::kData, std::bind_front(get_raw, std::ref(services)))});
     router.add({.method = "PUT",
                 .pattern = "/api/v1/raw*",
-                .needs = Role::kOperator,
+                .needs = AccessRole::kOperator,
                 .handler = std::bind_front(put_raw, std::ref(services)),
                 .takes_any_type = true});
 }

@@ -29,7 +29,7 @@ boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) 
 }  // namespace
 
 void add_key_routes(Router& router, Services& services) {
-    router.add({"POST", "/api/v1/renew-session-key", Role::kOperator,
+    router.add({"POST", "/api/v1/renew-session-key", AccessRole::kOperator,
                 [&services](Call call) { return renew_key(services, std::move(call)); }});
 }
 

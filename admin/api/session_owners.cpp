@@ -67,9 +67,11 @@ asio::awaitable<http::Response> close_owned(Services& services, Call call) {
 }  // namespace
 
 void add_owner_routes(Router& router, Services& services) {
-    router.add({"POST", "/api/v1/sessions", Role::kOperator, std::bind_front(open_owned, std::ref(services))});
-    router.add({"POST", "/api/v1/sessions/renew", Role::kOperator, std::bind_front(renew_owned, std::ref(services))});
-    router.add({"POST", "/api/v1/sessions/close", Role::kOperator, std::bind_front(close_owned, std::ref(services))});
+    router.add({"POST", "/api/v1/sessions", AccessRole::kOperator, std::bind_front(open_owned, std::ref(services))});
+    router.add(
+        {"POST", "/api/v1/sessions/renew", AccessRole::kOperator, std::bind_front(renew_owned, std::ref(services))});
+    router.add(
+        {"POST", "/api/v1/sessions/close", AccessRole::kOperator, std::bind_front(close_owned, std::ref(services))});
 }
 
 }  // namespace zabd::admin

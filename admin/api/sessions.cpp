@@ -5,7 +5,7 @@
 #include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
 #include "admin/client_facts.hpp"
-#include "admin/clients.hpp"
+#include "admin/own_clients.hpp"
 #include "admin/reply.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
@@ -250,10 +250,10 @@ void add_session_routes(Router& router, Services& services) {
         return [&services, handler](Call call) { return handler(services, std::move(call)); };
     };
     serve_clients(services.members, services.queries);
-    router.add({"GET", "/api/v1/sessions", Role::kReader, with(get_sessions)});
-    router.add({"GET", "/api/v1/sessions/*", Role::kReader, with(show_session)});
-    router.add({"DELETE", "/api/v1/sessions/*", Role::kOperator, with(close_session)});
-    router.add({"GET", "/api/v1/connections", Role::kReader, with(get_connections)});
+    router.add({"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)});
+    router.add({"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)});
+    router.add({"DELETE", "/api/v1/sessions/*", AccessRole::kOperator, with(close_session)});
+    router.add({"GET", "/api/v1/connections", AccessRole::kReader, with(get_connections)});
     add_watch_routes(router, services);
 }
 

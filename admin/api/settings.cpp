@@ -57,7 +57,7 @@ http::Response set_level(const Call& call) {
 }
 
 json caller_json(const Caller& caller, const server::AdminConfig& admin) {
-    const bool is_operator = caller.role == Role::kOperator;
+    const bool is_operator = caller.role == AccessRole::kOperator;
     return {{"role", is_operator ? "operator" : "reader"},
             {"user", caller.user},
             {"can_write", is_operator},
@@ -68,13 +68,13 @@ json caller_json(const Caller& caller, const server::AdminConfig& admin) {
 
 void add_setting_routes(Router& router, Services& services) {
     const auto* config = &services.config;
-    router.add({"GET", "/api/v1/config", Role::kReader,
+    router.add({"GET", "/api/v1/config", AccessRole::kReader,
                 [config](Call) -> awaitable<http::Response> { co_return json_reply(config_json(*config)); }});
-    router.add({"GET", "/api/v1/log-level", Role::kReader,
+    router.add({"GET", "/api/v1/log-level", AccessRole::kReader,
                 [](Call) -> awaitable<http::Response> { co_return json_reply(level_json()); }});
-    router.add({"PUT", "/api/v1/log-level", Role::kOperator,
+    router.add({"PUT", "/api/v1/log-level", AccessRole::kOperator,
                 [](Call call) -> awaitable<http::Response> { co_return set_level(call); }});
-    router.add({"GET", "/api/v1/whoami", Role::kReader, [config](Call call) -> awaitable<http::Response> {
+    router.add({"GET", "/api/v1/whoami", AccessRole::kReader, [config](Call call) -> awaitable<http::Response> {
                     co_return json_reply(caller_json(call.caller, config->admin));
                 }});
 }

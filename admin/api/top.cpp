@@ -102,8 +102,8 @@ asio::awaitable<http::Response> get_top(Services& services, Call call) {
 void add_top_routes(Router& router, Services& services) {
     services.members.serve<PathsQuestion>(
         [&services](PathsQuestion question) { return answer_paths(services.queries, std::move(question)); });
-    router.add(
-        {"GET", "/api/v1/top", Role::kReader, [&services](Call call) { return get_top(services, std::move(call)); }});
+    router.add({"GET", "/api/v1/top", AccessRole::kReader,
+                [&services](Call call) { return get_top(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

@@ -178,7 +178,7 @@ json item_of(const core::NodeView& node) {
 
 void add_tree_routes(Router& router, Services& services) {
     const auto read = [&services](Call call) { return get_tree(services, std::move(call)); };
-    router.add({"GET", "/api/v1/tree*", Role::kReader, blocking_read(services, Watched::kDataAndChildren, read)});
+    router.add({"GET", "/api/v1/tree*", AccessRole::kReader, blocking_read(services, Watched::kDataAndChildren, read)});
     add_tree_write_routes(router, services);
     add_transfer_routes(router, services);
 }

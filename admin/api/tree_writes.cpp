@@ -1,11 +1,11 @@
 // POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
-// port (clients.hpp), so they get the same checks, log and audit as those of any client.
+// port (own_clients.hpp), so they get the same checks, log and audit as those of any client.
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/clients.hpp"
+#include "admin/own_clients.hpp"
 #include "admin/parents.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
@@ -204,10 +204,10 @@ asio::awaitable<http::Response> remove(Services& services, Call call) {
 using Operation = asio::awaitable<http::Response> (*)(Services&, Call);
 
 void add(Router& router, Services& services, const char* method, const char* pattern, Operation operation) {
-    router.add(
-        {.method = method, .pattern = pattern, .needs = Role::kOperator, .handler = [&services, operation](Call call) {
-             return operation(services, std::move(call));
-         }});
+    router.add({.method = method,
+                .pattern = pattern,
+                .needs = AccessRole::kOperator,
+                .handler = [&services, operation](Call call) { return operation(services, std::move(call)); }});
 }
 
 }  // namespace

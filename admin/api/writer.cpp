@@ -36,7 +36,7 @@ boost::asio::awaitable<std::shared_ptr<client::Client>> writer_for(Services& ser
     auto writer = services.clients.of(caller);
     if (!writer || !caller.digest.empty()) co_return writer;
     // For the server this session has no user, so the audit log must be given the caller's name.
-    const auto [error] = co_await writer->connected(Clients::kOperationMax, client::kAsValue);
+    const auto [error] = co_await writer->connected(OwnClients::kOperationMax, client::kAsValue);
     if (error) co_return nullptr;
     services.audit.name_session(writer->session().id, caller.user);
     co_return writer;

@@ -1,7 +1,7 @@
 // The session through which a caller writes, and the responses to its failures.
 #pragma once
 
-#include "admin/clients.hpp"
+#include "admin/own_clients.hpp"
 #include "admin/owned_sessions.hpp"
 #include "admin/services.hpp"
 

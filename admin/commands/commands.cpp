@@ -250,7 +250,8 @@ CommandResult too_many(const char* what, const char* address) {
 void add_command_routes(Router& router, Services& services) {
     const auto& url = services.config.admin.command_url;
     auto cache = std::make_shared<AnswerCache>();
-    router.add({"GET", url + "*", Role::kReader, [&services](Call call) { return others(services, std::move(call)); }});
+    router.add(
+        {"GET", url + "*", AccessRole::kReader, [&services](Call call) { return others(services, std::move(call)); }});
     for (const auto& command : commands()) {
         auto names = command.aliases;
         names.insert(names.begin(), command.name);
@@ -262,7 +263,7 @@ void add_command_routes(Router& router, Services& services) {
             if (std::string_view(name) == "ruok") {
                 router.add_probe(path, handler);
             } else {
-                router.add({"GET", path, command.changes ? Role::kOperator : Role::kReader, handler});
+                router.add({"GET", path, command.changes ? AccessRole::kOperator : AccessRole::kReader, handler});
             }
         }
     }

@@ -115,14 +115,14 @@ void add_snapshot_routes(Router& router, Services& services) {
     const auto& url = services.config.admin.command_url;
     const auto commands = std::make_shared<SnapshotCommands>(services.config);
     for (const auto* name : {"/snapshot", "/snap"}) {
-        router.add({"GET", url + name, Role::kOperator, [&services, commands](Call call) {
+        router.add({"GET", url + name, AccessRole::kOperator, [&services, commands](Call call) {
                         return snapshot_command(services, *commands, std::move(call));
                     }});
     }
     for (const auto* name : {"/restore", "/rest"}) {
         router.add({.method = "POST",
                     .pattern = url + name,
-                    .needs = Role::kOperator,
+                    .needs = AccessRole::kOperator,
                     .handler = [&services,
                                 commands](Call call) { return restore_command(services, *commands, std::move(call)); },
                     .file_bytes_max = kRestoreBytesMax});

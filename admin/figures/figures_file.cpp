@@ -14,11 +14,11 @@
 namespace zabd::admin {
 namespace {
 
-constexpr std::size_t kPointBytes = sizeof(Point);
+constexpr std::size_t kPointBytes = sizeof(FigurePoint);
 
-std::string_view bytes_of(const Point& point) { return {reinterpret_cast<const char*>(&point), kPointBytes}; }
+std::string_view bytes_of(const FigurePoint& point) { return {reinterpret_cast<const char*>(&point), kPointBytes}; }
 
-std::uint32_t checksum_of(Point point) {
+std::uint32_t checksum_of(FigurePoint point) {
     point.checksum = 0;
     return storage::crc32c(bytes_of(point));
 }
@@ -47,7 +47,7 @@ std::size_t restore(PastFigures& figures, std::string_view content) {
         const auto bytes = content.substr(std::min((place + 1) * kPointBytes, content.size()), kPointBytes);
         if (bytes.size() < kPointBytes) break;
         if (bytes.find_first_not_of('\0') == bytes.npos) continue;
-        Point point;
+        FigurePoint point;
         std::memcpy(&point, bytes.data(), kPointBytes);
         const bool whole = point.checksum == checksum_of(point) && figures.restore({place, point});
         if (!whole) ++damaged;

@@ -1,6 +1,6 @@
 // Keeps PastFigures over restarts, in the file zabd/figures of the data directory.
 //
-// Form      64 bytes that begin with kBegin, then a Point of 64 bytes for each place. Each point has a checksum. The
+// Form      64 bytes that begin with kBegin, then a point of 64 bytes for each place. Each point has a checksum. The
 //           file has holes where there are no figures yet, and 3 MB at most.
 // Crashes   Nothing is synced. After a power cut, points that did not reach the disk are missing, and torn ones are
 //           ignored.

@@ -24,22 +24,22 @@ std::size_t place_of(Interval interval, std::int64_t begin) {
 
 }  // namespace
 
-void Point::merge(const Point& other) {
+void FigurePoint::merge(const FigurePoint& other) {
     const auto weight = static_cast<float>(seconds);
     const auto other_weight = static_cast<float>(other.seconds);
     latency_avg_ms = weighted_average(latency_avg_ms, ops * weight, other.latency_avg_ms, other.ops * other_weight);
     sync_avg_us = weighted_average(sync_avg_us, sync_rate * weight, other.sync_avg_us, other.sync_rate * other_weight);
     latency_max_ms = std::fmax(latency_max_ms, other.latency_max_ms);  // ignores kNone
     sync_max_us = std::fmax(sync_max_us, other.sync_max_us);
-    for (const auto rate : {&Point::ops, &Point::zxid_rate, &Point::sync_rate})
+    for (const auto rate : {&FigurePoint::ops, &FigurePoint::zxid_rate, &FigurePoint::sync_rate})
         this->*rate = weighted_average(this->*rate, weight, other.*rate, other_weight);
-    for (const auto count :
-         {&Point::outstanding, &Point::connections, &Point::nodes, &Point::sessions, &Point::watches})
+    for (const auto count : {&FigurePoint::outstanding, &FigurePoint::connections, &FigurePoint::nodes,
+                             &FigurePoint::sessions, &FigurePoint::watches})
         this->*count = std::max(this->*count, other.*count);
     seconds += other.seconds;
 }
 
-std::array<PastFigures::Placed, 2> PastFigures::add(const Point& second) {
+std::array<PastFigures::Placed, 2> PastFigures::add(const FigurePoint& second) {
     const auto begin = floor_to(Interval::kMinute, second.begin);
     auto minute = second;
     minute.begin = begin;
@@ -62,8 +62,9 @@ bool PastFigures::restore(const Placed& stored) {
     return true;
 }
 
-std::vector<std::optional<Point>> PastFigures::rows(Interval interval, std::size_t count, std::int64_t until) const {
-    std::vector<std::optional<Point>> rows;
+std::vector<std::optional<FigurePoint>> PastFigures::rows(Interval interval, std::size_t count,
+                                                          std::int64_t until) const {
+    std::vector<std::optional<FigurePoint>> rows;
     const auto length = std::to_underlying(interval);
     const auto last = floor_to(interval, until);
     for (auto begin = last - static_cast<std::int64_t>(count - 1) * length; begin <= last; begin += length) {
@@ -73,15 +74,15 @@ std::vector<std::optional<Point>> PastFigures::rows(Interval interval, std::size
     return rows;
 }
 
-std::optional<Point> PastFigures::find(Interval interval, std::int64_t begin) const {
+std::optional<FigurePoint> PastFigures::find(Interval interval, std::int64_t begin) const {
     if (begin < 0) return std::nullopt;
     const auto found = points_.find(place_of(interval, begin));
     if (found == points_.end() || found->second.begin != begin) return std::nullopt;
     return found->second;
 }
 
-std::optional<Point> PastFigures::find_hour(std::int64_t begin) const {
-    std::optional<Point> hour;
+std::optional<FigurePoint> PastFigures::find_hour(std::int64_t begin) const {
+    std::optional<FigurePoint> hour;
     for (auto at = begin; at < begin + std::to_underlying(Interval::kHour); at += 60) {
         const auto minute = find(Interval::kMinute, at);
         if (!minute) continue;

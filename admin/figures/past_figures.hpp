@@ -17,7 +17,7 @@
 namespace zabd::admin {
 
 /// The figures of a second or a longer interval, in the form in which figures_file.hpp stores them.
-struct Point {
+struct FigurePoint {
     static constexpr float kNone = std::numeric_limits<float>::quiet_NaN();
 
     std::int64_t begin = 0;      // of the interval, in s since 1970
@@ -40,9 +40,9 @@ struct Point {
     std::uint32_t watches = 0;
 
     /// Adds the figures of `other` to these. Keeps `begin`.
-    void merge(const Point& other);
+    void merge(const FigurePoint& other);
 };
-static_assert(sizeof(Point) == 64);
+static_assert(sizeof(FigurePoint) == 64);
 
 /// Length of a row, in seconds.
 enum class Interval : std::int64_t { kSecond = 1, kMinute = 60, kHour = 3600 };
@@ -55,24 +55,24 @@ public:
 
     struct Placed {
         std::size_t place = 0;  // below kPlaces
-        Point point;
+        FigurePoint point;
     };
     /// Keeps the figures of a second, and adds them to those of its minute. Returns both as they are now.
-    std::array<Placed, 2> add(const Point& second);
+    std::array<Placed, 2> add(const FigurePoint& second);
     /// Takes over a point that add() returned in an earlier run. False: it does not belong into this place.
     bool restore(const Placed& stored);
 
     /// One entry for each of the last `count` intervals, oldest first. The last one contains `until`, in s since 1970.
     /// nullopt: there are no figures. Entries before the first with figures are left out.
-    [[nodiscard]] std::vector<std::optional<Point>> rows(Interval interval, std::size_t count,
-                                                         std::int64_t until) const;
+    [[nodiscard]] std::vector<std::optional<FigurePoint>> rows(Interval interval, std::size_t count,
+                                                               std::int64_t until) const;
 
 private:
     /// The point of the second or minute that begins then.
-    [[nodiscard]] std::optional<Point> find(Interval interval, std::int64_t begin) const;
-    [[nodiscard]] std::optional<Point> find_hour(std::int64_t begin) const;
+    [[nodiscard]] std::optional<FigurePoint> find(Interval interval, std::int64_t begin) const;
+    [[nodiscard]] std::optional<FigurePoint> find_hour(std::int64_t begin) const;
 
-    std::unordered_map<std::size_t, Point> points_;  // by place
+    std::unordered_map<std::size_t, FigurePoint> points_;  // by place
 };
 
 }  // namespace zabd::admin

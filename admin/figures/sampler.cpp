@@ -77,10 +77,10 @@ Sample sample_of(const Reading& before, const Reading& now) {
     return sample;
 }
 
-Point point_of(const Sample& sample) {
+FigurePoint point_of(const Sample& sample) {
     const auto rate = [](double value) { return static_cast<float>(value); };
     const auto delay = [](const std::optional<double>& value) {
-        return value ? static_cast<float>(*value) : Point::kNone;
+        return value ? static_cast<float>(*value) : FigurePoint::kNone;
     };
     const auto count = [](std::uint64_t value) {
         return static_cast<std::uint32_t>(std::min<std::uint64_t>(value, std::numeric_limits<std::uint32_t>::max()));

@@ -54,7 +54,7 @@ struct Reading {
     std::array<core::PeriodLoads, 2> loads{};
 };
 [[nodiscard]] Sample sample_of(const Reading& before, const Reading& now);
-[[nodiscard]] Point point_of(const Sample& sample);
+[[nodiscard]] FigurePoint point_of(const Sample& sample);
 
 class Sampler {
 public:

@@ -1,4 +1,4 @@
-#include "admin/http/session.hpp"
+#include "admin/http/connection.hpp"
 
 #include <boost/beast/http/status.hpp>
 

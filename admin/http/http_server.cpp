@@ -1,4 +1,4 @@
-#include "admin/http/session.hpp"
+#include "admin/http/connection.hpp"
 #include "net/descriptor.hpp"
 #include "net/listener.hpp"
 
@@ -28,8 +28,8 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
           shared(std::make_shared<Shared>(Shared{.options = std::move(options), .handler = std::move(handler)})) {}
 
     void handle_connection(const net::Accepted& accepted) {
-        const auto descriptors = shared->sessions.size() + 2 * shaking_hands + (tls ? 2 : 1);
-        if (shared->sessions.size() + shaking_hands >= shared->options.connections_max + kRefusedMax ||
+        const auto descriptors = shared->connections.size() + 2 * shaking_hands + (tls ? 2 : 1);
+        if (shared->connections.size() + shaking_hands >= shared->options.connections_max + kRefusedMax ||
             descriptors > shared->options.descriptors_max)
             return static_cast<void>(::close(accepted.descriptor));
         if (!tls) return serve(accepted);
@@ -54,10 +54,10 @@ struct Server::Impl : std::enable_shared_from_this<Server::Impl> {
     }
 
     void serve(const net::Accepted& accepted) {
-        const bool refused = shared->sessions.size() >= shared->options.connections_max;
-        const auto session = std::make_shared<Session>(io, shared, accepted);
-        auto task = session->run(refused);
-        auto done = [session, shared = shared](const std::exception_ptr& exception) {
+        const bool refused = shared->connections.size() >= shared->options.connections_max;
+        const auto connection = std::make_shared<Connection>(io, shared, accepted);
+        auto task = connection->run(refused);
+        auto done = [connection, shared = shared](const std::exception_ptr& exception) {
             if (!exception || !shared->options.on_failure) return;
             try {
                 std::rethrow_exception(exception);
@@ -103,7 +103,7 @@ const tls::Endpoint* Server::tls() const { return impl_->tls.get(); }
 
 void Server::stop() {
     impl_->listeners.clear();
-    for (auto* session : impl_->shared->sessions) session->close();
+    for (auto* connection : impl_->shared->connections) connection->close();
 }
 
 }  // namespace zabd::admin::http

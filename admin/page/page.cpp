@@ -51,8 +51,8 @@ asio::awaitable<http::Response> page_file(Call call) { co_return file_reply(call
 }  // namespace
 
 void add_page_routes(Router& router, Services&) {
-    router.add({.method = "GET", .pattern = "/", .needs = Role::kNobody, .handler = start_page});
-    router.add({.method = "GET", .pattern = "/ui/*", .needs = Role::kNobody, .handler = page_file});
+    router.add({.method = "GET", .pattern = "/", .needs = AccessRole::kNobody, .handler = start_page});
+    router.add({.method = "GET", .pattern = "/ui/*", .needs = AccessRole::kNobody, .handler = page_file});
 }
 
 }  // namespace zabd::admin

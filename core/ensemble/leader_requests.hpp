@@ -6,7 +6,7 @@
 //           moves it, and refuses the writes that any other member forwards for it.
 // Order     questions are handled in the order in which they came. They wait while nothing can be proposed, or the step
 //           has no work left. Those of a learner that is gone are dropped, and all are when the role ends.
-// Answers   wait until the learner knows of all that was proposed before them (learners.hpp).
+// Answers   wait until the learner knows of all that was proposed before them (learner_answers.hpp).
 // Errors    a malformed question closes the link. So does a write if the log has no room even for its refusal.
 #pragma once
 
@@ -15,7 +15,7 @@
 #include "core/context.hpp"
 #include "core/ensemble/attachments.hpp"
 #include "core/ensemble/clients_side.hpp"
-#include "core/ensemble/learners.hpp"
+#include "core/ensemble/learner_answers.hpp"
 #include "core/ensemble/local_sessions.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
@@ -83,7 +83,7 @@ private:
     Attachments& attachments_;
     Syncs& syncs_;
 
-    Learners learners_;
+    LearnerAnswers learners_;
     LocalSessions local_sessions_;
     Reconfigs reconfigs_;
     std::deque<zab::PacketForCore> deferred_;  // our own have no link

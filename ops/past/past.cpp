@@ -192,7 +192,7 @@ private:
     bool passed_ = false;  // the moment
     std::size_t base_bytes_ = 0;
     std::size_t checks_ = 0;
-    std::deque<Change> changes_;
+    std::deque<PastChange> changes_;
     struct Counts {
         std::int64_t then = 0;
         std::int64_t highest = 0;

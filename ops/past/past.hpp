@@ -29,7 +29,7 @@ struct PastNode {
     static void fields(auto& self, auto&& visit) { visit(self.path, self.data, self.acl, self.stat, self.owner); }
 };
 
-struct Change {
+struct PastChange {
     Zxid zxid;
     std::int64_t time_ms = 0;
     SessionId session = SessionId::kNone;
@@ -58,7 +58,7 @@ struct Past {
     std::vector<PastNode> ancestors;  // at the moment
     std::vector<PastNode> nodes;      // at the moment
     std::vector<PastNode> nodes_end;  // at zxid_end
-    std::vector<Change> changes;      // the last kPastChangesMax between the two, oldest first
+    std::vector<PastChange> changes;  // the last kPastChangesMax between the two, oldest first
     std::int64_t changes_total = 0;
     // 0.2.0 neither sends nor reads the rest.
     HistoryId history{};

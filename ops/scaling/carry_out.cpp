@@ -132,7 +132,7 @@ struct QuorumCheck {
 };
 
 asio::awaitable<void> check_quorums(const zab::Configuration& members, const std::vector<Step>& steps,
-                                    const Change& change, const Options& options) {
+                                    const MemberChange& change, const Options& options) {
     const auto end = Clock::now() + kSettleMax;
     for (;;) {
         auto away = co_await voters_away(members.lines);
@@ -213,7 +213,7 @@ asio::awaitable<std::optional<Zxid>> take_by_detour(const Step& step, const Newc
 
 }  // namespace
 
-asio::awaitable<std::string> carry_out(client::Client& session, Change change, Options options) {
+asio::awaitable<std::string> carry_out(client::Client& session, MemberChange change, Options options) {
     const auto members = co_await read_members(session);
     const auto steps = plan(members.lines, change);
     if (!steps) throw Obstacle(steps.error().where);

@@ -32,6 +32,6 @@ struct Options {
 };
 
 /// `session` has no chroot. Returns the lines of the members afterwards.
-boost::asio::awaitable<std::string> carry_out(client::Client& session, Change change, Options options);
+boost::asio::awaitable<std::string> carry_out(client::Client& session, MemberChange change, Options options);
 
 }  // namespace zabd::ops::scaling

@@ -21,9 +21,9 @@ wire::EnsembleServer as_observer(wire::EnsembleServer server) {
 
 }  // namespace
 
-Result<Change> Change::parse(std::string_view add, std::string_view remove) {
+Result<MemberChange> MemberChange::parse(std::string_view add, std::string_view remove) {
     if (add.empty() && remove.empty()) return failure(ErrorKind::kMalformed, "name a server to add or to remove");
-    Change change{.add = std::nullopt, .remove = wire::parse_server_number(without_prefix(remove))};
+    MemberChange change{.add = std::nullopt, .remove = wire::parse_server_number(without_prefix(remove))};
     if (!remove.empty() && !change.remove)
         return failure(ErrorKind::kMalformed, printable(remove) + " is not the number of a server");
     if (add.empty()) return change;
@@ -36,7 +36,7 @@ Result<Change> Change::parse(std::string_view add, std::string_view remove) {
     return change;
 }
 
-Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change) {
+Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberChange& change) {
     const auto& [add, remove] = change;
     const auto known = add ? members.servers.find(add->id) : members.servers.end();
     const bool is_there = known != members.servers.end() && as_observer(known->second) == as_observer(add->server);

@@ -20,12 +20,12 @@ struct Newcomer {
     wire::EnsembleServer server;
 };
 
-struct Change {
+struct MemberChange {
     std::optional<Newcomer> add;
     std::optional<ServerId> remove;
 
     /// `add`: "server.4=zk4:2888:3888;2181", `remove`: "3". "server." is optional in both, and one may be empty.
-    static Result<Change> parse(std::string_view add, std::string_view remove);
+    static Result<MemberChange> parse(std::string_view add, std::string_view remove);
 };
 
 struct Step {
@@ -37,6 +37,6 @@ struct Step {
 };
 
 /// Empty: the members are as wished.
-Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const Change& change);
+Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberChange& change);
 
 }  // namespace zabd::ops::scaling

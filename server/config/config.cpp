@@ -38,7 +38,7 @@ std::string_view key_suffix(const ConfigKey& key, std::string_view name) {
 
 /// ZooKeeper adds its prefix again (zookeeper.zookeeper.x) and never reads the result. This is an error if the line
 /// would have changed access control, otherwise a warning.
-Result<void> check_prefixed_key(const Line& line, std::vector<std::string>& warnings) {
+Result<void> check_prefixed_key(const ConfigLine& line, std::vector<std::string>& warnings) {
     const auto bare = line.key.substr(kPropertyPrefix.size());
     auto text = fmt::format(
         "{}: {} has no effect, as in ZooKeeper: the prefix zookeeper. is only for JVM flags. Write {} or remove the "
@@ -49,13 +49,13 @@ Result<void> check_prefixed_key(const Line& line, std::vector<std::string>& warn
     return warnings.push_back(std::move(text)), Result<void>{};
 }
 
-std::string unknown_key(const Line& line) {
+std::string unknown_key(const ConfigLine& line) {
     const auto similar = similar_config_key(line.key);
     return fmt::format("{}: {} is not a known key and has no effect{}", line.place, line.key_shown(),
                        similar.empty() ? "" : fmt::format(". Did you mean {}?", similar));
 }
 
-Result<void> apply(const Line& line, ConfigDraft& draft) {
+Result<void> apply(const ConfigLine& line, ConfigDraft& draft) {
     auto& warnings = draft.config.warnings;
     if (line.before.empty() && line.key.starts_with(kPropertyPrefix)) return check_prefixed_key(line, warnings);
     const auto* key = find_config_key(line.key);

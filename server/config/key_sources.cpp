@@ -30,8 +30,8 @@ std::pair<std::string, std::string> name_and_value(std::string_view flag) {
 /// Separates the flags that set keys of zoo.cfg from those for the JVM itself.
 class SortedFlags {
 public:
-    std::vector<Line> below_file;  // the file wins over these
-    std::vector<Line> above_file;  // these win over the file
+    std::vector<ConfigLine> below_file;  // the file wins over these
+    std::vector<ConfigLine> above_file;  // these win over the file
 
     SortedFlags(std::span<const JvmFlag> flags, bool has_jaas, std::vector<std::string>& warnings)
         : warnings_(warnings) {
@@ -61,8 +61,8 @@ private:
     std::map<std::string, std::vector<std::string>> for_the_jvm_;  // place to names
 };
 
-std::vector<Line> last_of_each(const std::vector<Line>& lines) {
-    std::vector<Line> last;
+std::vector<ConfigLine> last_of_each(const std::vector<ConfigLine>& lines) {
+    std::vector<ConfigLine> last;
     for (auto one = lines.rbegin(); one != lines.rend(); ++one) {
         const bool repeated = std::any_of(last.begin(), last.end(), [&](auto& other) { return other.key == one->key; });
         if (!repeated) last.push_back(*one);
@@ -72,10 +72,10 @@ std::vector<Line> last_of_each(const std::vector<Line>& lines) {
 
 }  // namespace
 
-std::string Line::key_shown() const { return before + printable(key); }
+std::string ConfigLine::key_shown() const { return before + printable(key); }
 
-std::vector<Line> effective_lines(const std::vector<Property>& properties, const std::string& name,
-                                  std::span<const JvmFlag> flags, std::vector<std::string>& warnings) {
+std::vector<ConfigLine> effective_lines(const std::vector<Property>& properties, const std::string& name,
+                                        std::span<const JvmFlag> flags, std::vector<std::string>& warnings) {
     const bool has_jaas = std::ranges::count(properties, kJaasKey, &Property::key) != 0 ||
                           java_properties({}, flags).contains(std::string(kJaasKey));
     SortedFlags sorted(flags, has_jaas, warnings);

@@ -16,7 +16,7 @@ namespace zabd::server {
 inline constexpr std::string_view kPropertyPrefix = "zookeeper.";
 inline constexpr std::string_view kJaasKey = "java.security.auth.login.config";
 
-struct Line {
+struct ConfigLine {
     std::string key;
     std::string value;
     std::string place;   // "zoo.cfg:12"
@@ -28,8 +28,9 @@ struct Line {
 /// One line for each key, the same that ZooKeeper uses: the last of repeated lines, and a line rather than a flag,
 /// unless ZooKeeper reads the key only from flags. `name` is the file's name. Adds a warning for each flag without an
 /// effect.
-[[nodiscard]] std::vector<Line> effective_lines(const std::vector<Property>& properties, const std::string& name,
-                                                std::span<const JvmFlag> flags, std::vector<std::string>& warnings);
+[[nodiscard]] std::vector<ConfigLine> effective_lines(const std::vector<Property>& properties, const std::string& name,
+                                                      std::span<const JvmFlag> flags,
+                                                      std::vector<std::string>& warnings);
 
 /// The system properties that ZooKeeper would have: of the flags that are certain, and each line with the prefix.
 [[nodiscard]] std::map<std::string, std::string> java_properties(const std::vector<Property>& properties,

@@ -14,7 +14,7 @@
 
 namespace zabd::server::takeover {
 
-Result<void> Shell::inherit(Inheritance taken, const std::function<void(const core::Input&)>& step) {
+Result<void> TakeoverShell::inherit(Inheritance taken, const std::function<void(const core::Input&)>& step) {
     auto& [handover, predecessor] = taken;
     ZABD_ASSERT(handover.listening.valid());
     const auto handed = handover.clients.size();
@@ -37,26 +37,26 @@ Result<void> Shell::inherit(Inheritance taken, const std::function<void(const co
     return {};
 }
 
-void Shell::start() {
+void TakeoverShell::start() {
     if (!arrival_) become_ready();
 }
 
-void Shell::on_batch_end() {
+void TakeoverShell::on_batch_end() {
     if (arrival_) boost::asio::post(parts_.io, [this] { advance_arrival(); });
     if (departure_) boost::asio::post(parts_.io, [this] { advance_departure(); });
 }
 
-bool Shell::serves() const {
+bool TakeoverShell::serves() const {
     const auto status = parts_.core.status();
     return status.serving && status.state != core::ServerState::kReadOnly && parts_.server.listens();
 }
 
-void Shell::end(Result<void> outcome) {
+void TakeoverShell::end(Result<void> outcome) {
     ended_ = true;
     parts_.on_end(std::move(outcome));
 }
 
-void Shell::cancel() {
+void TakeoverShell::cancel() {
     ended_ = true;
     if (departure_) departure_->cancel();
     departure_.reset();
@@ -64,14 +64,14 @@ void Shell::cancel() {
 
 // --- the new process -------------------------------------------------------------------------------------------------
 
-void Shell::advance_arrival() {
+void TakeoverShell::advance_arrival() {
     if (!arrival_ || ended_) return;
     const auto arrived = arrival_->advance(serves(), [this] { become_ready(); });
     if (!arrived) return end(std::unexpected(arrived.error()));
     if (*arrived) arrival_.reset();
 }
 
-void Shell::become_ready() {
+void TakeoverShell::become_ready() {
     auto door = LocalDoor::open(parts_.io, kSocket, parts_.config.data_dir,
                                 [this](LocalLink link) { on_successor(Successor(std::move(link))); });
     if (door) door_ = std::move(*door);
@@ -81,12 +81,12 @@ void Shell::become_ready() {
 
 // --- the running server ----------------------------------------------------------------------------------------------
 
-std::string Shell::why_irreplaceable() const {
+std::string TakeoverShell::why_irreplaceable() const {
     if (parts_.service_manager.is_deaf()) return "its service ends with it. Restart that, or give it Type=notify";
     return takeover::why_irreplaceable(::getpid());
 }
 
-std::string Shell::why_not_now() const {
+std::string TakeoverShell::why_not_now() const {
     if (!serves()) return "it does not serve clients now";
     if (parts_.storage.disk_is_full()) return "its disk is full, so that neither process might open the data again";
     const auto& ensemble = parts_.config.ensemble;
@@ -96,7 +96,7 @@ std::string Shell::why_not_now() const {
     return parts_.objection();
 }
 
-void Shell::on_successor(Successor successor) {
+void TakeoverShell::on_successor(Successor successor) {
     ZABD_ASSERT(!arrival_);
     for (const auto& why : {successor.objection(), why_irreplaceable()})
         if (!why.empty()) return successor.refuse(why);
@@ -113,7 +113,7 @@ void Shell::on_successor(Successor successor) {
     parts_.storage.hurry_checkpoint();
 }
 
-void Shell::advance_departure() {
+void TakeoverShell::advance_departure() {
     if (!departure_ || ended_) return;
     const auto& storage = parts_.storage;
     const auto checkpointed = storage.checkpoint_damage().empty() ? storage.zxid_checkpointed() : kZxidUnknown;
@@ -127,7 +127,7 @@ void Shell::advance_departure() {
     if (state == Departure::State::kQuiet) end({});
 }
 
-std::optional<Succession> Shell::finish() {
+std::optional<Succession> TakeoverShell::finish() {
     return departure_ ? std::optional(std::move(*departure_).collect()) : std::nullopt;
 }
 

@@ -18,7 +18,7 @@
 
 namespace zabd::server::takeover {
 
-class Shell {
+class TakeoverShell {
 public:
     /// Of the runtime. All must outlive the shell, but `server` only up to finish().
     struct Parts {
@@ -38,7 +38,7 @@ public:
         /// The runtime must end without touching its clients: for a successor, or with an error for its predecessor.
         std::function<void(Result<void>)> on_end;
     };
-    explicit Shell(Parts parts) : parts_(std::move(parts)) {}
+    explicit TakeoverShell(Parts parts) : parts_(std::move(parts)) {}
 
     /// Before the core has started, to which `step` gives inputs. Sets up the client port and the clients.
     Result<void> inherit(Inheritance taken, const std::function<void(const core::Input&)>& step);

@@ -395,7 +395,7 @@ Notification Election::notification() const {
 
 // --- for the operator ------------------------------------------------------------------------------------------------
 
-void Election::established(Epoch epoch, const Identity& identity) {
+void Election::established(Epoch epoch, const HistoryIdentity& identity) {
     vote_.epoch = epoch;
     kin_.established(identity, epoch);
     established_ = true;

@@ -54,7 +54,7 @@ public:
         Epoch current_epoch = 0;
         std::optional<ServerId> successor{};  // it has our whole history, and shall lead instead of us
         bool disk_is_new = true;  // without `zxid`: nothing on our disk says that there has ever been an ensemble
-        Identity identity{};
+        HistoryIdentity identity{};
         bool disk_full = false;
         std::uint8_t priority = 0;
         std::optional<ServerId> designated{};  // named by a leader that has left: it wins without votes
@@ -82,7 +82,7 @@ public:
     /// ourselves, and lost that promise with our disk.
     [[nodiscard]] Epoch epoch_reported() const { return epoch_reported_; }
     /// The winner's epoch is established, and our history is of its ensemble. Our notifications say so from here on.
-    void established(Epoch epoch, const Identity& identity);
+    void established(Epoch epoch, const HistoryIdentity& identity);
     /// As far as we know. Whole sentences.
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// What we say to other voters now.

@@ -10,13 +10,13 @@ constexpr Millis kForeignPause{600'000};  // between two log lines about the sam
 
 }  // namespace
 
-void Kin::begin(const Identity& identity, Epoch current_epoch, bool has_records) {
+void Kin::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records) {
     identity_ = identity;
     current_epoch_ = current_epoch;
     has_records_ = has_records;
 }
 
-void Kin::established(const Identity& identity, Epoch epoch) {
+void Kin::established(const HistoryIdentity& identity, Epoch epoch) {
     identity_ = identity;
     current_epoch_ = epoch;
 }

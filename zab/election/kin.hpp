@@ -24,11 +24,11 @@ public:
     explicit Kin(const NewEnsemble& heard) : heard_(heard) {}
 
     /// We begin a round with this history.
-    void begin(const Identity& identity, Epoch current_epoch, bool has_records);
+    void begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records);
     /// We serve in that epoch, so our history is of its ensemble.
-    void established(const Identity& identity, Epoch epoch);
+    void established(const HistoryIdentity& identity, Epoch epoch);
 
-    [[nodiscard]] const Identity& identity() const { return identity_; }
+    [[nodiscard]] const HistoryIdentity& identity() const { return identity_; }
     [[nodiscard]] bool foreign(ServerId server) const { return kinship_of(server) == Kinship::kForeign; }
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
@@ -39,7 +39,7 @@ private:
     [[nodiscard]] Kinship kinship_of(ServerId server) const;
 
     const NewEnsemble& heard_;
-    Identity identity_;
+    HistoryIdentity identity_;
     Epoch current_epoch_ = 0;
     bool has_records_ = false;  // our history is not empty
     std::map<ServerId, Instant> reported_at_;

@@ -19,7 +19,7 @@ void Promise::send_info(bool observes, Outputs& out) {
     phase_ = Phase::kInfoSent;
     const auto self = static_cast<std::int64_t>(replica_.options().self);
     const auto last = replica_.history().last();
-    const auto identity = last == Zxid{} ? Identity{} : replica_.identity();
+    const auto identity = last == Zxid{} ? HistoryIdentity{} : replica_.identity();
     const wire::LearnerInfo info{
         .server = self,
         .config_version = static_cast<std::int64_t>(replica_.members().committed().version().value),

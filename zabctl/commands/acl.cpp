@@ -78,7 +78,7 @@ class SetAcl : public Command {
 };
 
 class AddAuth : public Command {
-    Identity identity_;
+    AuthArguments identity_;
 
     void declare(CLI::App& app) override {
         app.add_option("scheme", identity_.scheme, "Authentication scheme, such as digest")

@@ -30,11 +30,11 @@ class MembersCommand : public Command {
             ->type_name(kTimeType);
     }
 
-    [[nodiscard]] Result<ops::scaling::Change> change() const {
-        if (action_ == "add" && servers_.size() == 1) return ops::scaling::Change::parse(servers_[0], "");
-        if (action_ == "remove" && servers_.size() == 1) return ops::scaling::Change::parse("", servers_[0]);
+    [[nodiscard]] Result<ops::scaling::MemberChange> change() const {
+        if (action_ == "add" && servers_.size() == 1) return ops::scaling::MemberChange::parse(servers_[0], "");
+        if (action_ == "remove" && servers_.size() == 1) return ops::scaling::MemberChange::parse("", servers_[0]);
         if (action_ == "replace" && servers_.size() == 2 && !servers_[0].empty() && !servers_[1].empty())
-            return ops::scaling::Change::parse(servers_[1], servers_[0]);
+            return ops::scaling::MemberChange::parse(servers_[1], servers_[0]);
         throw Failure(kUsage,
                       "write members list, members add SERVER, members remove ID, or members replace ID SERVER");
     }

@@ -128,14 +128,14 @@ class Redo : public Command {
 CommandFamily shell_commands() {
     return {"The shell",
             {
-                entry<Connect>("connect", "Closes the connection and opens another one", Use::kShellOnly),
-                entry<Close>("close", "Closes the session", Use::kShellOnly),
-                entry<ListHistory>("history", "Lists the latest lines with their numbers", Use::kShellOnly),
-                entry<Redo>("redo", "Runs a line of the history again", Use::kShellOnly),
+                entry<Connect>("connect", "Closes the connection and opens another one", CommandUse::kShellOnly),
+                entry<Close>("close", "Closes the session", CommandUse::kShellOnly),
+                entry<ListHistory>("history", "Lists the latest lines with their numbers", CommandUse::kShellOnly),
+                entry<Redo>("redo", "Runs a line of the history again", CommandUse::kShellOnly),
                 entry<Help>("help", "Explains one command or all commands"),
                 entry<Version>("version", "Prints the version of zabctl"),
-                entry<Quit>("quit", "Exits the shell", Use::kShellOnly),
-                entry<Quit>("exit", "Exits the shell", Use::kShellOnly),
+                entry<Quit>("quit", "Exits the shell", CommandUse::kShellOnly),
+                entry<Quit>("exit", "Exits the shell", CommandUse::kShellOnly),
             }};
 }
 

@@ -141,15 +141,16 @@ class PrintWatches : public Command {
 }  // namespace
 
 CommandFamily watch_commands() {
-    return {"Watching",
-            {
-                entry<WatchCommand>("watch", "Prints the events of a node or of a subtree as they happen"),
-                entry<AddWatch>("addWatch", "Adds a persistent watch, whose events the shell prints as they happen",
-                                Use::kShellOnly),
-                entry<ListWatches>("watches", "Lists the watches of this session", Use::kShellOnly),
-                entry<RemoveWatches>("removewatches", "Removes this session's watches on a node", Use::kShellOnly),
-                entry<PrintWatches>("printwatches", "Switches the printing of events on or off", Use::kShellOnly),
-            }};
+    return {
+        "Watching",
+        {
+            entry<WatchCommand>("watch", "Prints the events of a node or of a subtree as they happen"),
+            entry<AddWatch>("addWatch", "Adds a persistent watch, whose events the shell prints as they happen",
+                            CommandUse::kShellOnly),
+            entry<ListWatches>("watches", "Lists the watches of this session", CommandUse::kShellOnly),
+            entry<RemoveWatches>("removewatches", "Removes this session's watches on a node", CommandUse::kShellOnly),
+            entry<PrintWatches>("printwatches", "Switches the printing of events on or off", CommandUse::kShellOnly),
+        }};
 }
 
 }  // namespace zabd::zabctl

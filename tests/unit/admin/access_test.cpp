@@ -139,9 +139,9 @@ TEST_CASE("pages of other sites cannot call", "[admin][access]") {
 
 TEST_CASE("without credentials everybody reads and nobody writes", "[admin][access]") {
     Access access{open_config()};
-    CHECK(caller(access.caller_of(request(), Role::kReader, kNow)).role == Role::kReader);
-    CHECK(caller(access.caller_of(with("Bearer anything"), Role::kReader, kNow)).user == "anonymous");
-    const auto answer = access.caller_of(request("PUT", {{"x-zabd-request", "1"}}), Role::kOperator, kNow);
+    CHECK(caller(access.caller_of(request(), AccessRole::kReader, kNow)).role == AccessRole::kReader);
+    CHECK(caller(access.caller_of(with("Bearer anything"), AccessRole::kReader, kNow)).user == "anonymous");
+    const auto answer = access.caller_of(request("PUT", {{"x-zabd-request", "1"}}), AccessRole::kOperator, kNow);
     CHECK(refused(answer).response.status == 403);
     CHECK(refused(answer).response.body.find("zabd.admin.operatorToken") != std::string::npos);
 }
@@ -166,7 +166,7 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
     const auto status = [&](const std::string& method, const std::string& authorization) {
         std::map<std::string, std::string> headers{{"x-zabd-request", "1"}};
         if (!authorization.empty()) headers["authorization"] = authorization;
-        const auto needs = method == "GET" ? Role::kReader : Role::kOperator;
+        const auto needs = method == "GET" ? AccessRole::kReader : AccessRole::kOperator;
         const auto decision = access.caller_of(request(method, std::move(headers)), needs, kNow);
         const auto* refusal = std::get_if<Refused>(&decision);
         return refusal ? refusal->response.status : 200u;
@@ -202,24 +202,24 @@ TEST_CASE("reading is closed by readers' credentials and by an address that othe
 TEST_CASE("who has which role by what", "[admin][access]") {
     struct Case {
         std::string authorization;
-        Role role;
+        AccessRole role;
         std::string user, digest;
         std::vector<wire::Id> identities;
     };
     const auto c = GENERATE(values<Case>({
-        {std::string("Bearer ") + kOperatorToken, Role::kOperator, "token:operator", "", {}},
-        {std::string("bearer ") + kReaderToken, Role::kReader, "token:reader", "", {}},
-        {"Basic YW5uOnNlY3JldA==", Role::kOperator, "digest:ann", "ann:secret", {{"digest", kAnn}}},
-        {"Basic YmVuOndpdGg6Y29sb25z", Role::kReader, "digest:ben", "ben:with:colons", {{"digest", kBen}}},
+        {std::string("Bearer ") + kOperatorToken, AccessRole::kOperator, "token:operator", "", {}},
+        {std::string("bearer ") + kReaderToken, AccessRole::kReader, "token:reader", "", {}},
+        {"Basic YW5uOnNlY3JldA==", AccessRole::kOperator, "digest:ann", "ann:secret", {{"digest", kAnn}}},
+        {"Basic YmVuOndpdGg6Y29sb25z", AccessRole::kReader, "digest:ben", "ben:with:colons", {{"digest", kBen}}},
         {"basic c3VwZXI6c2VjcmV0",
-         Role::kOperator,
+         AccessRole::kOperator,
          "digest:super",
          "super:secret",
          {{"super", ""}, {"digest", kSuper}}},
     }));
     CAPTURE(c.authorization);
     Access access{guarded_config()};
-    const auto decision = access.caller_of(with(c.authorization), Role::kReader, kNow);
+    const auto decision = access.caller_of(with(c.authorization), AccessRole::kReader, kNow);
     const auto& who = caller(decision);
     CHECK(who.role == c.role);
     CHECK(who.user == c.user);
@@ -249,19 +249,19 @@ TEST_CASE("credentials that are missing or wrong", "[admin][access]") {
     }));
     CAPTURE(authorization);
     Access access{guarded_config()};
-    const auto decision = access.caller_of(with(authorization), Role::kReader, kNow);
+    const auto decision = access.caller_of(with(authorization), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.status == 401);
     CHECK(refused(decision).delay > 0ms);
     // The same for all, so that it tells nothing of which users there are.
     Access other{guarded_config()};
-    const auto unknown = other.caller_of(with("Basic Y2FybDpzZWNyZXQ="), Role::kReader, kNow);
+    const auto unknown = other.caller_of(with("Basic Y2FybDpzZWNyZXQ="), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.body == refused(unknown).response.body);
     CHECK(refused(decision).response.headers == refused(unknown).response.headers);
 }
 
 TEST_CASE("a browser is asked for credentials at once", "[admin][access]") {
     Access access{guarded_config()};
-    const auto decision = access.caller_of(request(), Role::kReader, kNow);
+    const auto decision = access.caller_of(request(), AccessRole::kReader, kNow);
     CHECK(refused(decision).response.status == 401);
     CHECK(refused(decision).delay == 0ms);
     const auto& headers = refused(decision).response.headers;
@@ -272,15 +272,15 @@ TEST_CASE("a browser is asked for credentials at once", "[admin][access]") {
 
 TEST_CASE("health and the page ask for nothing", "[admin][access]") {
     Access access{guarded_config()};
-    CHECK(caller(access.caller_of(request(), Role::kNobody, kNow)).role == Role::kNobody);
-    CHECK(caller(access.caller_of(with("Bearer wrong"), Role::kNobody, kNow)).role == Role::kNobody);
+    CHECK(caller(access.caller_of(request(), AccessRole::kNobody, kNow)).role == AccessRole::kNobody);
+    CHECK(caller(access.caller_of(with("Bearer wrong"), AccessRole::kNobody, kNow)).role == AccessRole::kNobody);
 }
 
 TEST_CASE("a reader may not write", "[admin][access]") {
     Access access{guarded_config()};
     const auto asked =
         request("PUT", {{"authorization", std::string("Bearer ") + kReaderToken}, {"x-zabd-request", "1"}});
-    CHECK(refused(access.caller_of(asked, Role::kOperator, kNow)).response.status == 403);
+    CHECK(refused(access.caller_of(asked, AccessRole::kOperator, kNow)).response.status == 403);
 }
 
 TEST_CASE("what a write has to have", "[admin][access]") {
@@ -304,9 +304,9 @@ TEST_CASE("what a write has to have", "[admin][access]") {
     if (!c.content_type.empty()) asked.headers["content-type"] = c.content_type;
     asked.body = c.body;
     Access access{guarded_config()};
-    const auto decision = access.caller_of(asked, Role::kOperator, kNow);
+    const auto decision = access.caller_of(asked, AccessRole::kOperator, kNow);
     if (c.status == 0) {
-        CHECK(caller(decision).role == Role::kOperator);
+        CHECK(caller(decision).role == AccessRole::kOperator);
     } else {
         CHECK(refused(decision).response.status == c.status);
     }
@@ -316,29 +316,29 @@ TEST_CASE("who fails again and again waits longer, who is right never does", "[a
     Access access{guarded_config()};
     auto last = 0ms;
     for (int round = 0; round < 20; ++round) {
-        const auto decision = access.caller_of(with("Bearer wrong"), Role::kReader, kNow);
+        const auto decision = access.caller_of(with("Bearer wrong"), AccessRole::kReader, kNow);
         CHECK(refused(decision).delay >= last);
         last = refused(decision).delay;
     }
     CHECK(last == Access::kDelayMax);
     auto elsewhere = with("Bearer wrong");
     elsewhere.remote_address = "10.0.0.9";
-    CHECK(refused(access.caller_of(elsewhere, Role::kReader, kNow)).delay < 100ms);
+    CHECK(refused(access.caller_of(elsewhere, AccessRole::kReader, kNow)).delay < 100ms);
 
     const auto later = kNow + Access::kForgetAfter + 1ms;
-    CHECK(refused(access.caller_of(with("Bearer wrong"), Role::kReader, later)).delay < 100ms);
+    CHECK(refused(access.caller_of(with("Bearer wrong"), AccessRole::kReader, later)).delay < 100ms);
 
-    for (int round = 0; round < 20; ++round) (void)access.caller_of(with("Bearer wrong"), Role::kReader, later);
-    (void)caller(access.caller_of(with(std::string("Bearer ") + kReaderToken), Role::kReader, later));
-    CHECK(refused(access.caller_of(with("Bearer wrong"), Role::kReader, later)).delay < 100ms);
+    for (int round = 0; round < 20; ++round) (void)access.caller_of(with("Bearer wrong"), AccessRole::kReader, later);
+    (void)caller(access.caller_of(with(std::string("Bearer ") + kReaderToken), AccessRole::kReader, later));
+    CHECK(refused(access.caller_of(with("Bearer wrong"), AccessRole::kReader, later)).delay < 100ms);
 }
 
 TEST_CASE("with digests switched off a user has a role but no identity", "[admin][access]") {
     auto config = guarded_config();
     config.digest_enabled = false;
     Access access{config};
-    const auto decision = access.caller_of(with("Basic YW5uOnNlY3JldA=="), Role::kReader, kNow);
-    CHECK(caller(decision).role == Role::kOperator);
+    const auto decision = access.caller_of(with("Basic YW5uOnNlY3JldA=="), AccessRole::kReader, kNow);
+    CHECK(caller(decision).role == AccessRole::kOperator);
     CHECK(caller(decision).identities.empty());
     CHECK(caller(decision).digest.empty());
 }

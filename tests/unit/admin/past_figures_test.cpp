@@ -11,9 +11,9 @@ namespace {
 constexpr std::int64_t kHour = 3600;
 constexpr std::int64_t kFiguresBegin = 1000 * kHour;
 
-Point second(std::int64_t begin, float ops = 1) { return {.begin = begin, .seconds = 1, .ops = ops}; }
+FigurePoint second(std::int64_t begin, float ops = 1) { return {.begin = begin, .seconds = 1, .ops = ops}; }
 
-std::vector<std::optional<float>> ops(const std::vector<std::optional<Point>>& rows) {
+std::vector<std::optional<float>> ops(const std::vector<std::optional<FigurePoint>>& rows) {
     std::vector<std::optional<float>> found;
     for (const auto& row : rows) found.push_back(row ? std::optional(row->ops) : std::nullopt);
     return found;
@@ -99,7 +99,7 @@ TEST_CASE("stored points go back to their places, and to no other", "[admin][his
         CHECK_FALSE(after.restore({placed.place + 1, placed.point}));
         CHECK(after.restore(placed));
     }
-    CHECK_FALSE(after.restore({0, Point{}}));
+    CHECK_FALSE(after.restore({0, FigurePoint{}}));
     CHECK(ops(after.rows(Interval::kSecond, 1, kFiguresBegin + 65)) == Ops{8});
     CHECK(ops(after.rows(Interval::kMinute, 1, kFiguresBegin + 65)) == Ops{8});
     after.add(second(kFiguresBegin + 66, 4));

@@ -22,7 +22,7 @@ Router a_router() {
              {"GET", "/ui/app.js"},
              {"GET", "/"},
          }) {
-        router.add({.method = method, .pattern = pattern, .needs = Role::kReader, .handler = {}});
+        router.add({.method = method, .pattern = pattern, .needs = AccessRole::kReader, .handler = {}});
     }
     return router;
 }

@@ -50,7 +50,7 @@ TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
     constexpr HistoryId kOurs{11}, kOther{12}, kNone{};
     struct Case {
         const char* name;
-        Identity own;
+        HistoryIdentity own;
         std::uint64_t ensemble;
         HistoryId history;
         Kinship expected;

@@ -1,4 +1,4 @@
-#include "client/identities.hpp"
+#include "client/added_identities.hpp"
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
@@ -8,22 +8,22 @@
 
 namespace zabd::client {
 
-void Identities::add(RequestNumber number, std::string frame, std::unique_ptr<Call> call, Instant deadline) {
+void AddedIdentities::add(RequestNumber number, std::string frame, std::unique_ptr<Call> call, Instant deadline) {
     ZABD_ASSERT(identities_.empty() || identities_.back().number < number);
     identities_.push_back({number, std::move(frame), std::move(call), deadline});
 }
 
-void Identities::append_frames(std::string& out) const {
+void AddedIdentities::append_frames(std::string& out) const {
     for (const auto& identity : identities_) wire::Encoder(out).put_counted(identity.frame);
 }
 
-std::optional<std::unique_ptr<Call>> Identities::answer() {
+std::optional<std::unique_ptr<Call>> AddedIdentities::answer() {
     ZABD_ASSERT(answered_ <= identities_.size());
     if (answered_ == identities_.size()) return std::nullopt;
     return std::move(identities_[answered_++].call);
 }
 
-Calls Identities::cancel(const std::vector<RequestNumber>& numbers) {
+Calls AddedIdentities::cancel(const std::vector<RequestNumber>& numbers) {
     Calls calls;
     for (auto& identity : identities_) {
         if (identity.call && std::ranges::binary_search(numbers, identity.number))
@@ -32,7 +32,7 @@ Calls Identities::cancel(const std::vector<RequestNumber>& numbers) {
     return calls;
 }
 
-Instant Identities::find_late(Instant now, std::vector<RequestNumber>& late) const {
+Instant AddedIdentities::find_late(Instant now, std::vector<RequestNumber>& late) const {
     auto first = Instant::max();
     for (const auto& identity : identities_) {
         if (!identity.call) continue;
@@ -45,14 +45,14 @@ Instant Identities::find_late(Instant now, std::vector<RequestNumber>& late) con
     return first;
 }
 
-Calls Identities::take_calls() {
+Calls AddedIdentities::take_calls() {
     Calls calls;
     for (auto& identity : identities_)
         if (identity.call) calls.push_back(std::move(identity.call));
     return calls;
 }
 
-bool Identities::has_calls() const {
+bool AddedIdentities::has_calls() const {
     return std::ranges::any_of(identities_, [](const Identity& identity) { return identity.call != nullptr; });
 }
 

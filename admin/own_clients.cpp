@@ -1,4 +1,4 @@
-#include "admin/clients.hpp"
+#include "admin/own_clients.hpp"
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -24,8 +24,8 @@ using Clock = std::chrono::steady_clock;
 
 client::Options session_options() {
     return {
-        .operation_timeout = Clients::kOperationMax,
-        .connect_timeout = Clients::kOperationMax / 2,
+        .operation_timeout = OwnClients::kOperationMax,
+        .connect_timeout = OwnClients::kOperationMax / 2,
         .backoff_max = client::Millis{500},
         .queued_bytes_max = 64u << 20,
     };
@@ -33,7 +33,7 @@ client::Options session_options() {
 
 }  // namespace
 
-struct Clients::Impl : std::enable_shared_from_this<Impl> {
+struct OwnClients::Impl : std::enable_shared_from_this<Impl> {
     struct Entry {
         std::shared_ptr<client::Client> client;
         Clock::time_point used;
@@ -109,7 +109,7 @@ namespace {
 template <class Impl>
 void sweep_later(const std::shared_ptr<Impl>& impl) {
     impl->sweeping = true;
-    impl->timer.expires_after(Clients::kIdleMax / 6);
+    impl->timer.expires_after(OwnClients::kIdleMax / 6);
     impl->timer.async_wait([impl](const boost::system::error_code& error) {
         impl->sweeping = false;
         if (error || impl->stopped) return;
@@ -120,21 +120,21 @@ void sweep_later(const std::shared_ptr<Impl>& impl) {
 
 }  // namespace
 
-Clients::Clients(asio::io_context& io, std::string address, std::uint16_t port)
+OwnClients::OwnClients(asio::io_context& io, std::string address, std::uint16_t port)
     : impl_(std::make_shared<Impl>(io, std::move(address), port)) {}
 
-Clients::~Clients() { stop(); }
+OwnClients::~OwnClients() { stop(); }
 
-void Clients::set_port(std::uint16_t port) { impl_->port = port; }
+void OwnClients::set_port(std::uint16_t port) { impl_->port = port; }
 
-void Clients::move_to(const std::string& address, std::uint16_t port) {
+void OwnClients::move_to(const std::string& address, std::uint16_t port) {
     if (address == impl_->address && port == impl_->port) return;
     impl_->address = address;
     impl_->port = port;
     impl_->entries.clear();  // each session ends with its last operation
 }
 
-std::shared_ptr<client::Client> Clients::of(const Caller& caller) {
+std::shared_ptr<client::Client> OwnClients::of(const Caller& caller) {
     if (impl_->stopped || impl_->port == 0) return nullptr;
     const auto found = impl_->entries.find(caller.digest);
     if (found != impl_->entries.end()) {
@@ -148,8 +148,8 @@ std::shared_ptr<client::Client> Clients::of(const Caller& caller) {
     return client;
 }
 
-std::shared_ptr<client::Client> Clients::apart(const Caller& caller, const client::Session& session,
-                                               client::Millis timeout) const {
+std::shared_ptr<client::Client> OwnClients::apart(const Caller& caller, const client::Session& session,
+                                                  client::Millis timeout) const {
     if (impl_->stopped || impl_->port == 0) return nullptr;
     auto options = session_options();
     if (session.id != SessionId::kNone) options.session = session;
@@ -160,7 +160,7 @@ std::shared_ptr<client::Client> Clients::apart(const Caller& caller, const clien
     return client;
 }
 
-asio::awaitable<bool> Clients::close_session(SessionId id, wire::Password password) {
+asio::awaitable<bool> OwnClients::close_session(SessionId id, wire::Password password) {
     if (impl_->stopped || impl_->port == 0) co_return false;
     auto options = session_options();
     options.session = client::Session{.id = id, .password = password};
@@ -173,7 +173,7 @@ asio::awaitable<bool> Clients::close_session(SessionId id, wire::Password passwo
     co_return true;
 }
 
-void Clients::stop() {
+void OwnClients::stop() {
     if (std::exchange(impl_->stopped, true)) return;
     impl_->timer.cancel();
     while (!impl_->entries.empty()) impl_->end(impl_->entries.begin());

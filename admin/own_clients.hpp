@@ -29,7 +29,7 @@ class Client;
 
 namespace zabd::admin {
 
-class Clients {
+class OwnClients {
 public:
     static constexpr std::size_t kSessionsMax = 16;
     static constexpr std::chrono::seconds kIdleMax{60};
@@ -38,10 +38,10 @@ public:
 
     /// Does not connect before it is needed. `address` is Config::client_address; empty means loopback. `port` 0: not
     /// known yet, see set_port(). `io` must outlive the object.
-    Clients(boost::asio::io_context& io, std::string address, std::uint16_t port);
-    ~Clients();
-    Clients(const Clients&) = delete;
-    Clients& operator=(const Clients&) = delete;
+    OwnClients(boost::asio::io_context& io, std::string address, std::uint16_t port);
+    ~OwnClients();
+    OwnClients(const OwnClients&) = delete;
+    OwnClients& operator=(const OwnClients&) = delete;
 
     /// Sets a client port that the system chose. Call it before the first of().
     void set_port(std::uint16_t port);

@@ -1,4 +1,4 @@
-#include "client/identities.hpp"
+#include "client/added_identities.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/client/dialogue.hpp"
@@ -6,7 +6,7 @@
 namespace zabd::client::tests {
 
 TEST_CASE("an identity whose call is cancelled is still sent, and takes its reply", "[client][identities]") {
-    Identities identities;
+    AddedIdentities identities;
     identities.add(1, "one", Dialogue::call(nullptr), Instant(1s));
     identities.add(2, "two", Dialogue::call(nullptr), Instant(2s));
     std::vector<RequestNumber> late;

@@ -1,10 +1,10 @@
-#include "core/ensemble/learners.hpp"
+#include "core/ensemble/learner_answers.hpp"
 
 #include <algorithm>
 
 namespace zabd::core {
 
-void Learners::remove(LinkId link) {
+void LearnerAnswers::remove(LinkId link) {
     const auto found = learners_.find(link);
     if (found == learners_.end()) return;
     ZABD_ASSERT(answers_queued_ >= found->second.answers.size());
@@ -12,29 +12,29 @@ void Learners::remove(LinkId link) {
     learners_.erase(found);
 }
 
-void Learners::clear() {
+void LearnerAnswers::clear() {
     learners_.clear();
     answers_queued_ = 0;
 }
 
-bool Learners::is_zookeeper(LinkId link) const {
+bool LearnerAnswers::is_zookeeper(LinkId link) const {
     const auto found = learners_.find(link);
     return found != learners_.end() && !found->second.zabd;
 }
 
-void Learners::note_committed(LinkId link, Zxid committed) {
+void LearnerAnswers::note_committed(LinkId link, Zxid committed) {
     const auto found = learners_.find(link);
     if (found != learners_.end()) found->second.committed_sent = std::max(found->second.committed_sent, committed);
 }
 
-void Learners::queue_answer(LinkId link, Answer answer) {
+void LearnerAnswers::queue_answer(LinkId link, Answer answer) {
     const auto found = learners_.find(link);
     if (found == learners_.end()) return;
     found->second.answers.push_back(answer);
     ++answers_queued_;
 }
 
-std::optional<std::pair<LinkId, Learners::Answer>> Learners::next_answer() {
+std::optional<std::pair<LinkId, LearnerAnswers::Answer>> LearnerAnswers::next_answer() {
     if (answers_queued_ == 0) return std::nullopt;
     for (auto& [link, learner] : learners_) {
         if (learner.answers.empty() || learner.answers.front().bound > learner.committed_sent) continue;
@@ -46,7 +46,7 @@ std::optional<std::pair<LinkId, Learners::Answer>> Learners::next_answer() {
     return std::nullopt;
 }
 
-std::size_t Learners::syncs_queued() const {
+std::size_t LearnerAnswers::syncs_queued() const {
     std::size_t count = 0;
     if (answers_queued_ == 0) return count;
     for (const auto& [link, learner] : learners_)

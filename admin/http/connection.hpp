@@ -16,21 +16,21 @@
 
 namespace zabd::admin::http {
 
-class Session;
+class Connection;
 
 /// Shared by all connections of a server.
 struct Shared {
     Options options;
     Handler handler;
-    std::set<Session*> sessions{};
+    std::set<Connection*> connections{};
 };
 
-class Session final : public Stream, public std::enable_shared_from_this<Session> {
+class Connection final : public Stream, public std::enable_shared_from_this<Connection> {
 public:
-    Session(boost::asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted);
-    ~Session() override;
-    Session(const Session&) = delete;
-    Session& operator=(const Session&) = delete;
+    Connection(boost::asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted);
+    ~Connection() override;
+    Connection(const Connection&) = delete;
+    Connection& operator=(const Connection&) = delete;
 
     /// Serves the connection until it is closed. `refused`: the limit on connections is reached, so the only answer is
     /// 503.

@@ -16,7 +16,7 @@
 
 namespace zabd::client {
 
-class Identities {
+class AddedIdentities {
 public:
     /// `number` is higher than all before it.
     void add(RequestNumber number, std::string frame, std::unique_ptr<Call> call, Instant deadline);

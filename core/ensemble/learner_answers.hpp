@@ -20,7 +20,7 @@
 
 namespace zabd::core {
 
-class Learners {
+class LearnerAnswers {
 public:
     /// The learner on this link has become up to date. It knows that everything up to `committed` is committed.
     void add(LinkId link, Zxid committed, bool zabd) {

@@ -1,4 +1,4 @@
-#include "admin/http/session.hpp"
+#include "admin/http/connection.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/asio/io_context.hpp>
@@ -28,7 +28,7 @@ std::string chunk_size(std::size_t bytes) {
 
 }  // namespace
 
-Session::Session(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
+Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
     : shared_(std::move(shared)),
       transport_(io, accepted),
       deadline_(io),
@@ -38,12 +38,12 @@ Session::Session(asio::io_context& io, std::shared_ptr<Shared> shared, const net
                   return shared_->options.file_bytes_max ? shared_->options.file_bytes_max(head) : 0;
               }),
       remote_address_(accepted.address) {
-    shared_->sessions.insert(this);
+    shared_->connections.insert(this);
 }
 
-Session::~Session() { shared_->sessions.erase(this); }
+Connection::~Connection() { shared_->connections.erase(this); }
 
-asio::awaitable<void> Session::run(bool refused) {
+asio::awaitable<void> Connection::run(bool refused) {
     expire_after(shared_->options.request_timeout);
     if (refused) {
         co_await send_refusal(503, "too many connections");
@@ -58,7 +58,7 @@ asio::awaitable<void> Session::run(bool refused) {
 }
 
 /// True: a whole request was read. False: the connection broke, or a refusal was sent.
-asio::awaitable<bool> Session::read_request() {
+asio::awaitable<bool> Connection::read_request() {
     std::array<char, kHttpReadBytes> buffer{};
     bool continue_sent = false;
     while (parser_.state() != Parser::State::kComplete) {
@@ -78,13 +78,13 @@ asio::awaitable<bool> Session::read_request() {
     co_return true;
 }
 
-void Session::add_client(Request& request) {
+void Connection::add_client(Request& request) {
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
 }
 
-asio::awaitable<void> Session::answer() {
+asio::awaitable<void> Connection::answer() {
     expire_after(kNoTimeout);
     auto request = parser_.take_request();
     add_client(request);
@@ -117,14 +117,14 @@ asio::awaitable<void> Session::answer() {
     }
 }
 
-asio::awaitable<void> Session::send(const Response& response) {
+asio::awaitable<void> Connection::send(const Response& response) {
     const auto head = http_head(response, response.body.size(), false);
     if (!co_await send_bytes(head) || parser_.is_head()) co_return;
     co_await send_bytes(response.body);
 }
 
 /// `why` is written into JSON without escaping.
-asio::awaitable<void> Session::send_refusal(unsigned status, std::string_view why) {
+asio::awaitable<void> Connection::send_refusal(unsigned status, std::string_view why) {
     Response response;
     response.status = status;
     response.body = R"({"error":{"code":"Refused","message":")" + std::string(why) + "\"}}\n";
@@ -132,7 +132,7 @@ asio::awaitable<void> Session::send_refusal(unsigned status, std::string_view wh
     co_await send(response);
 }
 
-asio::awaitable<void> Session::send_stream(const Response& response) {
+asio::awaitable<void> Connection::send_stream(const Response& response) {
     const auto head = http_head(response, std::nullopt, parser_.accepts_chunks());
     if (!co_await send_bytes(head) || parser_.is_head()) co_return;
     bool whole = false;
@@ -152,7 +152,7 @@ asio::awaitable<void> Session::send_stream(const Response& response) {
     if (!whole) transport_.close();
 }
 
-asio::awaitable<void> Session::write(std::string_view bytes) {
+asio::awaitable<void> Connection::write(std::string_view bytes) {
     if (bytes.empty()) co_return;  // a chunk of size 0 would end the body
     expire_after(shared_->options.write_timeout);
     const auto size = parser_.accepts_chunks() ? chunk_size(bytes.size()) : std::string{};
@@ -165,7 +165,7 @@ asio::awaitable<void> Session::write(std::string_view bytes) {
 }
 
 /// True if all bytes were written.
-asio::awaitable<bool> Session::send_bytes(std::string_view bytes) {
+asio::awaitable<bool> Connection::send_bytes(std::string_view bytes) {
     while (!bytes.empty()) {
         const auto piece = bytes.substr(0, kPieceBytes);
         bytes.remove_prefix(piece.size());
@@ -176,7 +176,7 @@ asio::awaitable<bool> Session::send_bytes(std::string_view bytes) {
     co_return true;
 }
 
-void Session::expire_after(milliseconds timeout) {
+void Connection::expire_after(milliseconds timeout) {
     if (timeout == kNoTimeout) {
         deadline_.cancel();
         return;
@@ -188,7 +188,7 @@ void Session::expire_after(milliseconds timeout) {
     });
 }
 
-void Session::report_failure(std::string_view why) const {
+void Connection::report_failure(std::string_view why) const {
     if (shared_->options.on_failure) shared_->options.on_failure(why);
 }
 
