@@ -27,7 +27,10 @@ public:
         rearmings_ = requests;
     }
     /// One of these requests has its reply. True if it was the last one. A reply to no request is ignored.
-    [[nodiscard]] bool rearmed() { return rearmings_ != 0 && --rearmings_ == 0; }
+    [[nodiscard]] bool rearmed() {
+        if (rearmings_ == 0) return false;
+        return --rearmings_ == 0;
+    }
 
     /// Call it once for each event. ZooKeeper's events may have no zxid, and then none is a repetition.
     [[nodiscard]] bool has_come_before(Zxid zxid) {

@@ -49,7 +49,7 @@ Result<void> set_limit(LimitRule& rule, std::string_view word) {
     if (!number || *number < field->min || *number > kLimitMax)
         return bad_rule("'" + printable(word) + "' needs a number from " + std::to_string(field->min) + " to " +
                         std::to_string(kLimitMax));
-    rule.*field->value = *number;
+    rule.*field->value = number;
     return {};
 }
 
