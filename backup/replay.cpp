@@ -78,9 +78,15 @@ Result<void> Replay::read_base(FileReader& reader) {
         if (!wanted) return std::unexpected(wanted.error());
         return expect(!*wanted || state_->take(std::move(element)));
     };
+    // A checkpoint may lag far behind, so most of a base may be transactions.
+    const auto on_transaction = [this](const Transaction& transaction) -> Result<void> {
+        const auto wanted = filter_.node && filter_.transaction ? filter_.transaction(transaction) : true;
+        if (!wanted) return std::unexpected(wanted.error());
+        return *wanted ? replay(transaction) : Result<void>();
+    };
     return reader.read({.on_element = on_element,
                         .on_state = [&] { return expect(state_->load(header_.from.zxid)); },
-                        .on_transaction = [this](const Transaction& transaction) { return replay(transaction); }});
+                        .on_transaction = on_transaction});
 }
 
 Result<void> Replay::apply(const Transaction& transaction) {

@@ -19,7 +19,7 @@ public:
     /// What goes into the state. Each function is optional.
     struct Filter {
         std::function<Result<bool>(const wire::SnapshotNode&)> node{};  // of the base; must include the parents
-        std::function<Result<bool>(const Transaction&)> transaction{};  // after the base
+        std::function<Result<bool>(const Transaction&)> transaction{};  // after the base; with `node` also within it
     };
 
     /// Begins with the state of a new server.

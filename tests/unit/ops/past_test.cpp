@@ -1,0 +1,74 @@
+#include "ops/past/past.hpp"
+
+#include "backup/catalog.hpp"
+#include "backup/format.hpp"
+#include "backup/line.hpp"
+#include "tests/catch.hpp"
+#include "tests/unit/storage/memory_file_system.hpp"
+#include "wire/jute.hpp"
+#include "wire/snapshot_stream.hpp"
+#include "wire/txns.hpp"
+
+#include <string>
+#include <vector>
+
+namespace zabd::ops::past {
+namespace {
+
+/// A base of a server whose checkpoint has only the root: the nodes and one more are all in transactions.
+void put_history(storage::MemoryFileSystem& files, const std::vector<std::string>& paths) {
+    const auto create = [](const std::string& path, Counter counter) {
+        const wire::TxnHeader header{.zxid = Zxid::of(1, counter), .type = wire::OpCode::kCreate};
+        const wire::CreateTxn txn{path, "data", {{wire::kAllPermissions, {"world", "anyone"}}}, false, 1};
+        std::string bytes;
+        wire::Encoder(bytes).put_counted(wire::encoded(header) + wire::encoded(txn));
+        return bytes;
+    };
+    const auto put = [&](const backup::Header& header, const std::string& state, const std::string& transactions) {
+        backup::FrameEncoder encoder;
+        auto bytes = encoder.begin(header);
+        if (!state.empty()) bytes += encoder.frame(backup::Frame::kState, state);
+        bytes += encoder.frame(backup::Frame::kTransactions, transactions);
+        bytes += encoder.frame(backup::Frame::kEnd, {});
+        files.put("/no-archive/" + backup::Name::of(header).text(), bytes);
+    };
+    std::string state;
+    wire::SnapshotEncoder snapshot(state);
+    snapshot.begin_sessions(0);
+    snapshot.begin_acls(0);
+    snapshot.add(wire::SnapshotNode{.path = "/", .acl = wire::kOpenAclInStream});
+    snapshot.end();
+    std::string transactions;
+    Counter counter = 0;
+    for (const auto& path : paths) transactions += create(path, ++counter);
+    const backup::Point base{.zxid = Zxid::of(1, counter)};
+    put({.kind = backup::Kind::kBase, .to = base}, state, transactions);
+    put({.kind = backup::Kind::kLog, .from = base, .to = {.zxid = Zxid::of(1, counter + 1)}}, "",
+        create("/later", counter + 1));
+}
+
+}  // namespace
+
+TEST_CASE("only the subtree that is asked for counts towards the limit, also in a base of transactions",
+          "[ops][past]") {
+    std::vector<std::string> paths{"/app", "/app/leaf", "/app/big"};
+    for (int n = 0; n < 200; ++n) paths.push_back("/app/big/" + std::to_string(n));
+    storage::MemoryFileSystem files;
+    put_history(files, paths);
+    const auto catalog = backup::Catalog::open(files, "/no-archive");
+    REQUIRE(catalog);
+    const backup::Line line(*catalog, catalog->histories().front());
+    const auto look_at = [&](const std::string& path) {
+        return look_back({.path = path, .target = {.zxid = Zxid::of(1, 203)}, .bytes_max = 20'000}, &line, nullptr);
+    };
+
+    const auto leaf = look_at("/app/leaf");
+    REQUIRE(leaf);
+    REQUIRE(leaf->nodes.size() == 1);
+    CHECK(leaf->nodes.front().data == "data");
+    const auto big = look_at("/app/big");
+    REQUIRE_FALSE(big);
+    CHECK(big.error().where.contains("too large"));
+}
+
+}  // namespace zabd::ops::past
