@@ -55,8 +55,11 @@ void Resuming::time_passed(Outputs& out) {
     if (!parts_.availability.in_doubt()) return;
     const bool no_leader =
         !parts_.member.serving() && core_.now.monotonic - parts_.member.unserved_since() >= core_.options.hold_max;
-    // An empty tree would tell readers that everything has been deleted.
-    if (no_leader && core_.options.read_only_enabled && core_.zab().hard_state().has_history) {
+    // An empty tree would tell readers that everything has been deleted. It is empty after a restart, too, if all that we
+    // have is in the log: only a leader can say what of that is committed.
+    const bool has_state = core_.zab().hard_state().has_history &&
+                           (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
+    if (no_leader && core_.options.read_only_enabled && has_state) {
         begin_read_only(out);
     } else {
         turn_away_waiting(out);

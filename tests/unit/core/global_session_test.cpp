@@ -259,6 +259,23 @@ TEST_CASE("a member without a history shows no reader its empty tree", "[core][e
     CHECK(ensemble[1].closed(connect_read_only(ensemble[1], true)));
 }
 
+TEST_CASE("a member that has applied nothing of its log shows no reader its empty tree",
+          "[core][ensemble][read-only]") {
+    auto options = default_options();
+    options.read_only_enabled = true;
+    options.image_interval = 1h;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto at = ensemble.follower();
+    REQUIRE(ensemble[at].create(ensemble[at].connect(), "/a") == ErrorCode::kOk);
+    for (const auto other : {1, 2, 3})
+        if (other != at) ensemble.isolate(other);
+    ensemble.restart(at);
+    REQUIRE(ensemble[at].core().zxid_applied() == Zxid{});
+    ensemble.pass(5s);
+    CHECK(ensemble[at].closed(connect_read_only(ensemble[at], true)));
+}
+
 TEST_CASE("each change of role is reported with its leader and epoch", "[core][ensemble][read-only]") {
     auto options = default_options();
     options.read_only_enabled = true;
