@@ -9,10 +9,12 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace zabd::ops::scaling {
 namespace {
@@ -104,7 +106,7 @@ asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::Ensem
     options.report(name + " answers, and has this ensemble's data");
 }
 
-/// The voters that do not serve. One without a client port cannot be asked, and is left to the leader's own check.
+/// The voters that do not serve. One without a client port cannot be asked.
 asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& members) {
     std::set<ServerId> away;
     for (const auto& entry : members.servers) {
@@ -115,37 +117,21 @@ asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& membe
     co_return away;
 }
 
-struct QuorumCheck {
-    bool holds = true;
-    std::vector<std::string> lines;
-
-    void add(const std::string& when, const zab::Membership& members, const std::set<ServerId>& away) {
-        if (!holds) return;
-        auto serving = members.voters();
-        std::string names;
-        for (const auto server : away)
-            if (serving.erase(server) != 0) names += (names.empty() ? "; not " : ", ") + server_key(server);
-        holds = members.has_quorum(serving);
-        lines.push_back((holds ? "a quorum " : "no quorum ") + when + ": " + std::to_string(serving.size()) + " of " +
-                        std::to_string(members.voters().size()) + " participants serve" + names);
-    }
-};
-
 asio::awaitable<void> check_quorums(const zab::Configuration& members, const std::vector<Step>& steps,
                                     const MemberChange& change, const Options& options) {
     const auto end = Clock::now() + kSettleMax;
     for (;;) {
         auto away = co_await voters_away(members.lines);
-        QuorumCheck check;
-        check.add("now", members.membership, away);
+        std::vector checks{check_quorum("now", members, away)};
         if (change.add) away.erase(change.add->id);
         for (std::size_t n = 0; n < steps.size(); ++n)
-            check.add("after step " + std::to_string(n + 1), steps[n].after.membership, away);
-        if (check.holds) {
-            for (const auto& line : check.lines) options.report(line);
+            checks.push_back(check_quorum("after step " + std::to_string(n + 1), steps[n].after, away));
+        const auto failed = std::ranges::find(checks, false, &QuorumCheck::holds);
+        if (failed == checks.end()) {
+            for (const auto& check : checks) options.report(check.line);
             co_return;
         }
-        if (Clock::now() >= end) throw Obstacle(check.lines.back());
+        if (Clock::now() >= end) throw Obstacle(failed->line);
         co_await pause_a_little();
     }
 }

@@ -74,4 +74,24 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     return steps;
 }
 
+QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& away) {
+    const auto& voters = members.membership.voters();
+    std::set<ServerId> serving;
+    std::string absent;
+    std::string unasked;
+    for (const auto server : voters) {
+        if (away.contains(server)) {
+            absent += (absent.empty() ? "; not " : ", ") + wire::server_key(server);
+            continue;
+        }
+        serving.insert(server);
+        if (!members.lines.servers.at(server).client)
+            unasked += (unasked.empty() ? "; not asked, for lack of a client port: " : ", ") + wire::server_key(server);
+    }
+    const bool holds = members.membership.has_quorum(serving);
+    return {holds, (holds ? "a quorum " : "no quorum ") + std::string(when) + ": " + std::to_string(serving.size()) +
+                       " of " + std::to_string(voters.size()) +
+                       (unasked.empty() ? " participants serve" : " participants may serve") + absent + unasked};
+}
+
 }  // namespace zabd::ops::scaling

@@ -9,6 +9,7 @@
 #include "zab/configuration.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,5 +39,14 @@ struct Step {
 
 /// Empty: the members are as wished.
 Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberChange& change);
+
+struct QuorumCheck {
+    bool holds = true;
+    std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"
+};
+/// Whether the participants that are not `away` are a quorum. One without a client port cannot be asked. It counts, the
+/// line says so, and the leader's own check decides.
+[[nodiscard]] QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members,
+                                       const std::set<ServerId>& away);
 
 }  // namespace zabd::ops::scaling

@@ -23,7 +23,7 @@ foreach(folder storage znode core server admin net zab client wire recipes sessi
     endif()
 endforeach()
 target_link_libraries(zabd_unit_znode PRIVATE ZLIB::ZLIB)     # the digest's CRC-32 by another library
-target_link_libraries(zabd_unit_ops PRIVATE zabd_past)
+target_link_libraries(zabd_unit_ops PRIVATE zabd_past zabd_scaling)
 
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
