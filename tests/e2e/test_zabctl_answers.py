@@ -1,8 +1,9 @@
-"""What zabctl makes of HTTP answers that zabd itself never sends, such as those of a proxy or of another service."""
+"""What zabctl makes of answers that a healthy zabd never sends, such as those of a proxy or of another service."""
 
 import json
 import os
 import socket
+import socketserver
 import subprocess
 import threading
 
@@ -63,6 +64,22 @@ def test_a_body_is_read_however_it_is_framed(answer: bytes) -> None:
 def test_a_wrong_answer_is_explained(answer: bytes, code: int, message: str) -> None:
     result = session_from(answer)
     assert (result.returncode, message in result.stderr) == (code, True), result
+
+
+@pytest.mark.parametrize(("mode", "code"), [("follower", 0), ("read-only", FAILED)])
+def test_status_fails_if_a_server_only_reads(mode: str, code: int) -> None:
+    class Words(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            if self.rfile.read(4) == b"srvr":
+                self.wfile.write(f"Zxid: 0x100000002\nMode: {mode}\n".encode())
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Words) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            result = zabctl("--server", f"127.0.0.1:{server.server_address[1]}", "status", "--named")
+        finally:
+            server.shutdown()
+    assert (result.returncode, mode in result.stdout) == (code, True), result
 
 
 def test_a_version_that_is_no_number_is_refused_before_a_server_is_asked() -> None:
