@@ -100,8 +100,15 @@ Result<void> FiguresFile::write_point(const PastFigures::Placed& placed) {
 
 void FiguresFile::write_now(const PastFigures::Placed& placed) {
     const auto written = write_point(placed);
-    if (!written && !failing_) spdlog::warn("past figures: {}; trying again each second", written.error().where);
-    failing_ = !written;
+    // On a full disk a point may fit where its place has a block already, while the next one does not.
+    constexpr unsigned kWritesUntilMended = 120;  // a minute's
+    if (!written && writes_to_mend_ == 0)
+        spdlog::warn("past figures: {}; trying again each second", written.error().where);
+    if (!written) {
+        writes_to_mend_ = kWritesUntilMended;
+    } else if (writes_to_mend_ != 0) {
+        --writes_to_mend_;
+    }
 }
 
 }  // namespace zabd::admin

@@ -42,7 +42,7 @@ private:
     DiskJobs& jobs_;
     bool usable_ = false;
     std::unique_ptr<storage::File> file_;  // used by the jobs, as is the next member. nullptr: not created yet
-    bool failing_ = false;
+    unsigned writes_to_mend_ = 0;          // that must succeed before a failure is worth another warning
 };
 
 }  // namespace zabd::admin
