@@ -102,7 +102,7 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
         fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
     report += notes_of(replay, *line, options.target) + notes_of(*history, *catalog);
     if (replay.header().members.empty()) return report;
-    report += "a second attempt needs an id of its own: do not give it the following options\n";
+    report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
     return report +
            fmt::format(
                "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
