@@ -6,6 +6,7 @@ import os
 import pathlib
 import ssl
 import subprocess
+import time
 from collections.abc import Mapping
 
 import harness
@@ -31,7 +32,13 @@ def secure_settings(certificates: Certificates, **more: str) -> dict[str, str]:
 
 
 def secure_port(server: harness.Server) -> int:
-    return int(server.config_file.read_text().partition("secureClientPort=")[2].split()[0])
+    """Waits until the port is open: ZooKeeper opens it only after its plain port has begun to serve."""
+    port = int(server.config_file.read_text().partition("secureClientPort=")[2].split()[0])
+    deadline = time.monotonic() + harness.START_SECONDS
+    while server.running() and not harness.listens(server.pid, port):
+        assert time.monotonic() < deadline, f"the secure port {port} stays closed:\n{server.log_text()}"
+        time.sleep(0.01)
+    return port
 
 
 def context(certificates: Certificates, own: Certificate | None) -> ssl.SSLContext:

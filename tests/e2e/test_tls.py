@@ -162,9 +162,10 @@ def test_settings_that_cannot_work(only_zabd: None, certificates: Certificates, 
 
 
 def test_a_secure_port_without_a_key_store_stays_closed(only_zabd: None, tmp_path: pathlib.Path) -> None:
-    with harness.zabd(tmp_path, {"secureClientPort": harness.free_port()}) as server:
+    port = harness.free_port()
+    with harness.zabd(tmp_path, {"secureClientPort": port}) as server:
         server.await_in_log("secureClientPort stays closed")
-        assert not harness.listens(server.pid, secure_port(server))
+        assert not harness.listens(server.pid, port)
 
 
 @pytest.mark.full
