@@ -33,24 +33,10 @@ Calls AddedIdentities::cancel(const std::vector<RequestNumber>& numbers) {
 }
 
 Instant AddedIdentities::find_late(Instant now, std::vector<RequestNumber>& late) const {
-    auto first = Instant::max();
-    for (const auto& identity : identities_) {
-        if (!identity.call) continue;
-        if (identity.deadline <= now) {
-            late.push_back(identity.number);
-        } else {
-            first = std::min(first, identity.deadline);
-        }
-    }
-    return first;
+    return find_late_in(identities_, now, late);
 }
 
-Calls AddedIdentities::take_calls() {
-    Calls calls;
-    for (auto& identity : identities_)
-        if (identity.call) calls.push_back(std::move(identity.call));
-    return calls;
-}
+Calls AddedIdentities::take_calls() { return take_calls_of(identities_); }
 
 bool AddedIdentities::has_calls() const {
     return std::ranges::any_of(identities_, [](const Identity& identity) { return identity.call != nullptr; });

@@ -1,10 +1,14 @@
 // A caller's request, as the parts of the client know it while it waits.
 #pragma once
 
+#include "base/time.hpp"
+
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string_view>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 namespace zabd::client {
@@ -21,5 +25,29 @@ using Calls = std::vector<std::unique_ptr<Call>>;
 
 /// Identifies a request. Numbers rise in the order in which requests are submitted; 0: none.
 using RequestNumber = std::uint64_t;
+
+// For lists of entries that have a `call`, a `number` and a `deadline`. An entry without a call was completed before.
+
+/// Appends the numbers of the calls whose deadline has come to `late`. Returns the first deadline of the others.
+[[nodiscard]] Instant find_late_in(const auto& entries, Instant now, std::vector<RequestNumber>& late) {
+    auto first = Instant::max();
+    for (const auto& entry : entries) {
+        if (!entry.call) continue;
+        if (entry.deadline <= now) {
+            late.push_back(entry.number);
+        } else {
+            first = std::min(first, entry.deadline);
+        }
+    }
+    return first;
+}
+
+/// The entries stay, without their calls.
+[[nodiscard]] Calls take_calls_of(auto& entries) {
+    Calls calls;
+    for (auto& entry : entries)
+        if (entry.call) calls.push_back(std::move(entry.call));
+    return calls;
+}
 
 }  // namespace zabd::client

@@ -129,24 +129,10 @@ std::vector<RequestQueue::Cancelled> RequestQueue::cancel(const std::vector<Requ
 }
 
 Instant RequestQueue::find_late(Instant now, std::vector<RequestNumber>& late) const {
-    auto first = Instant::max();
-    for (const auto& entry : entries_) {
-        if (!entry.call) continue;
-        if (entry.deadline <= now) {
-            late.push_back(entry.number);
-        } else {
-            first = std::min(first, entry.deadline);
-        }
-    }
-    return first;
+    return find_late_in(entries_, now, late);
 }
 
-Calls RequestQueue::take_calls() {
-    Calls calls;
-    for (auto& entry : entries_)
-        if (entry.call) calls.push_back(std::move(entry.call));
-    return calls;
-}
+Calls RequestQueue::take_calls() { return take_calls_of(entries_); }
 
 void RequestQueue::abandon() {
     for (auto& entry : entries_) {

@@ -34,8 +34,8 @@ void Waiters::finish(std::optional<std::error_code> outcome, Instant now) {
 }
 
 Calls Waiters::take_calls() {
-    Calls calls;
-    for (auto& waiter : std::exchange(waiters_, {})) calls.push_back(std::move(waiter.call));
+    auto calls = take_calls_of(waiters_);
+    waiters_.clear();
     return calls;
 }
 
