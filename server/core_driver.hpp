@@ -11,6 +11,7 @@
 #include "core/core.hpp"
 #include "server/monitor/stage_sampler.hpp"
 #include "server/monitor/turn_meter.hpp"
+#include "server/process.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -19,11 +20,6 @@
 #include <utility>
 
 namespace zabd::server {
-
-[[nodiscard]] inline WallTime wall_now() {
-    const auto now = std::chrono::system_clock::now();
-    return WallTime{std::chrono::duration_cast<Millis>(now.time_since_epoch()).count()};
-}
 
 class CoreDriver {
 public:

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <limits>
@@ -102,6 +103,10 @@ void explain_failed_allocations() {
 }
 
 std::size_t descriptor_limit() { return std::min<std::uint64_t>(soft_limit(RLIMIT_NOFILE), std::uint64_t{1} << 30); }
+
+WallTime wall_now() {
+    return WallTime{std::chrono::duration_cast<Millis>(std::chrono::system_clock::now().time_since_epoch()).count()};
+}
 
 void raise_descriptor_limit() {
     rlimit limit{};

@@ -1,11 +1,14 @@
 // Facts about this process and this machine, from the operating system.
 #pragma once
 
+#include "base/time.hpp"
 #include "server/config/budgets.hpp"
 #include "server/monitor/four_letter_words.hpp"
 
 namespace zabd::server {
 
+/// The time of day, which may jump.
+[[nodiscard]] WallTime wall_now();
 /// Raises the limit of open file descriptors to the hard limit.
 void raise_descriptor_limit();
 [[nodiscard]] std::size_t descriptor_limit();

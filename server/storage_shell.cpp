@@ -22,11 +22,6 @@ namespace asio = boost::asio;
 
 namespace {
 
-std::int64_t wall_ms() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return std::chrono::duration_cast<milliseconds>(now).count();
-}
-
 /// When the file was last written, in wall ms. 0: unknown.
 std::int64_t written_at(const std::filesystem::path& file) {
     std::error_code error;
@@ -208,7 +203,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     storage_.installer->retire(std::move(installed.log), std::move(installed.checkpoint));
     installing_ = false;
     progress_ = {zxid, zxid};
-    checkpoint_at_ = wall_ms();
+    checkpoint_at_ = static_cast<std::int64_t>(wall_now());
     rewrites_logged_ = {};
     log_begin_reported_ = zxid;
     zxid_discarded_ = {};
@@ -246,7 +241,7 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
     const auto before = progress_.checkpoint().zxid_durable;
     progress_.update(progress);
     if (progress.zxid_durable != before) {
-        checkpoint_at_ = wall_ms();
+        checkpoint_at_ = static_cast<std::int64_t>(wall_now());
         discard_log();
         warn_of_checkpoint();
         idle_ticks_ = 0;  // the checkpoint's thread has just freed memory that this thread had allocated

@@ -7,6 +7,7 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "client/as_value.hpp"
+#include "server/process.hpp"
 #include "znode/path.hpp"
 
 #include <boost/asio/steady_timer.hpp>
@@ -48,11 +49,6 @@ std::string_view role_name(core::ServerState state) {
         case core::ServerState::kReadOnly: return "read-only";
     }
     return "standalone";
-}
-
-std::int64_t now_ms() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
 }
 
 json number_or_null(const std::optional<double>& value) { return value ? json(*value) : json(nullptr); }
@@ -101,7 +97,10 @@ private:
     void add_role(const core::Status& status) {
         const AccessRole role{status.state, status.leader, status.epoch};
         if (std::exchange(role_, role) == role) return;
-        json data{{"at_ms", now_ms()}, {"role", role_name(role.state)}, {"leader", nullptr}, {"epoch", role.epoch}};
+        json data{{"at_ms", static_cast<std::int64_t>(server::wall_now())},
+                  {"role", role_name(role.state)},
+                  {"leader", nullptr},
+                  {"epoch", role.epoch}};
         if (role.leader) data["leader"] = static_cast<unsigned>(*role.leader);
         add("role", data);
     }

@@ -20,11 +20,6 @@ namespace asio = boost::asio;
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-std::int64_t wall_ms() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 // --- storage ---------------------------------------------------------------------------------------------------------
 
 /// Number of log segments; null: the directory cannot be read.
@@ -58,7 +53,8 @@ asio::awaitable<http::Response> storage(Services& services, Call) {
     const auto stored = co_await ask(services.queries, std::move(query));
     const auto& figures = stored.figures;
     const bool checkpointed = figures.zxid_checkpointed != Zxid{} && figures.checkpoint_at != 0;
-    const auto age_ms = std::max<std::int64_t>(wall_ms() - figures.checkpoint_at, 0);
+    const auto age_ms =
+        std::max<std::int64_t>(static_cast<std::int64_t>(server::wall_now()) - figures.checkpoint_at, 0);
     json body;
     body["data_dir"] = services.config.data_dir.string();
     body["log_dir"] = services.config.log_dir.string();

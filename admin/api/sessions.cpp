@@ -10,6 +10,7 @@
 #include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "base/time.hpp"
+#include "server/process.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -203,9 +204,7 @@ asio::awaitable<http::Response> show_session(Services& services, Call call) {
 /// The core's audit record names the session's own client as the user. This second record names the caller of the API.
 void audit_close(AuditLog& audit, const Call& call, SessionId id) {
     core::Audited record;
-    record.time = WallTime{
-        std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-            .count()};
+    record.time = server::wall_now();
     record.session = id;
     record.address = call.request.remote_address;
     record.identities = {identity_of(call.caller.user)};

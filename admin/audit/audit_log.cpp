@@ -1,6 +1,7 @@
 #include "admin/audit/audit_log.hpp"
 
 #include "admin/reply.hpp"
+#include "server/process.hpp"
 #include "storage/disk/file.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -122,11 +123,6 @@ std::size_t bytes_of(const core::Audited& audited) {
     for (const auto& identity : audited.identities)
         bytes += sizeof identity + identity.scheme.size() + identity.id.size();
     return bytes;
-}
-
-WallTime wall_now() {
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    return WallTime{std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
 }
 
 /// True if the last line is incomplete, after a crash or on a full disk.
@@ -313,7 +309,7 @@ void AuditLog::Worker::write(const std::vector<core::Audited>& records) {
         if (!sink_) open();
         for (const auto& record : records) write_line(audit_line(record));
         const auto lost = dropped.load();
-        if (lost != dropped_reported_) write_line(dropped_line(lost - dropped_reported_, wall_now()));
+        if (lost != dropped_reported_) write_line(dropped_line(lost - dropped_reported_, server::wall_now()));
         sink_->flush();
         if (lost != dropped_reported_)
             spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);

@@ -1,6 +1,7 @@
 #include "admin/figures/sampler.hpp"
 
 #include "base/assert.hpp"
+#include "server/process.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -33,10 +34,8 @@ void set_delays(const Delay& before, const Delay& now, std::uint64_t max_recent,
 }
 
 Reading read(const server::QueryContext& context) {
-    using std::chrono::milliseconds;
-    const auto wall = std::chrono::system_clock::now().time_since_epoch();
     return {.taken = steady_clock::now(),
-            .at = WallTime{std::chrono::duration_cast<milliseconds>(wall).count()},
+            .at = server::wall_now(),
             .status = context.core().status(),
             .figures = context.figures(),
             .loads = context.core().inspect().client_loads()};
