@@ -8,7 +8,13 @@ namespace {
 ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
     if (pipeline.alone()) return ServerState::kStandalone;
     if (clients.read_only()) return ServerState::kReadOnly;
-    switch (pipeline.zab().role()) {
+    return state_in(pipeline.zab().role());
+}
+
+}  // namespace
+
+ServerState state_in(zab::Role role) {
+    switch (role) {
         case zab::Role::kLooking: return ServerState::kLooking;
         case zab::Role::kLeading: return ServerState::kLeading;
         case zab::Role::kFollowing: return ServerState::kFollowing;
@@ -16,8 +22,6 @@ ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
     }
     return ServerState::kLooking;
 }
-
-}  // namespace
 
 Status Core::status() const {
     const auto& [pipeline, member, clients] = std::tie(impl_->pipeline_, impl_->member_, impl_->clients_);

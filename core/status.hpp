@@ -30,6 +30,8 @@ struct Traffic {
 
 /// kStandalone: the configuration names no other server.
 enum class ServerState : std::uint8_t { kStandalone, kLooking, kLeading, kFollowing, kObserving, kReadOnly };
+/// Of a member of an ensemble that is not read-only.
+[[nodiscard]] ServerState state_in(zab::Role role);
 
 /// Since the start: srst does not reset these. Times in ms. docs/monitoring.md lists the names that ZooKeeper gives
 /// them.

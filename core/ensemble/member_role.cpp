@@ -1,6 +1,7 @@
 #include "core/ensemble/member_role.hpp"
 
 #include "base/assert.hpp"
+#include "core/status.hpp"
 
 #include <string>
 #include <utility>
@@ -12,10 +13,7 @@ std::string number(auto value) { return std::to_string(static_cast<std::uint64_t
 
 RoleTaken role_taken(const zab::RoleChanged& changed) {
     if (!changed.serving) return {};
-    const auto state = changed.role == zab::Role::kLeading     ? ServerState::kLeading
-                       : changed.role == zab::Role::kFollowing ? ServerState::kFollowing
-                                                               : ServerState::kObserving;
-    return {.state = state, .leader = changed.leader, .epoch = changed.epoch};
+    return {.state = state_in(changed.role), .leader = changed.leader, .epoch = changed.epoch};
 }
 
 std::string described(const zab::RoleChanged& changed) {
