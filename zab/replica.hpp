@@ -57,6 +57,8 @@ public:
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
     /// How long the disk has made no progress although writes are pending.
     [[nodiscard]] Millis stalled(Instant now) const { return settled() ? Millis(0) : now - disk_.progress_at(); }
+    /// We hold a fuzzy snapshot without all the records that make it consistent.
+    [[nodiscard]] bool unfinished() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
 

@@ -61,7 +61,7 @@ void Voter::begin_round(Instant now, Outputs& out) {
         now,
         {.zxid = zxid,
          // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
-         .current_epoch = unfinished() ? 0 : state.current_epoch,
+         .current_epoch = replica_.unfinished() ? 0 : state.current_epoch,
          .successor = heirs.successor,
          .disk_is_new = state.accepted_epoch == 0 && last == Zxid{},
          .identity = replica_.identity(),
@@ -119,7 +119,7 @@ void Voter::withdraw(Outputs& out) {
 
 bool Voter::no_history() const {
     const auto& state = replica_.hard_state();
-    return (!state.has_history && !founder(state)) || unfinished();
+    return (!state.has_history && !founder(state)) || replica_.unfinished();
 }
 
 std::string Voter::why_no_leader(Instant now) const {

@@ -89,7 +89,6 @@ private:
 
     void begin_round(Instant now, Outputs& out);
     void leave_round();
-    [[nodiscard]] bool unfinished() const { return replica_.history().last() < replica_.hard_state().fuzzy_until; }
 
     Replica& replica_;
     Election election_;

@@ -84,8 +84,7 @@ void Promise::send_ack_epoch(Outputs& out) {
     phase_ = Phase::kGiven;
     std::string data;
     wire::Encoder encoder(data);
-    const bool unfinished = last < state.fuzzy_until;
-    const auto current = unfinished ? 0 : static_cast<std::int32_t>(state.current_epoch);
+    const auto current = replica_.unfinished() ? 0 : static_cast<std::int32_t>(state.current_epoch);
     encoder.put_int(counts_ ? current : -1);
     // Report no history where a ZooKeeper leader would otherwise have us truncate to before the beginning of our log.
     const bool unknown = (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) || (!zabd_ && state.provisional);
