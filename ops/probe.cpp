@@ -68,6 +68,11 @@ std::optional<ServerId> id_in_conf(std::string_view text) {
     return wire::parse_server_number(client::fields_of(text, "=")["serverId"]);
 }
 
+std::optional<client::Host> client_host(const wire::EnsembleServer& member) {
+    const auto endpoint = member.for_clients();
+    return endpoint ? std::optional(client::Host{endpoint->host, endpoint->port}) : std::nullopt;
+}
+
 boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
     auto question = client::ask_word(std::move(host), "srvr", timeout, std::move(tls), kProbeBytesMax);
     const auto reply = co_await std::move(question);

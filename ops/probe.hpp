@@ -8,6 +8,7 @@
 #include "client/hosts.hpp"
 #include "client/options.hpp"
 #include "client/types.hpp"
+#include "wire/server_lines.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -42,6 +43,9 @@ struct SrvrAnswer {
 [[nodiscard]] std::optional<SrvrAnswer> parse_srvr(std::string_view text);
 /// The id of a server in its answer to conf. nullopt: it has none.
 [[nodiscard]] std::optional<ServerId> id_in_conf(std::string_view text);
+
+/// Where to ask a member. nullopt: its line has no client port.
+[[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member);
 
 struct Probe {
     std::string error{};                 // why the server was not reached; empty: it has replied

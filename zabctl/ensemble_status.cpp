@@ -26,13 +26,12 @@ void add_mntr(ops::SrvrAnswer& told, std::string_view text) {
 /// Whether `server` is the member. Only if neither its id nor its client port is known does the host decide.
 bool is_member(const ServerStatus& server, ServerId id, const wire::EnsembleServer& member) {
     if (server.told.id) return server.told.id == id;
-    return member.client ? server.host == client_host(member) : server.host.name == member.host;
+    return member.client ? server.host == ops::client_host(member) : server.host.name == member.host;
 }
 
 ops::MemberHealth health_of(const ServerStatus& server) {
     if (!server.alive) return ops::MemberHealth::kUnreachable;
-    const bool serves = server.problem.empty() && server.told.role != "read-only";
-    return serves ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
+    return server.takes_writes() ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
 }
 
 }  // namespace
@@ -56,15 +55,10 @@ asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeou
     co_return status;
 }
 
-std::optional<client::Host> client_host(const wire::EnsembleServer& member) {
-    const auto endpoint = member.for_clients();
-    return endpoint ? std::optional(client::Host{endpoint->host, endpoint->port}) : std::nullopt;
-}
-
 std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
     std::vector<client::Host> hosts;
     for (const auto& [id, member] : members.servers)
-        if (const auto host = client_host(member)) hosts.push_back(*host);
+        if (const auto host = ops::client_host(member)) hosts.push_back(*host);
     return hosts;
 }
 

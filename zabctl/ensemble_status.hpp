@@ -20,13 +20,14 @@ struct ServerStatus {
     std::string problem;  // empty: the server serves requests
     bool alive = false;   // it accepted a connection and replied
     ops::SrvrAnswer told;
+
+    [[nodiscard]] bool takes_writes() const { return problem.empty() && told.role != "read-only"; }
 };
 
 boost::asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeout,
                                                std::optional<client::Tls> tls);
 
-/// nullopt: the member's line has no client port.
-[[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member);
+/// Of the members whose lines have a client port.
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);
 
 /// The line that the servers' pages show too, from the states of the servers that were asked. Empty if `members` does

@@ -33,10 +33,7 @@ constexpr Millis kReportEvery{5000};
 constexpr Millis kRejoinMax{10'000};
 constexpr Millis kSettleMax{3000};  // for members that are just changing their leader
 
-client::Host host_of(const wire::EnsembleServer& server) {
-    auto [name, port] = server.for_clients().value();
-    return {std::move(name), port};
-}
+client::Host host_of(const wire::EnsembleServer& server) { return client_host(server).value(); }
 
 asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server) { return probe(host_of(server), kAnswerMax); }
 

@@ -59,10 +59,7 @@ class Status : public Command {
                 for (auto& server : co_await ask(others(ensemble, named), tls)) servers.push_back(std::move(server));
         }
         show(servers, serving ? health_text(ensemble, servers) : "none of these servers serves", context.output);
-        const auto writes = [](const ServerStatus& server) {
-            return serves(server) && server.told.role != "read-only";
-        };
-        if (!std::ranges::all_of(servers, writes)) context.exit_code = kFailed;
+        if (!std::ranges::all_of(servers, &ServerStatus::takes_writes)) context.exit_code = kFailed;
         if (!serving) context.exit_code = kCannotConnect;
     }
 

@@ -1,7 +1,7 @@
+#include "ops/probe.hpp"
 #include "ops/scaling/carry_out.hpp"
 #include "wire/server_lines.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/ensemble_status.hpp"
 #include "zabctl/http_lists.hpp"
 #include "znode/path.hpp"
 
@@ -49,7 +49,7 @@ class MembersCommand : public Command {
         const auto node = co_await at(path, client->get(path));
         auto members = Json::array();
         for (const auto& [id, member] : wire::readable_server_lines(node.data).servers) {
-            const auto host = client_host(member);
+            const auto host = ops::client_host(member);
             members.push_back({{"id", static_cast<std::uint32_t>(id)},
                                {"role", member.observer ? "observer" : "participant"},
                                {"addresses", wire::addresses_text(member)},
