@@ -20,7 +20,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 import contestants  # noqa: E402
-from ensemble import Ensemble  # noqa: E402
+from ensemble import DEFAULT_TIMES, Ensemble  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RETAIN_MIB = 64     # of the log, for followers that lag
@@ -96,7 +96,7 @@ def parse():
 def main():
     arguments = parse()
     programs = contestants.Programs(arguments.build)
-    settings = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "maxClientCnxns": 0, "zabd.log.retainMiB": RETAIN_MIB}
+    settings = {**DEFAULT_TIMES, "maxClientCnxns": 0, "zabd.log.retainMiB": RETAIN_MIB}
     os.environ["ZABD_BINARY"] = str(programs.zabd)
     with tempfile.TemporaryDirectory(prefix="catch-up-", dir=ROOT / "build") as directory:
         with Ensemble(directory, "zabd", voters=3, config=settings) as ensemble:

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import harness
-from ensemble import Ensemble
+from ensemble import DEFAULT_TIMES, Ensemble
 
 MEMBERS = 3
 ZOOKEEPER_HEAP = "4g"  # about what Java would take of a machine of this size; otherwise the JVM is left as it is
@@ -21,7 +21,7 @@ STOP_SECONDS_MAX = 300  # with a last checkpoint or snapshot
 QUIET_SECONDS_MAX = 15
 QUIET_SHARE = 0.03  # of one processor: what an idle JVM uses is below
 
-_TIMES = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "maxSessionTimeout": 40000}  # those of ZooKeeper's sample
+_TIMES = {**DEFAULT_TIMES, "maxSessionTimeout": 40000}  # those of ZooKeeper's sample
 _SETTINGS = {"maxClientCnxns": 0, "4lw.commands.whitelist": "*", "admin.enableServer": "false"}
 
 

@@ -26,6 +26,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
+from ensemble import DEFAULT_TIMES  # noqa: E402
 from fragile import FragileEnsemble  # noqa: E402
 from writers import Writer, lost  # noqa: E402
 
@@ -68,7 +69,7 @@ def one_round(ensemble, number, role, clients, rng, how):
 
 def measure(kind, role, how, arguments):
     rng = random.Random(arguments.seed)
-    times = {"tickTime": arguments.tick, "initLimit": 10, "syncLimit": 5}
+    times = {**DEFAULT_TIMES, "tickTime": arguments.tick}
     with tempfile.TemporaryDirectory(prefix="zabd-failover-") as directory:
         mebibytes = DISK_MEBIBYTES if how == "full-disk" else 0
         with FragileEnsemble(directory, mebibytes, kind=kind, voters=arguments.voters, config=times) as ensemble:

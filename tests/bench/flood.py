@@ -24,7 +24,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 import wire  # noqa: E402
-from ensemble import Ensemble  # noqa: E402
+from ensemble import DEFAULT_TIMES, Ensemble  # noqa: E402
 
 KINDS = ("zabd", "zookeeper")
 HEARTBEAT_SECONDS = 0.02
@@ -155,7 +155,7 @@ def one_round(ensemble: Ensemble, count: int) -> tuple[float, float, int, float]
 
 
 def measure(kind: str, arguments: argparse.Namespace) -> str:
-    config = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "maxClientCnxns": 0, "maxSessionTimeout": 40000}
+    config = {**DEFAULT_TIMES, "maxClientCnxns": 0, "maxSessionTimeout": 40000}
     with tempfile.TemporaryDirectory(prefix="zabd-flood-") as directory:
         with Ensemble(directory, kind, config=config) as ensemble:
             rounds = []

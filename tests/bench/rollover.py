@@ -17,7 +17,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
-from ensemble import Ensemble  # noqa: E402
+from ensemble import DEFAULT_TIMES, Ensemble  # noqa: E402
 from streams import Stream  # noqa: E402
 from writers import lost  # noqa: E402
 
@@ -29,7 +29,7 @@ def hand_overs(streams):
 
 def measure(arguments):
     """The streams, when they have seen as many hand-overs as were asked for."""
-    config = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "zabd.epochCounterMax": arguments.limit}
+    config = {**DEFAULT_TIMES, "zabd.epochCounterMax": arguments.limit}
     with tempfile.TemporaryDirectory(prefix="zabd-rollover-") as directory:
         with Ensemble(directory, voters=arguments.voters, config=config) as ensemble:
             members = list(ensemble.members.values())

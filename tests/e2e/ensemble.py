@@ -14,16 +14,17 @@ import pathlib
 import re
 import shutil
 import signal
-import time
 
 import harness
 import wire
+from waiting import SECONDS, eventually
 from wire import Op
 
-SECONDS = 60
 LOG_TAIL = 2000
-TIMES = {"tickTime": 200, "initLimit": 50, "syncLimit": 10, "maxSessionTimeout": 20000}
-DEFAULT_TIMES = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5}     # as in most users' zoo.cfg
+# A stall of the machine must not part the members. Tests of failure detection add one of the other two.
+TIMES = {"tickTime": 200, "initLimit": 50, "syncLimit": 100, "zabd.silenceMs": 10000, "maxSessionTimeout": 60000}
+FAST_DETECTION = {"syncLimit": 10, "zabd.silenceMs": None}
+DEFAULT_TIMES = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "zabd.silenceMs": None}     # most users' zoo.cfg
 WORDS = {"4lw.commands.whitelist": "*"}
 
 
@@ -136,7 +137,7 @@ class Ensemble:
     def mode(self, number):
         """leader, follower, observer, read-only; None: not serving, or no answer."""
         try:
-            found = re.search(r"^Mode: (\S+)$", self[number].word("srvr"), re.MULTILINE)
+            found = re.search(r"^Mode: (\S+)$", self[number].word("srvr", timeout=10), re.MULTILINE)
         except OSError:
             return None
         return found and found[1]
@@ -162,7 +163,7 @@ class Ensemble:
 
     def tree(self, number):
         """Every node that the member has: path -> (data, stat). /zookeeper is left out: some of it is each server's own."""
-        with wire.open_session(self[number], timeout_ms=5000) as connection:
+        with wire.open_session(self[number]) as connection:
             nodes, paths = {}, ["/"]
             while paths:
                 path = paths.pop()
@@ -220,11 +221,7 @@ class Ensemble:
 
     def eventually(self, condition, what, timeout=SECONDS):
         """The first true value of condition()."""
-        deadline = time.monotonic() + timeout
-        while not (value := condition()):
-            assert time.monotonic() < deadline, f"{what} after {timeout} s: {self.modes()}\n{self.logs()}"
-            time.sleep(0.02)
-        return value
+        return eventually(condition, lambda: f"{what}: {self.modes()}\n{self.logs()}", timeout)
 
     # --- inside ---
 

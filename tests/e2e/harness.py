@@ -20,9 +20,11 @@ import threading
 import time
 import weakref
 
+from waiting import SECONDS, eventually
+
 HOST = "127.0.0.1"
-START_SECONDS = 60
-STOP_SECONDS = 30
+START_SECONDS = SECONDS
+STOP_SECONDS = SECONDS
 
 # Below the range that the kernel gives to outgoing connections, which could otherwise take the
 # port of a server while it restarts.
@@ -94,7 +96,7 @@ def _nobody_listens(port):
 _ports, _ports_lock = _claimed_ports(), threading.Lock()
 
 
-def four_letter_word(port, word, host=HOST, timeout=5):
+def four_letter_word(port, word, host=HOST, timeout=SECONDS):
     """The whole answer to `word` as text; '' if the server closes without one."""
     with socket.create_connection((host, port), timeout=timeout) as connection:
         connection.sendall(word.encode())
@@ -108,7 +110,7 @@ class Server:
     """One server process; `with` starts it (unless it runs already) and stops it.
 
     command   what to run; the path of zoo.cfg is appended
-    config    zoo.cfg as a dict; dataDir, clientPort and clientPortAddress have defaults
+    config    zoo.cfg as a dict; dataDir, clientPort and clientPortAddress have defaults; None leaves a key out
     """
 
     def __init__(self, directory, command, config, environment=None):
@@ -186,15 +188,11 @@ class Server:
         """All that the server printed, standard output and error together, over all its starts."""
         return self.log_file.read_text(errors="replace") if self.log_file.exists() else ""
 
-    def await_in_log(self, pattern, timeout=20):
+    def await_in_log(self, pattern, timeout=SECONDS):
         """Waits until what the server printed has the regular expression."""
-        deadline = time.monotonic() + timeout
-        while not re.search(pattern, self.log_text()):
-            if time.monotonic() > deadline:
-                raise ServerFailed(f"no '{pattern}' after {timeout} s in:\n{self.log_text()}")
-            time.sleep(0.02)
+        eventually(lambda: re.search(pattern, self.log_text()), lambda: f"no '{pattern}' in:\n{self.log_text()}", timeout)
 
-    def word(self, word, timeout=5):
+    def word(self, word, timeout=SECONDS):
         """The answer to a four-letter word, as far as the whitelist allows it."""
         return four_letter_word(self.port, word, self.host, timeout)
 
@@ -202,7 +200,7 @@ class Server:
         """Writes zoo.cfg anew; `changes` replace or add keys and stay."""
         self._config.update(changes)
         lines = {**self._config, "clientPort": self.port}
-        self.config_file.write_text("".join(f"{key}={value}\n" for key, value in lines.items()))
+        self.config_file.write_text("".join(f"{key}={value}\n" for key, value in lines.items() if value is not None))
 
     def use_program(self, path):
         """What runs when it is started next, such as another version."""

@@ -55,7 +55,7 @@ class Program:
             return found
 
         try:
-            match = eventually(find, timeout)
+            match = eventually(find, timeout=timeout)
         except AssertionError as problem:
             raise AssertionError(f"no {pattern!r} ({problem}) in:\n{self.output[self._read_up_to:]}") from None
         self._read_up_to = match.end()
