@@ -1,5 +1,6 @@
 """What earlier releases left in tests/releases, and how to start today's server on it. Of a folder there:
 
+    commit                from which its server is built; the first two releases have a package, zabd_*.deb, instead
     lone.tar.xz           data directory of a lone server that was killed under load, with a session open
     member.tar.xz         the same of a member of an ensemble
     adopted-*.tar.xz      the same two, of servers that took over ZooKeeper's directories in place
@@ -8,7 +9,7 @@
     trees.json            what that release itself showed of each when it started on it again
     archive.tar.xz        an archive, with the tree at its end in nodes.json
     backup.tar.xz         a backup, likewise
-    lone.cfg              every key of zoo.cfg that a lone server acts on; member.cfg: a member's
+    lone.cfg              keys of zoo.cfg that a lone server acts on; member.cfg: a member's
     settings.json         how that release understood both
     routes.txt            the HTTP endpoint's routes, each with the status that it answers
 """
@@ -22,29 +23,39 @@ import shutil
 import ssl
 import subprocess
 import tarfile
-import time
 from collections.abc import Iterator
 from typing import Any
+
+import pytest
 
 import harness
 import namespaces
 import wire
-from admin import http
+from admin import Answer, http
 from backups import session
 from changing import client_port
 from ensemble import TIMES, Ensemble
 from every_kind import Node
 from mixed import SETTINGS
+from waiting import eventually
 
 ROOT = pathlib.Path(__file__).parent.parent / "releases"
+VERSIONS = sorted(path.name for path in ROOT.glob("[0-9]*"))
+NO_HISTORY = 3      # exit code of tests/releases/build
 
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
 
 def program_of(release: str, directory: pathlib.Path) -> pathlib.Path:
-    """Unpacks the package of a release, such as "0.2.0", and returns its zabd."""
-    harness.run("dpkg-deb", "--extract", next((ROOT / release).glob("zabd_*.deb")), directory)
-    return directory / "usr/bin/zabd"
+    """The zabd of a release, such as "0.2.0". A package is unpacked in `directory`. Only for tests marked `full`."""
+    if package := next((ROOT / release).glob("zabd_*.deb"), None):
+        harness.run("dpkg-deb", "--extract", package, directory)
+        return directory / "usr/bin/zabd"
+    built = subprocess.run([ROOT / "build", release], capture_output=True, text=True)
+    if built.returncode == NO_HISTORY:
+        pytest.skip(built.stderr)
+    assert built.returncode == 0, built.stderr
+    return pathlib.Path(built.stdout.rstrip("\n"))
 
 
 def lone_server(directory: pathlib.Path, archive: pathlib.Path) -> harness.Server:
@@ -141,15 +152,14 @@ def settings(file: pathlib.Path, directory: pathlib.Path) -> dict[str, str]:
     """How the server understands the file's keys: key -> value, with @...@ where the file has that."""
     context = ssl._create_unverified_context() if "tlsKey" in file.read_text() else None
     with serving(file, directory) as values:
-        deadline = time.monotonic() + 20
-        while True:
+        def ask() -> Answer | None:
             try:
-                answer = http(int(values["ADMIN_PORT"]), "GET", "/api/v1/config", token="operator-token-0123456789",
-                              context=context)
-                break
+                return http(int(values["ADMIN_PORT"]), "GET", "/api/v1/config", token="operator-token-0123456789",
+                            context=context)
             except OSError:
-                assert time.monotonic() < deadline, (directory / "server.log").read_text()
-                time.sleep(0.05)
+                return None
+
+        answer = eventually(ask, (directory / "server.log").read_text)
     assert answer.status == 200, answer
     text = json.dumps({one["key"]: one["value"] for one in answer.json()["settings"] if "zoo.cfg" in one["source"]})
     for name, value in values.items():

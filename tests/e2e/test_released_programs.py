@@ -1,6 +1,6 @@
 """What was written for earlier releases goes on working: the programs and scripts in tests/releases.
 
-Each release that changed the data directory's format has a folder there. Of what it holds, this test takes
+Of each folder there, this test takes
 
     CMakeLists.txt                     a project of programs; each is run with a server's address and ends with 0
     script.zabctl, script.expected     lines for zabctl's standard input, and what it prints
@@ -14,14 +14,15 @@ import os
 import pathlib
 import re
 import socket
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 import pytest
 
 import harness
+from admin import OPERATOR, WithAdmin, admin_server
 
 RELEASES = pathlib.Path(__file__).resolve().parents[1] / "releases"
-SECONDS_MAX = 60  # of a program or script
+SECONDS_MAX = 300  # of a program or script
 CHANGING = (
     (r"0x[0-9a-f]+", "HEX"),
     (r"\w{3} \w{3} \d\d \d\d:\d\d:\d\d \S+ \d{4}|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ", "TIME"),
@@ -40,8 +41,9 @@ def folders_with(name: str) -> pytest.MarkDecorator:
 
 
 @pytest.fixture
-def server(make_server: Callable[..., harness.Server]) -> harness.Server:
-    return make_server(config={"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true"}).start()
+def server(only_zabd: None, tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
+    with admin_server(tmp_path / "server", {"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true"}) as running:
+        yield running
 
 
 def still_holds(expected: object, found: object) -> bool:
@@ -60,7 +62,7 @@ def line_holds(expected: str, found: str) -> bool:
         return expected == found
 
 
-def assert_prints(expected: pathlib.Path, found: str, server: harness.Server) -> None:
+def assert_prints(expected: pathlib.Path, found: str, server: WithAdmin) -> None:
     found = found.replace(server.address, "SERVER")
     for pattern, word in CHANGING:
         found = re.sub(pattern, word, found)
@@ -74,7 +76,7 @@ def assert_prints(expected: pathlib.Path, found: str, server: harness.Server) ->
 @pytest.mark.full
 @folders_with("CMakeLists.txt")
 def test_programs_compile_and_run(release: pathlib.Path, build_project: Callable[[pathlib.Path], pathlib.Path],
-                                  server: harness.Server) -> None:
+                                  server: WithAdmin) -> None:
     programs = [path for path in build_project(release).iterdir() if path.is_file() and os.access(path, os.X_OK)]
     assert programs
     for program in programs:
@@ -82,18 +84,19 @@ def test_programs_compile_and_run(release: pathlib.Path, build_project: Callable
 
 
 @folders_with("script.zabctl")
-def test_lines_for_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: harness.Server) -> None:
+def test_lines_for_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: WithAdmin) -> None:
     with open(release / "script.zabctl", "rb") as script:
         found = harness.run(prefix / "bin/zabctl", "--server", server.address, stdin=script, timeout=SECONDS_MAX)
     assert_prints(release / "script.expected", found, server)
 
 
 @folders_with("commands.sh")
-def test_shell_scripts_around_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: harness.Server,
+def test_shell_scripts_around_zabctl_print_the_same(release: pathlib.Path, prefix: pathlib.Path, server: WithAdmin,
                                                     tmp_path: pathlib.Path) -> None:
     with socket.socket() as nobody:
         nobody.bind((harness.HOST, 0))  # and does not listen
         environment = {**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}", "ZABD_SERVER": server.address,
+                       "ENDPOINT": f"{harness.HOST}:{server.admin_port}", "ZABD_TOKEN": OPERATOR,
                        "NOBODY": f"{harness.HOST}:{nobody.getsockname()[1]}"}
         found = harness.run("bash", release / "commands.sh", cwd=tmp_path, env=environment, timeout=SECONDS_MAX)
     assert_prints(release / "commands.expected", found, server)

@@ -13,14 +13,10 @@ from split import SplitEnsemble
 
 pytestmark = pytest.mark.full
 
-PACKAGES = sorted((pathlib.Path(__file__).resolve().parents[1] / "releases").glob("*/zabd_*.deb"))
-assert PACKAGES
 
-
-@pytest.fixture(scope="module", params=PACKAGES, ids=lambda path: path.parent.name)
+@pytest.fixture(scope="module", params=releases.VERSIONS)
 def old_program(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    release = request.param.parent.name
-    return releases.program_of(release, tmp_path_factory.mktemp(release))
+    return releases.program_of(request.param, tmp_path_factory.mktemp(request.param))
 
 
 @pytest.mark.parametrize("leader_first", (False, True), ids=("the-leader-last", "the-leader-first"))
