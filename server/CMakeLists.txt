@@ -8,8 +8,8 @@ if(NOT ZABD_SANITIZE)
     target_compile_definitions(zabd_server PRIVATE ZABD_MIMALLOC)
 endif()
 
-# What `zabd --version` prints. The commit is empty in a tree without git.
-execute_process(COMMAND git -C ${PROJECT_SOURCE_DIR} rev-parse --short=12 HEAD
+# What `zabd --version` prints. The commit is empty in a source archive, also one inside another repository.
+execute_process(COMMAND git --git-dir=${PROJECT_SOURCE_DIR}/.git rev-parse --short=12 HEAD
     OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE failed)
 if(failed)
     set(commit "")

@@ -2,22 +2,19 @@
 
 import pathlib
 import re
-import subprocess
 from collections import defaultdict
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from sources import ROOT, grep
+
 PAGE = ROOT / "docs" / "hazards.md"
 
 
 def files_by_number() -> dict[str, set[pathlib.Path]]:
     """The files that name each number, without the page itself."""
-    found = subprocess.run(["git", "grep", "--untracked", "-IoE", r"\b[A-Z]-[0-9]{2}\b"], cwd=ROOT, check=True,
-                           capture_output=True, text=True)
     files = defaultdict(set)
-    for line in found.stdout.splitlines():
-        name, _, number = line.rpartition(":")
-        if ROOT / name != PAGE:
-            files[number].add(ROOT / name)
+    for file, number in grep(r"\b[A-Z]-[0-9]{2}\b"):
+        if file != PAGE:
+            files[number].add(file)
     return files
 
 

@@ -5,11 +5,11 @@ What README and docs/ show as commands is run by test_documentation.py.
 
 import pathlib
 import re
-import subprocess
 
 import pytest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from sources import ROOT, grep
+
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
 PROGRAM_FOLDERS = ("admin", "base", "core", "net", "tls", "sasl", "server", "storage", "wire", "zab", "zabd",
                    "znode", "backup")
@@ -66,9 +66,8 @@ def test_tables_are_whole(page: pathlib.Path) -> None:
 
 
 def test_pages_that_the_sources_name_exist() -> None:
-    named = subprocess.run(["git", "grep", "-hoE", r"docs/[a-z-]+\.md"], cwd=ROOT, capture_output=True, text=True,
-                           check=True).stdout.split()
-    assert [name for name in sorted(set(named)) if not (ROOT / name).exists()] == []
+    named = {name for _, name in grep(r"docs/[a-z-]+\.md")}
+    assert [name for name in sorted(named) if not (ROOT / name).exists()] == []
 
 
 @each_page

@@ -27,7 +27,7 @@ def commit_all(repository: pathlib.Path) -> None:
     """Makes a repository of this one's files as they are now, committed or not."""
     subprocess.run(["bash", "-euc", """
         mkdir --parents "$1"
-        git ls-files --cached --others --exclude-standard -z | tar -c --null --files-from=- | tar -x --directory="$1"
+        scripts/sources | tar -c --files-from=- | tar -x --directory="$1"
         cd "$1"
         git init --quiet --initial-branch=main
         git add --all
