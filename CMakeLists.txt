@@ -31,10 +31,20 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-# One compiler for each processor, as far as the memory goes: the largest group of files takes about 2 GiB.
-cmake_host_system_information(RESULT processors QUERY NUMBER_OF_LOGICAL_CORES)
-cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
-math(EXPR compilers "${memory_mib} / 2048")
+# One compiler or linker for each processor, as far as the memory goes. The fastest build takes 3 GiB for each: it compiles
+# whole folders, and g++ does not collect its garbage below 1 GiB, which saves a fifth of its time. A slower one takes half.
+execute_process(COMMAND ${PROJECT_SOURCE_DIR}/scripts/capacity OUTPUT_VARIABLE capacity COMMAND_ERROR_IS_FATAL ANY)
+separate_arguments(capacity UNIX_COMMAND "${capacity}")
+list(POP_FRONT capacity processors memory_mib)
+if(memory_mib GREATER_EQUAL 6144)
+    math(EXPR compilers "${memory_mib} / 3072")
+    set(zabd_group_size 0)
+    set(garbage_collection --param=ggc-min-heapsize=1048576)
+else()
+    math(EXPR compilers "${memory_mib} / 1536")
+    set(zabd_group_size 12)
+    set(garbage_collection --param=ggc-min-expand=30)
+endif()
 if(compilers GREATER processors)
     set(compilers ${processors})
 elseif(compilers EQUAL 0)
@@ -42,6 +52,7 @@ elseif(compilers EQUAL 0)
 endif()
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
 set(CMAKE_JOB_POOL_COMPILE compilers)
+set(CMAKE_JOB_POOL_LINK compilers)
 
 find_program(ZABD_CCACHE ccache)
 mark_as_advanced(ZABD_CCACHE)
@@ -97,8 +108,8 @@ target_compile_options(zabd_options INTERFACE
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op>
     # g++ 12 gives false alarms on std::string (GCC bugs 105651, 105329).
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread>
-    # g++ does not collect its garbage below 1 GiB, which saves a fifth of its time and changes nothing in the code.
-    $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>
+    $<$<CXX_COMPILER_ID:GNU>:${garbage_collection}>
+    -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=      # assertions name files from the root, wherever that is
     "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>"      # so that ccache may keep precompiled headers
     $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>)      # libstdc++'s stable_sort uses what it deprecates
 if(ZABD_SANITIZE)
@@ -119,16 +130,13 @@ endif()
 # zabd_folder(<target> LINK <targets that its headers and sources may include>... [EXCEPT <sources of another target>...])
 function(zabd_folder target)
     cmake_parse_arguments(PARSE_ARGV 1 ARG "" "" "LINK;EXCEPT")
-    file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+    file(GLOB_RECURSE sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS *.cpp)
     file(GLOB subfolders RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)      # targets of their own
     foreach(list ${subfolders})
         cmake_path(GET list PARENT_PATH subfolder)
-        list(FILTER sources EXCLUDE REGEX "^${CMAKE_CURRENT_SOURCE_DIR}/${subfolder}/")
+        list(FILTER sources EXCLUDE REGEX "^${subfolder}/")
     endforeach()
-    foreach(other ${ARG_EXCEPT})
-        list(REMOVE_ITEM sources ${CMAKE_CURRENT_SOURCE_DIR}/${other})
-    endforeach()
-    list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
+    list(REMOVE_ITEM sources main.cpp ${ARG_EXCEPT})
     add_library(${target} STATIC ${sources})
     target_link_libraries(${target} PUBLIC $<BUILD_INTERFACE:zabd_options> ${ARG_LINK})
     zabd_group_files(${target})
@@ -139,7 +147,7 @@ endfunction()
 # file by itself, so that none lacks an #include.
 function(zabd_group_files target)
     if(ZABD_GROUPS)
-        set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+        set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${zabd_group_size})
         # g++ warns of types in unnamed namespaces if they are used in an included file, as each file of a group is.
         target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
     endif()
@@ -164,7 +172,7 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through ma
     foreach(target core zab znode)
         target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
     endforeach()
-    foreach(target admin ops scaling past)      # a large part of the program, and no client's request passes through them
+    foreach(target admin ops scaling past)      # -Os compiles faster, and no client's request passes through them
         target_compile_options(zabd_${target} PRIVATE $<$<CONFIG:Release>:-Os>)
     endforeach()
 endif()

@@ -31,7 +31,8 @@ function(zabd_catch_program target)
 endfunction()
 
 # The thread sanitizer does not see the jump out of the handler that guards LMDB, and takes all later calls for the handler's.
-set(zabd_sanitizer_environment "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.suppressions:report_signal_unsafe=0")
+set(zabd_sanitizer_environment
+    "TSAN_OPTIONS=suppressions='${CMAKE_CURRENT_SOURCE_DIR}/tsan.suppressions':report_signal_unsafe=0")
 
 # --- pytest -------------------------------------------------------------------------------------------------------------
 

@@ -5,7 +5,8 @@ function(zabd_e2e_test name file label timeout)
     add_test(NAME e2e/${name} COMMAND ${zabd_pytest} ${CMAKE_CURRENT_SOURCE_DIR}/${file} --server zabd ${ARGN}
         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
     set_tests_properties(e2e/${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout}
-        ENVIRONMENT "${zabd_pytest_environment}")
+        ENVIRONMENT "${zabd_pytest_environment}"
+        ENVIRONMENT_MODIFICATION LD_LIBRARY_PATH=path_list_append:${CMAKE_CURRENT_BINARY_DIR})
 endfunction()
 
 if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, which show little without processes
@@ -22,11 +23,12 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
     return()
 endif()
 
+# LD_PRELOAD cannot hold a path with a blank, so the shims go by their names, and LD_LIBRARY_PATH has their folder.
 foreach(shim slow_disk_shim full_disk_shim interrupting_shim stalling_shim)
     add_library(zabd_${shim} MODULE ${shim}.cpp)
     target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
     string(TOUPPER zabd_${shim} variable)
-    list(APPEND zabd_pytest_environment ${variable}=$<TARGET_FILE:zabd_${shim}>)
+    list(APPEND zabd_pytest_environment ${variable}=$<TARGET_FILE_NAME:zabd_${shim}>)
 endforeach()
 
 # The mark `full` (pytest.ini) on a whole file moves its entry to scripts/test --full. On some tests, it makes two entries.

@@ -1,0 +1,94 @@
+"""The build and its scripts work without git, below an odd path, in a small container, and without sudo."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import pytest
+
+import harness
+import sources
+
+GIB = 1 << 30
+
+
+def write(root, files):
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(f"{text}\n")
+
+
+def with_programs(folder, scripts):
+    """An environment in which these lines of sh stand in for programs."""
+    for name, text in scripts.items():
+        write(folder, {name: f"#!/bin/sh\n{text}"})
+        (folder / name).chmod(0o755)
+    return {**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}
+
+
+@pytest.fixture
+def unpacked(tmp_path):
+    root = tmp_path / "c++ (old)/zabd"
+    for name in sources.names():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(sources.ROOT / name, root / name)
+    return root
+
+
+def test_the_sources_are_found_without_git_and_without_generated_files(unpacked):
+    generated = ("build/release/a.cpp", "out/CMakeCache.txt", "out/a.cpp", "venv/pyvenv.cfg", ".mypy_cache/a.py",
+                 "tests/page/node_modules/a.js", "tests/e2e/__pycache__/a.pyc", "zabd-data/zabd/format")
+    write(unpacked, dict.fromkeys((*generated, "core/new file.cpp"), ""))
+    found = set(sources.names(unpacked))
+    assert found >= {".ci/run", "scripts/build", "core/new file.cpp"} and found.isdisjoint(generated)
+
+
+@pytest.mark.parametrize("capacity, jobs, whole_folders", [("64 2048", 1, False), ("4 65536", 4, True)])
+def test_the_build_is_planned_below_an_odd_path_and_within_the_memory(unpacked, capacity, jobs, whole_folders):
+    with_programs(unpacked / "scripts", {"capacity": f"echo {capacity}"})
+    build = unpacked / "build"
+    harness.run("cmake", "-G", "Ninja", "-S", unpacked, "-B", build)
+    plan = (build / "CMakeFiles/rules.ninja").read_text()
+    assert re.findall(r"^pool .*\n +depth = (\d+)", plan, re.MULTILINE) == [str(jobs)]
+    files = [pathlib.Path(job["file"]) for job in json.loads((build / "compile_commands.json").read_text())]
+    groups = [file.read_text() for file in files if "zabd_admin.dir" in file.parts]
+    assert (len(groups) == 1) == whole_folders
+    assert "/admin/api/" in "".join(groups) and "/admin/http/" not in "".join(groups)
+
+
+@pytest.mark.parametrize("cgroups, limits, expected", [
+    ("0::/", {"memory.max": "max", "cpu.max": "max 100000"}, "16 65536"),
+    ("0::/", {"memory.max": 2 * GIB, "cpu.max": "150000 100000"}, "2 2048"),
+    ("0::/a/b", {"a/memory.high": 3 * GIB, "a/b/memory.max": 4 * GIB, "c/memory.max": GIB}, "16 3072"),
+    ("4:memory:/a\n1:cpu:/", {"memory/a/memory.limit_in_bytes": 2**63 - 4096, "cpu/cpu.cfs_quota_us": -1}, "16 65536"),
+    ("4:memory:/docker/1\n1:cpu,cpuacct:/docker/1", {
+        "memory/memory.limit_in_bytes": 2 * GIB,
+        "cpu,cpuacct/cpu.cfs_quota_us": 300000, "cpu,cpuacct/cpu.cfs_period_us": 100000}, "3 2048"),
+], ids=["v2-unlimited", "v2-container", "v2-ancestor", "v1-unlimited", "v1-container"])
+def test_the_capacity_is_the_lowest_limit(tmp_path, cgroups, limits, expected):
+    write(tmp_path / "proc", {"meminfo": f"MemTotal: {64 << 20} kB", "self/cgroup": cgroups})
+    write(tmp_path / "sys/fs/cgroup", limits)
+    environment = with_programs(tmp_path / "bin", {"nproc": "echo 16"})
+    assert harness.run(sources.ROOT / "scripts/capacity", tmp_path, env=environment).strip() == expected
+
+
+@pytest.mark.skipif(not shutil.which("dpkg"), reason="needs Debian's dpkg")
+@pytest.mark.parametrize("missing, sudo, broken, code, said", [
+    ("ccache", "exit 1", "none", 0, "packages are installed"),
+    ("liblmdb-dev", "exit 1", "none", 0, "These are missing:\n    LMDB"),
+    ("liblmdb-dev", 'exec "$@"', "ccache", 0, "continuing without the optional packages"),
+    ("liblmdb-dev", 'exec "$@"', "liblmdb-dev", 1, "setup: failed: apt-get install"),
+], ids=["optional-missing", "sudo-refuses", "optional-fails", "required-fails"])
+def test_the_setup_fails_only_if_a_required_package_fails_to_install(tmp_path, missing, sudo, broken, code, said):
+    setup = sources.ROOT / "scripts/setup"
+    installed = set(re.findall(r"[a-z][a-z0-9.+-]+", setup.read_text())) - {missing}
+    environment = with_programs(tmp_path, {
+        "id": "echo 1000", "sudo": sudo,
+        "dpkg-query": f"printf 'installed %s 99999999\\n' {' '.join(installed)}",
+        "apt-cache": f"printf '{missing}:\\n  Candidate: 99\\n'",
+        "apt-get": f'case "$*" in *{broken}*) exit 100; esac'})
+    done = subprocess.run([setup, "test"], env=environment, capture_output=True, text=True)
+    assert done.returncode == code and said in done.stdout + done.stderr, done
