@@ -12,14 +12,13 @@ and a Content-Type where they have a body; `headers` wins over all of that, and 
 import contextlib
 import http.client as http_client
 import json
-import time
 import urllib.parse
 
 import harness
+from waiting import SECONDS, eventually
 
 OPERATOR = "operator-token-for-tests-0123456789"
 READER = "reader-token-for-tests-0123456789"
-ANSWER_SECONDS = 30
 
 
 class Answer:
@@ -53,7 +52,7 @@ def node_path(path):
     return urllib.parse.quote(path, safe="/")
 
 
-def http(port, method, path, headers=None, body=None, token=OPERATOR, host=harness.HOST, timeout=ANSWER_SECONDS,
+def http(port, method, path, headers=None, body=None, token=OPERATOR, host=harness.HOST, timeout=SECONDS,
          context=None):
     """One request, its whole answer. `body`: bytes as they are, anything else as JSON. `context`: TLS."""
     fields = {} if token is None else {"Authorization": f"Bearer {token}"}
@@ -73,7 +72,7 @@ def http(port, method, path, headers=None, body=None, token=OPERATOR, host=harne
 
 
 @contextlib.contextmanager
-def stream(port, path, token=OPERATOR, host=harness.HOST, timeout=ANSWER_SECONDS):
+def stream(port, path, token=OPERATOR, host=harness.HOST, timeout=SECONDS):
     """A GET whose body is read as it comes: gives the http.client.HTTPResponse."""
     connection = _connection(host, port, timeout, None)
     with contextlib.closing(connection):
@@ -132,15 +131,16 @@ class WithAdmin:
     def stream(self, path, token=OPERATOR, **more):
         return stream(self.admin_port, path, token, **more)
 
-    def await_answer(self, path, holds, token=OPERATOR, seconds=20):
+    def await_answer(self, path, holds, token=OPERATOR, seconds=SECONDS):
         """Asks again until holds(parsed JSON) of a 200; gives that JSON."""
-        deadline = time.monotonic() + seconds
-        while True:
+        answer = None
+
+        def is_expected():
+            nonlocal answer
             answer = self.http("GET", path, token=token)
-            if answer.status == 200 and holds(answer.json()):
-                return answer.json()
-            assert time.monotonic() < deadline, f"not within {seconds} s: {answer!r}"
-            time.sleep(0.05)
+            return answer.status == 200 and holds(answer.json())
+        eventually(is_expected, lambda: answer, seconds)
+        return answer.json()
 
 
 def admin_config(port, tokens=True, **more):

@@ -7,6 +7,7 @@ from kazoo.client import KazooClient
 import harness
 from admin import WithAdmin, admin_config
 from ensemble import Ensemble
+from waiting import SECONDS
 
 
 def session_of(client):
@@ -34,14 +35,15 @@ class AdminEnsemble(Ensemble):
         assert status == 200, body
         return body
 
-    def await_overview(self, number, holds, seconds=20):
+    def await_overview(self, number, holds, seconds=SECONDS):
         return self.admin(number).await_answer("/api/v1/ensemble", holds, seconds=seconds)
 
     @contextlib.contextmanager
     def client_at(self, number, user=None):
         """A kazoo client of that member alone. `user` logs in, with its name as the password."""
-        client = KazooClient(self.hosts(number), timeout=20, auth_data=[("digest", f"{user}:{user}")] if user else None)
-        client.start(timeout=30)
+        client = KazooClient(self.hosts(number), timeout=SECONDS,
+                             auth_data=[("digest", f"{user}:{user}")] if user else None)
+        client.start(SECONDS)
         try:
             yield client
         finally:

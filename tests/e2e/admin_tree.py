@@ -8,6 +8,7 @@ import pytest
 from kazoo.client import KazooClient
 
 from admin import admin_server, node_path
+from waiting import SECONDS
 
 OPEN_ACL = [{"scheme": "world", "id": "anyone", "perms": "cdrwa"}]
 DEEP = "?recursive=true"
@@ -37,8 +38,8 @@ def server(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def zk(server):
-    client = KazooClient(server.address, auth_data=[("digest", SUPER)])
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS, auth_data=[("digest", SUPER)])
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()

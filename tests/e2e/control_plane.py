@@ -29,6 +29,7 @@ import pytest
 import harness
 import pods
 from pods import Network, Pod
+from waiting import SECONDS, eventually
 
 PROGRAMS = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "zabd/kubernetes/bin"
 CHART = pods.REPOSITORY / "deploy" / "kubernetes" / "helm" / "zabd"
@@ -99,16 +100,15 @@ class Kubernetes:
 
     def await_rollout(self, name: str, timeout: float = 120) -> None:
         """Until all pods of the StatefulSet are as its newest version says, and ready."""
-        deadline = time.monotonic() + timeout
-        while True:
-            found = self.get(f"/apis/apps/v1/namespaces/default/statefulsets/{name}")
+        path = f"/apis/apps/v1/namespaces/default/statefulsets/{name}"
+
+        def is_rolled_out() -> bool:
+            found = self.get(path)
             status, wanted = found["status"], found["spec"]["replicas"]
             counts = {status.get(f"{kind}Replicas", 0) for kind in ("updated", "ready", "available")}
             counts.add(status["replicas"])
-            if status.get("observedGeneration") == found["metadata"]["generation"] and counts == {wanted}:
-                return
-            assert time.monotonic() < deadline, f"{status}\n{self.logs()}"
-            time.sleep(0.1)
+            return status.get("observedGeneration") == found["metadata"]["generation"] and counts == {wanted}
+        eventually(is_rolled_out, lambda: f"{self.get(path)['status']}\n{self.logs()}", timeout)
 
     def logs(self) -> str:
         return "\n".join(f"--- {name}:\n{pod.log_text()[-3000:]}" for (_, name), pod in self.pods.items())
@@ -156,17 +156,16 @@ class Kubernetes:
                                                     stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT))
 
     def _await_api(self) -> None:
-        deadline = time.monotonic() + START_SECONDS
-        while True:
+        def answers() -> bool:
             with contextlib.suppress(OSError, http.client.HTTPException, Refused):
                 self.get("/api/v1/namespaces/default")
-                return
-            assert time.monotonic() < deadline, (self._directory / "kube-apiserver.log").read_text()[-3000:]
-            time.sleep(0.2)
+                return True
+            return False
+        eventually(answers, lambda: (self._directory / "kube-apiserver.log").read_text()[-3000:], START_SECONDS)
 
     def _ask(self, method: str, path: str, body: Any = None, kind: str = "application/json") -> Any:
         context = ssl._create_unverified_context()
-        connection = http.client.HTTPSConnection("127.0.0.1", API_PORT, timeout=30, context=context)
+        connection = http.client.HTTPSConnection("127.0.0.1", API_PORT, timeout=SECONDS, context=context)
         with contextlib.closing(connection):
             headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": kind}
             connection.request(method, path, json.dumps(body) if body is not None else None, headers)

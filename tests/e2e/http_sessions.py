@@ -5,27 +5,16 @@ from __future__ import annotations
 import contextlib
 import json
 import socket
-import time
-from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from collections.abc import Iterator
+from typing import Any
 
 import harness
 from admin import OPERATOR, Answer, WithAdmin
+from waiting import SECONDS
 
-T = TypeVar("T")
-SECONDS = 60
 GUID_BYTES = 40         # of "_c_<uuid>-"
 LONG_MS = 600_000       # a session that no test outlives
 LONG_SESSIONS = {"maxSessionTimeout": LONG_MS}
-
-
-def eventually(condition: Callable[[], T]) -> T:
-    """Its first true value."""
-    deadline = time.monotonic() + SECONDS
-    while not (value := condition()):
-        assert time.monotonic() < deadline, f"not within {SECONDS} s"
-        time.sleep(0.05)
-    return value
 
 
 def children(member: WithAdmin, path: str) -> list[str]:

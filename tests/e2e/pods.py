@@ -35,8 +35,10 @@ import yaml  # type: ignore[import]
 
 import harness
 import namespaces
+import timings
 import wire
 from histories import KEYS, Load, read_all
+from waiting import SECONDS, eventually
 from wire import Op
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
@@ -47,6 +49,7 @@ NAME_SERVER = "10.96.0.10"
 UNUSED_ADDRESSES = "10.244.0.0/16"
 RESTART_SECONDS = 1         # between two starts of a container; a kubelet waits longer each time
 PAUSE_SECONDS = 8           # without an answer to any client: more than a restart of all, less than waiting for DNS
+PATIENCE_SECONDS = 10       # for what may never come: longer than a stall of the machine
 RESOLV_CONF = """\
 search {namespace}.svc.cluster.local svc.cluster.local cluster.local
 nameserver {name_server}
@@ -265,7 +268,7 @@ class Pod:
     def mend(self) -> None:
         self._start_time = 0
 
-    def execute(self, *command: str, timeout: float = 30) -> subprocess.CompletedProcess[str]:
+    def execute(self, *command: str, timeout: float = SECONDS) -> subprocess.CompletedProcess[str]:
         """As `kubectl exec`."""
         first = self._first_process()
         if not first:
@@ -280,7 +283,7 @@ class Pod:
 
     def serves(self) -> bool:
         """Now, whatever the last probe said."""
-        return self.runs() and answers(self.address, 8080, "/readyz", 2)
+        return self.runs() and answers(self.address, 8080, "/readyz", PATIENCE_SECONDS)
 
     def await_log(self, text: str) -> None:
         eventually(lambda: text in self.log_text(), self.log_text)
@@ -297,17 +300,23 @@ class Pod:
     def _first_process(self, takes: signal.Signals | None = None) -> int | None:
         """Process 1 of the container, once it runs the manifest's command. It ignores a signal without a handler, so
         `takes` gives it a moment to install one, as the calls between a kubelet and its runtime do."""
-        deadline = time.monotonic() + 2
-        while self.process and self.runs():
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        process, first = self.process, None
+
+        def is_up_or_ended() -> bool:
+            nonlocal first
+            if not process or process.poll() is not None:
+                first = None
+                return True
             with contextlib.suppress(OSError, ValueError):
-                first = int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+                first = int(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
                 lines = pathlib.Path(f"/proc/{first}/status").read_text().splitlines()
                 status = dict(line.split(":", 1) for line in lines)
                 handles = not takes or int(status["SigCgt"], 16) >> (takes - 1) & 1 or time.monotonic() > deadline
-                if status["Uid"].split()[0] == self._user()[0] and handles:
-                    return first
-            time.sleep(0.01)
-        return None
+                return status["Uid"].split()[0] == self._user()[0] and bool(handles)
+            return False
+        eventually(is_up_or_ended, self.log_text)
+        return first
 
     def _kill_container(self) -> None:
         if self.process:
@@ -471,15 +480,6 @@ def answers(address: str, port: int, path: str, timeout: float) -> bool:
             return False
 
 
-def eventually(holds: Callable[[], object], shown: Callable[[], object], seconds: float = 60) -> Any:
-    """The first true value of holds()."""
-    deadline = time.monotonic() + seconds
-    while not (value := holds()):
-        assert time.monotonic() < deadline, shown()
-        time.sleep(0.05)
-    return value
-
-
 def expand(value: str, variables: dict[str, str]) -> str:
     """$(NAME) in a value or an argument. What is not known stays as it is, and $$ is a dollar."""
     return re.sub(r"\$(?:\$|\(([^)]*)\))", lambda found: "$" if found[0] == "$$" else
@@ -505,7 +505,7 @@ class Member:
 @contextlib.contextmanager
 def clients_at_work(members: Sequence[Member], others: Sequence[Member], seed: int) -> Iterator[None]:
     """Clients of `members`, which go on working whatever the caller does. What they saw is judged, and what `others`
-    have in the end."""
+    have in the end. Their longest pause is recorded, so mark the test as `timed`."""
     with wire.open_session(members[0]) as connection:       # a judge begins with an empty tree
         for key in KEYS:
             connection.call(Op.DELETE, wire.delete(key))
@@ -517,5 +517,5 @@ def clients_at_work(members: Sequence[Member], others: Sequence[Member], seed: i
         load.await_answers()
     answers = sorted(call.returned for client in load.clients.values() for call in client.answered(began))
     pause = max(later - earlier for earlier, later in itertools.pairwise([began, *answers]))
-    assert pause < PAUSE_SECONDS, f"no client was answered for {pause:.1f} s"
+    timings.record("no client is answered while pods change", pause, at_most=PAUSE_SECONDS)
     load.judge(*(call for member in (*members, *others) for call in read_all("in the end", member)))

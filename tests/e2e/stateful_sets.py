@@ -2,14 +2,13 @@
 
 import pathlib
 import threading
-import time
 from collections.abc import Mapping
 
 import harness
 import pods
 from pods import Manifests, Member, Network, Pod
+from waiting import eventually
 
-READY_SECONDS = 60
 NAME_SECONDS = 1            # from the start of a pod until the name server knows its name
 
 
@@ -71,15 +70,12 @@ class StatefulSet:
         return self._directory / f"{self._namespace}-{name}-{self._name}-{number}"
 
     def await_ready(self, *numbers: int) -> None:
-        deadline = time.monotonic() + READY_SECONDS
-        while not all(self.pods[number].ready for number in numbers):
-            assert time.monotonic() < deadline, self.logs()
-            time.sleep(0.02)
+        eventually(lambda: all(self.pods[number].ready for number in numbers), self.logs)
 
     def leader(self) -> int:
         def leads(number: int) -> bool:
             return "Mode: leader" in harness.four_letter_word(2181, "srvr", self.pods[number].address)
-        return next(number for number in self.numbers if leads(number))
+        return eventually(lambda: [number for number in self.numbers if leads(number)], self.logs)[0]
 
     def logs(self) -> str:
         return "\n".join(f"--- {number}:\n{pod.log_text()[-3000:]}" for number, pod in self.pods.items())

@@ -9,6 +9,7 @@ import pytest
 import releases
 from admin_ensemble import AdminEnsemble, session_of
 from bad_disks import BadDiskEnsemble
+from waiting import SECONDS
 
 CONFIG = {"audit.enable": "true", "zabd.slowRequestMs": 150}
 ROUTES = ("sessions", "watches", "locks", "top", "load", "slow-requests", "audit")
@@ -87,7 +88,7 @@ def test_watches_of_all_members_are_listed_once_over_all_pages(ensemble, clients
 def test_an_answer_of_a_megabyte_arrives_between_observers(ensemble, clients):
     paths = [f"/long/{n:03}{'x' * 2000}" for n in range(500)]
     for waiting in [clients[5].exists_async(path, watch=lambda _: None) for path in paths]:
-        waiting.get(timeout=30)
+        waiting.get(timeout=SECONDS)
     assert [row["path"] for row in ensemble.ask(4, "watches", below="/long", limit=1000)["paths"]] == paths
 
 
@@ -154,7 +155,7 @@ def test_a_client_that_lists_a_wide_node_stands_at_the_top_also_after_it_has_lef
             lister.get_children("/wide")
         session = session_of(lister)
     for waiting in [clients[2].exists_async("/") for _ in range(1500)]:
-        waiting.get(timeout=30)
+        waiting.get(timeout=SECONDS)
 
     def lister_is_counted(body):
         top = body["clients"][0]

@@ -14,7 +14,7 @@ import admin
 import harness
 import wire
 from ensemble import Ensemble
-from http_sessions import eventually
+from waiting import SECONDS, eventually
 from wire import Mode, Op, WatchMode
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
@@ -74,7 +74,7 @@ def servers(tmp_path_factory):
     links = [*populate(theirs), *populate(ours.server)]
 
     def ask(command):
-        with urllib.request.urlopen(f"http://{harness.HOST}:{port}/commands/{command}", timeout=30) as answer:
+        with urllib.request.urlopen(f"http://{harness.HOST}:{port}/commands/{command}", timeout=SECONDS) as answer:
             reference = json.loads(answer.read())
         return reference, ours.get(f"/commands/{command}")[1]
 
@@ -275,7 +275,7 @@ MONITOR_OF_A_LEADER = {"peer_state", "quorum_size", "synced_followers", "synced_
 
 
 def test_members_of_an_ensemble(tmp_path):
-    ensemble = Ensemble(tmp_path, voters=3, observers=1, syncLimit=100)
+    ensemble = Ensemble(tmp_path, voters=3, observers=1)
     ports = {number: harness.free_port() for number in ensemble.members}
     for number, port in ports.items():
         ensemble[number].write_config(**admin.admin_config(port))

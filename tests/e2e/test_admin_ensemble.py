@@ -9,12 +9,13 @@ import time
 import pytest
 
 import harness
+import timings
 import wire
 from admin import READER, WithAdmin, admin_config, admin_server
 from admin_ensemble import AdminEnsemble
 from ensemble import TIMES
-from http_sessions import eventually
 from secured import secure_settings
+from waiting import SECONDS, eventually, throughout
 from wire import Err, Mode, Op
 
 API = "/api/v1"
@@ -22,7 +23,7 @@ API = "/api/v1"
 
 @pytest.fixture
 def three(tmp_path):
-    with AdminEnsemble(tmp_path / "ensemble", voters=3) as ensemble:
+    with AdminEnsemble(tmp_path / "ensemble", voters=3, config={"zabd.holdMs": 1000 * SECONDS}) as ensemble:
         yield ensemble
 
 
@@ -56,6 +57,7 @@ def test_a_server_alone_is_its_own_ensemble(tmp_path):
         assert server.http("GET", f"{API}/ensemble?x=1").status == 400
 
 
+@pytest.mark.timed
 def test_every_member_shows_all_members(tmp_path):
     with AdminEnsemble(tmp_path / "ensemble", voters=3, observers=1) as ensemble:
         leader = ensemble.leader()
@@ -65,7 +67,7 @@ def test_every_member_shows_all_members(tmp_path):
         for number in (1, 2, 3, 4):
             # The others' zxids are those of the last probe, which may be older than the last transaction.
             shown = ensemble.await_overview(number, lambda o: roles(o) == expected and all(
-                (r["lag_txns"], r["zxid"]) == (0, o["zxid"]) for r in o["servers"]))
+                (r["reachable"], r["lag_txns"], r["zxid"]) == (True, 0, o["zxid"]) for r in o["servers"]))
             assert shown["self"] == number and shown["role"] == expected[number]
             assert shown["leader"] == leader and shown["serving"] is True
             assert shown["quorum"]["voters"] == 3 and shown["quorum"]["needed"] == 2 and shown["quorum"]["has"]
@@ -74,7 +76,8 @@ def test_every_member_shows_all_members(tmp_path):
                 assert row["reachable"] is True and row["self"] is (row["id"] == number)
                 assert row["client_port"] == ensemble[row["id"]].port and row["observer"] is (row["id"] == 4)
                 assert row["epoch"] == shown["epoch"]
-                assert row["version"].startswith("3.") and row["checked_ms_ago"] < 10_000
+                assert row["version"].startswith("3.")
+                timings.record("age of a member's row in the overview", row["checked_ms_ago"] / 1000, at_most=10)
             assert shown["elections"][0]["role"] == expected[number]
             assert shown["elections"][0]["leader"] == leader and shown["elections"][0]["epoch"] == shown["epoch"]
 
@@ -84,10 +87,11 @@ def test_a_zookeeper_member_is_shown_like_the_others(tmp_path):
     with AdminEnsemble(tmp_path / "ensemble", voters=3, kinds={2: "zookeeper"}) as ensemble:
         number = 1 if ensemble.leader() != 1 else 3
         expected = {n: ensemble.mode(n) for n in (1, 2, 3)}
-        shown = ensemble.await_overview(number, lambda o: roles(o) == expected)
+        shown = ensemble.await_overview(number, lambda o: roles(o) == expected and rows(o)[2]["reachable"])
         assert rows(shown)[2]["version"].startswith("3.") and rows(shown)[2]["zxid"].startswith("0x")
 
 
+@pytest.mark.timed
 def test_a_member_that_hangs_lags_on_the_leader_and_is_not_reached(three):
     leader = three.leader()
     follower, other = [n for n in (1, 2, 3) if n != leader]
@@ -95,13 +99,13 @@ def test_a_member_that_hangs_lags_on_the_leader_and_is_not_reached(three):
     three.pause(follower)
     try:
         write(three, other, 25)
-        shown = three.await_overview(leader, lambda o: (rows(o)[follower]["lag_txns"] or 0) >= 26 and
-                                     not rows(o)[follower]["reachable"], seconds=5)
+        with timings.measure("the overview shows that a member hangs", at_most=5):
+            shown = three.await_overview(leader, lambda o: (rows(o)[follower]["lag_txns"] or 0) >= 26 and
+                                         not rows(o)[follower]["reachable"] and rows(o)[other]["lag_txns"] == 0)
         assert rows(shown)[follower]["lag_ms"] > 0 and rows(shown)[follower]["role"] is None
-        assert rows(shown)[other]["lag_txns"] == 0 and rows(shown)[leader]["lag_ms"] == 0
-        began = time.monotonic()
-        three.overview(leader)
-        assert time.monotonic() - began < 5
+        assert rows(shown)[leader]["lag_ms"] == 0
+        with timings.measure("an overview while a member hangs", at_most=5):
+            three.overview(leader)
     finally:
         three.resume(follower)
     three.await_overview(leader, lambda o: rows(o)[follower]["reachable"] and rows(o)[follower]["lag_txns"] == 0 and
@@ -156,8 +160,8 @@ def test_a_lost_quorum_is_told_with_its_time(three):
     await_health(three, "critical", text)
     health = three.overview(left)["health"]
     assert before * 1000 - 1 <= health["since_ms"] <= time.time() * 1000
-    time.sleep(0.5)                                 # the search for a leader goes on, and is no new beginning
-    assert three.overview(left)["health"] == health
+    # The search for a leader goes on, and is no new beginning.
+    throughout(0.5, lambda: three.overview(left)["health"] == health, lambda: three.overview(left))
     three.launch(gone[0])
     three.await_all_in()
     await_health(three, "warning", "server 3 is unreachable: one more loss stops writes")
@@ -207,10 +211,10 @@ def test_members_that_have_only_tls_ports_know_each_others_state(certificates, t
             members[number] = WithAdmin(None, port)
         for member in members.values():
             member.await_answer(f"{API}/ensemble", lambda o: o["health"]["text"] == "all 3 servers serve" and sorted(
-                map(str, roles(o).values())) == ["follower", "follower", "leader"], seconds=60)
+                map(str, roles(o).values())) == ["follower", "follower", "leader"])
         processes[3].kill()
         for number in (1, 2):
-            members[number].await_answer(f"{API}/ensemble", lambda o: o["health"]["level"] == "warning", seconds=60)
+            members[number].await_answer(f"{API}/ensemble", lambda o: o["health"]["level"] == "warning")
 
 
 def test_a_member_whose_client_port_is_unknown_is_not_mistaken_for_this_server(tmp_path):
@@ -275,18 +279,20 @@ BABBLE = {"silent": b"", "zeros": b"\0" * 65536,
 
 
 @pytest.mark.parametrize("what", BABBLE)
+@pytest.mark.timed
 def test_what_answers_in_a_members_place_does_no_harm(three, what):
     leader = three.leader()
     gone = next(n for n in (1, 2, 3) if n != leader)
     three.kill(gone)
     babbler = Babbler(three[gone].port, BABBLE[what])
-    try:
-        for _ in range(5):
-            began = time.monotonic()
+
+    def is_unharmed():
+        with timings.measure(f"an overview with a stranger at a member's port: {what}", at_most=5):
             shown = rows(three.overview(leader))
-            assert time.monotonic() - began < 5
-            assert shown[leader]["role"] == "leader" and shown[gone]["version"] is None
-            time.sleep(0.3)
+        return shown[leader]["role"] == "leader" and shown[gone]["version"] is None
+
+    try:
+        throughout(1.5, is_unharmed, lambda: three.overview(leader))
         three.await_overview(leader, lambda o: rows(o)[gone]["checked_ms_ago"] is not None and
                              rows(o)[gone]["role"] == ("leader" if what == "pretender" else None))
     finally:
@@ -301,7 +307,7 @@ class Writer(threading.Thread):
 
     def __init__(self, member):
         super().__init__(daemon=True)
-        self.link = wire.open_session(member, timeout_ms=20000)
+        self.link = wire.open_session(member, timeout_ms=1000 * SECONDS)
         self.link.result(Op.CREATE, wire.create("/log"))
         self.link.result(Op.CREATE, wire.create("/alive", flags=Mode.EPHEMERAL))
         self.acknowledged, self.failure, self.ends = [], None, threading.Event()
@@ -316,36 +322,34 @@ class Writer(threading.Thread):
         except Exception as failure:  # noqa: BLE001 - told by check()
             self.failure = failure
 
+    def await_acknowledged(self, count):
+        eventually(lambda: len(self.acknowledged) >= count or self.failure)
+        assert self.failure is None
+
     def finish(self):
         self.ends.set()
-        self.join(30)
+        self.join(SECONDS)
         assert not self.is_alive()
         return self.acknowledged
 
 
+@pytest.mark.timed
 def test_a_leader_steps_down_and_no_client_notices(three):
     for _ in range(3):
         old = three.leader()
         epoch = three.overview(old)["epoch"]
         writer = Writer(three[old])
-        deadline = time.monotonic() + 20
-        while len(writer.acknowledged) < 50:
-            assert time.monotonic() < deadline and writer.failure is None, writer.failure
-            time.sleep(0.01)
+        writer.await_acknowledged(50)
         before = len(writer.acknowledged)
-        began = time.monotonic()
-        answer = three.admin(old).http("POST", f"{API}/step-down")
-        assert (answer.status, answer.json()) == (202, {"role": "leader"})
-        new = three.await_leader(other_than=old, timeout=10)
-        took = time.monotonic() - began
+        with timings.measure("a new leader after a step-down", at_most=5):
+            answer = three.admin(old).http("POST", f"{API}/step-down")
+            assert (answer.status, answer.json()) == (202, {"role": "leader"})
+            new = three.await_leader(other_than=old)
         assert three.overview(new)["epoch"] == epoch + 1
-        three.await_mode(old, "follower", timeout=10)
-        while len(writer.acknowledged) < before + 50:
-            assert time.monotonic() < deadline + 20 and writer.failure is None, writer.failure
-            time.sleep(0.01)
+        three.await_mode(old, "follower")
+        writer.await_acknowledged(before + 50)
         acknowledged = writer.finish()
         assert writer.failure is None
-        assert took < 5, f"it took {took:.1f} s"
         with wire.open_session(three[new]) as link:
             link.result(Op.SYNC, wire.sync("/"))
             there = {f"/log/{name}" for name in link.result(Op.GET_CHILDREN, wire.get_children("/log"))}

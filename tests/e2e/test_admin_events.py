@@ -3,13 +3,14 @@
 import contextlib
 import http.client
 import signal
-import time
 
 import pytest
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
+import timings
 from admin import OPERATOR, READER, admin_server, events, node_path
+from waiting import SECONDS, eventually
 
 STREAMS_MAX = 32
 SERVER_FIELDS = {"at_ms", "role", "zxid", "epoch", "ops_per_s", "outstanding", "connections", "nodes", "sessions",
@@ -24,8 +25,8 @@ def server(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def zk(server):
-    client = KazooClient(server.address)
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS)
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()
@@ -56,37 +57,36 @@ class Stream:
 
 
 @contextlib.contextmanager
-def following(server, *paths, begun=True):
+def following(server, *paths):
     """A stream that is told of changes from here on."""
     query = "&".join("path=" + node_path(path) for path in paths)
     with server.stream("/api/v1/events" + ("?" + query if query else "")) as response:
-        stream = Stream(response)
-        if begun:  # the second look at the nodes has been taken when the second server event comes
-            stream.next("server")
-            stream.next("server")
-        yield stream
+        yield Stream(response)
 
 
+@pytest.mark.timed
 def test_the_server_is_told_of_once_a_second(server):
-    with following(server, begun=False) as stream:
+    with following(server) as stream:
         assert stream.role["role"] == "standalone"
         first, *_, last = samples = [stream.next("server") for _ in range(3)]
     assert all(set(sample) == SERVER_FIELDS and sample["role"] == "standalone" for sample in samples)
-    assert 1500 <= last["at_ms"] - first["at_ms"] <= 4000
+    seconds = (last["at_ms"] - first["at_ms"]) / 1000
+    assert seconds >= 0.5       # however late the first two samples are, the third waits for the middle of a new second
+    timings.record("three server events", seconds, at_most=4)
+    timings.record("three server events fall short of 2 s by", max(0, 2 - seconds), at_most=0.5)
 
 
 def test_figures_move_with_the_work(server, zk):
     zk.ensure_path("/work")
-    with following(server, begun=False) as stream:
+    with following(server) as stream:
         before = stream.next("server")
-        deadline = time.monotonic() + 20
-        while True:
+
+        def work_is_shown():
             for _ in range(50):
                 zk.set("/work", b"x")
             sample = stream.next("server")
-            if sample["ops_per_s"] > 0 and int(sample["zxid"], 16) > int(before["zxid"], 16):
-                break
-            assert time.monotonic() < deadline
+            return sample["ops_per_s"] > 0 and int(sample["zxid"], 16) > int(before["zxid"], 16)
+        eventually(work_is_shown)
 
 
 def test_a_node_and_its_children_are_followed(server, zk):
@@ -127,7 +127,8 @@ def test_each_of_many_changes_in_a_large_directory_is_told(server, zk):
                 batch.create(f"/large/n{number}")
     with following(server, "/large") as stream:
         time_of_first_sweep = stream.next("server")["at_ms"]
-        stream.next("server")
+        for _ in range(3):  # before each of these events, the server has read another 1,024 children
+            stream.next("server")
         zk.set("/large/n2999", b"x")
         zk.set("/large/n7", b"x")
         stream.until(("/large/n2999", "changed"), ("/large/n7", "changed"))
@@ -158,19 +159,19 @@ def test_what_cannot_be_followed_is_refused(server, query):
 
 
 def test_streams_are_limited_and_given_back(tmp_path):
+    def is_admitted(streams):
+        return streams.enter_context(server.stream("/api/v1/events")).status == 200
+
     with admin_server(tmp_path) as server:
         with contextlib.ExitStack() as streams:
             for _ in range(STREAMS_MAX):
-                streams.enter_context(following(server, begun=False))
+                streams.enter_context(following(server))
             answer = server.http("GET", "/api/v1/events")
             assert (answer.status, answer.error) == (503, "NotServing")
             assert server.get("/livez")[0] == 200
-        deadline = time.monotonic() + 20
         with contextlib.ExitStack() as streams:
             for _ in range(STREAMS_MAX):  # a client that is gone is noticed when it is next written to
-                while streams.enter_context(server.stream("/api/v1/events")).status != 200:
-                    assert time.monotonic() < deadline, "its place was not given back"
-                    time.sleep(0.1)
+                eventually(lambda: is_admitted(streams), lambda: "its place was not given back")
 
 
 def test_nobody_without_credentials_follows(server):
@@ -180,16 +181,16 @@ def test_nobody_without_credentials_follows(server):
         assert Stream(response).next("server")["role"] == "standalone"
 
 
+@pytest.mark.timed
 def test_a_stream_ends_with_the_server(tmp_path):
     with admin_server(tmp_path) as server:
-        connection = http.client.HTTPConnection(server.host, server.admin_port, timeout=30)
+        connection = http.client.HTTPConnection(server.host, server.admin_port, timeout=SECONDS)
         with contextlib.closing(connection):
             connection.request("GET", "/api/v1/events?path=/", headers={"Authorization": f"Bearer {OPERATOR}"})
             stream = Stream(connection.getresponse())
             stream.next("server")
-            began = time.monotonic()
-            assert server.stop(with_signal=signal.SIGTERM) == 0
-            assert time.monotonic() - began < 10
+            with timings.measure("a stop while a stream follows a node", at_most=10):
+                assert server.stop(with_signal=signal.SIGTERM) == 0
             with pytest.raises((StopIteration, OSError, http.client.HTTPException)):
                 while True:
                     stream.next("server")

@@ -23,7 +23,7 @@ class Members(BadDiskEnsemble, AdminEnsemble):
 @pytest.fixture(scope="module")
 def scene(tmp_path_factory):
     """The ensemble, and a session at member 2 that uses open nodes below /vault, which only ben may list."""
-    config = {"audit.enable": "true", "zabd.slowRequestMs": 100, "syncLimit": 100}
+    config = {"audit.enable": "true", "zabd.slowRequestMs": 100}
     with contextlib.ExitStack() as stack:
         ensemble = stack.enter_context(Members(tmp_path_factory.mktemp("hidden"), config=config))
         ben = stack.enter_context(ensemble.client_at(2, "ben"))

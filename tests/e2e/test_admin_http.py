@@ -16,7 +16,9 @@ import pytest
 import admin
 import harness
 import namespaces
+import timings
 from admin import OPERATOR, READER, admin_config, admin_server
+from waiting import SECONDS, eventually
 
 EXIT_UNEXPECTED = 1
 EXIT_USAGE = 2
@@ -58,7 +60,7 @@ def open_server(tmp_path_factory, server_kind):
         yield server
 
 
-def raw(server, text, timeout=15):
+def raw(server, text, timeout=SECONDS):
     """Sends bytes as they are; all that comes back until the server closes."""
     with socket.create_connection((harness.HOST, server.admin_port), timeout=timeout) as link:
         with contextlib.suppress(OSError):  # it may have answered, and closed, before it has all
@@ -149,6 +151,7 @@ def test_an_unknown_user_is_told_what_a_wrong_password_is(guarded):
     assert answers[0].body == answers[1].body
 
 
+@pytest.mark.timed
 def test_guessing_takes_longer_and_longer_but_not_for_who_knows(guarded):
     spent = 0
     for _ in range(6):
@@ -156,9 +159,8 @@ def test_guessing_takes_longer_and_longer_but_not_for_who_knows(guarded):
         assert guarded.http("GET", WHO, token="wrong").status == 401
         spent = time.monotonic() - start
     assert spent > 0.3
-    start = time.monotonic()
-    assert guarded.http("GET", WHO).status == 200
-    assert time.monotonic() - start < spent
+    with timings.measure("a right token after six wrong ones", at_most=spent):
+        assert guarded.http("GET", WHO).status == 200
 
 
 def test_health_needs_no_credentials(guarded):
@@ -258,24 +260,28 @@ def test_a_second_request_on_a_connection_has_no_answer(guarded):
     assert raw(guarded, one + one).count(b"HTTP/1.1 200") == 1
 
 
+@pytest.mark.timed
 def test_who_does_not_finish_a_request_is_cut_off(guarded):
     """And whoever sends it byte by byte; others are served meanwhile."""
+    def is_cut_off(link):
+        try:
+            link.sendall(b"x")
+            return link.recv(1) == b""
+        except TimeoutError:
+            assert guarded.http("GET", "/livez").status == 200
+            return False
+        except OSError:
+            return True
+
+    start = time.monotonic()
     with socket.create_connection((harness.HOST, guarded.admin_port)) as silent, \
             socket.create_connection((harness.HOST, guarded.admin_port)) as slow:
-        start = time.monotonic()
         slow.settimeout(0.2)
         slow.sendall(b"GET / HTTP/1.1\r\nX: ")
-        while time.monotonic() - start < 30:
-            try:
-                slow.sendall(b"x")
-                if slow.recv(1) == b"":
-                    break
-            except TimeoutError:
-                assert guarded.http("GET", "/livez").status == 200
-            except OSError:
-                break
-        assert 5 < time.monotonic() - start < 25
-        silent.settimeout(20)
+        with timings.measure("an unfinished HTTP request is cut off", at_most=25):
+            eventually(lambda: is_cut_off(slow))
+        assert time.monotonic() - start > 5
+        silent.settimeout(SECONDS)
         assert silent.recv(1) == b""
 
 
@@ -285,9 +291,7 @@ def test_more_connections_than_it_has_room_for(guarded):
             links.enter_context(socket.create_connection((harness.HOST, guarded.admin_port)))
         assert guarded.http("GET", "/livez").status == 503
         assert guarded.word("srvr")  # clients notice nothing
-    deadline = time.monotonic() + 10
-    while guarded.http("GET", "/livez").status != 200:
-        assert time.monotonic() < deadline
+    eventually(lambda: guarded.http("GET", "/livez").status == 200)
 
 
 def test_head_and_headers(guarded):
@@ -348,7 +352,7 @@ def test_secrets_are_told_nowhere(tmp_path):
     for number, (key, value) in enumerate(wrong.items()):
         broken = harness.zabd(tmp_path / f"wrong{number}", config={key: value, "tickTime": "0"})
         broken.launch()
-        assert broken.process.wait(20) == EXIT_USAGE
+        assert broken.process.wait(SECONDS) == EXIT_USAGE
         told.append(broken.log_text())
     assert not any(secret in text for secret in [*secrets, "hush!"] for text in told)
 
@@ -363,7 +367,7 @@ def test_a_port_that_is_taken_is_an_error_only_if_it_was_asked_for(tmp_path):
         port = taken.getsockname()[1]
         server = harness.zabd(tmp_path, config=admin_config(port))
         server.launch()
-        assert server.process.wait(20) == EXIT_UNEXPECTED
+        assert server.process.wait(SECONDS) == EXIT_UNEXPECTED
         assert re.search(rf"admin: cannot listen on 127.0.0.1:{port}", server.log_text())
 
 
@@ -443,7 +447,7 @@ def test_a_certificate_that_cannot_be_used_ends_the_start(tmp_path, certificate)
         server = harness.zabd(tmp_path / str(number),
                               config=admin_config(harness.free_port()) | tls_config(certificate) | change)
         server.launch()
-        assert server.process.wait(20) == EXIT_USAGE
+        assert server.process.wait(SECONDS) == EXIT_USAGE
         assert text in server.log_text()
 
 
@@ -460,11 +464,8 @@ def test_a_member_without_a_quorum_is_alive_but_not_ready(tmp_path):
     (server.data_dir / "myid").write_text("1\n")
     server.launch()
     try:
-        deadline = time.monotonic() + 20
-        while not harness.listens(server.pid, server.admin_port):
-            assert time.monotonic() < deadline, server.log_text()
-            time.sleep(0.05)
-        assert server.http("GET", "/livez", token=None).status == 200
+        eventually(lambda: harness.listens(server.pid, server.admin_port), server.log_text)
+        eventually(lambda: server.http("GET", "/livez", token=None).status == 200, server.log_text)
         answer = server.http("GET", "/readyz", token=None)
         checks = {check["name"]: check for check in answer.json()["checks"]}
         assert answer.status == 503 and answer.json()["status"] == "fail"
@@ -475,11 +476,11 @@ def test_a_member_without_a_quorum_is_alive_but_not_ready(tmp_path):
         server.kill()
 
 
+@pytest.mark.timed
 def test_the_end_is_not_held_up_by_open_connections(tmp_path):
     with admin_server(tmp_path) as server:
         with socket.create_connection((harness.HOST, server.admin_port)), \
                 server.stream("/api/v1/events") as response:
             response.read(1)
-            start = time.monotonic()
-            assert server.stop() == 0
-            assert time.monotonic() - start < 2
+            with timings.measure("a stop with open HTTP connections", at_most=2):
+                assert server.stop() == 0

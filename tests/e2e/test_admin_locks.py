@@ -14,6 +14,7 @@ from kazoo.security import make_digest_acl
 import recipe_servers
 from admin import READER, admin_server
 from admin_ensemble import session_of
+from waiting import SECONDS, eventually
 
 API = "/api/v1/locks"
 _numbers = itertools.count(1)
@@ -35,8 +36,8 @@ def connect(server):
     clients = []
 
     def start(**options):
-        clients.append(KazooClient(hosts=server.address, **options))
-        clients[-1].start(timeout=20)
+        clients.append(KazooClient(hosts=server.address, timeout=SECONDS, **options))
+        clients[-1].start(timeout=SECONDS)
         return clients[-1]
 
     yield start
@@ -62,15 +63,18 @@ def sessions(entries):
     return [entry["session"] for entry in entries]
 
 
-def await_lock(server, below, path, holders, waiting, seconds=20):
-    """Waits until the lock is there with these sessions, in this order."""
-    deadline = time.monotonic() + seconds
-    while True:
+def await_shown(server, below, path, holds=bool):
+    """Waits until the lock is there once and holds(lock); gives it."""
+    def shown():
         found = [lock for lock in locks_below(server, below) if lock["path"] == path]
-        if len(found) == 1 and (sessions(found[0]["holders"]), sessions(found[0]["waiting"])) == (holders, waiting):
-            return found[0]
-        assert time.monotonic() < deadline, f"not {holders} and {waiting}: {json.dumps(found, indent=1)}"
-        time.sleep(0.1)
+        return len(found) == 1 and holds(found[0]) and found[0]
+    return eventually(shown, lambda: json.dumps(locks_below(server, below), indent=1))
+
+
+def await_lock(server, below, path, holders, waiting):
+    """Waits until the lock is there with these sessions, in this order."""
+    return await_shown(server, below, path,
+                       lambda lock: (sessions(lock["holders"]), sessions(lock["waiting"])) == (holders, waiting))
 
 
 class Background:
@@ -106,10 +110,7 @@ def test_a_lock_of_kazoos_moves_from_one_to_the_next(server, connect, base):
     clients[1].stop()  # its session ends with it
     await_lock(server, base, f"{base}/lock", [ids[2]], [])
     locks[2].release()
-    deadline = time.monotonic() + 20
-    while locks_below(server, base):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
+    eventually(lambda: not locks_below(server, base))
 
 
 def test_readers_share_and_a_writer_waits(server, connect, base):
@@ -143,18 +144,15 @@ def test_queues_and_barriers_of_kazoos(server, connect, base):
     queue.put(b"soon", priority=5)
     plain = one.Queue(f"{base}/plain")
     plain.put(b"job")
-    assert two.LockingQueue(f"{base}/work").get(timeout=20) == b"soon"
+    assert two.LockingQueue(f"{base}/work").get(timeout=SECONDS) == b"soon"
     found = await_lock(server, base, f"{base}/work", [session_of(two)], [None])
     assert (found["kind"], found["layout"], found["waiting"][0]["data"]) == ("queue", "kazoo", "later")
     assert await_lock(server, base, f"{base}/plain", [], [None])["waiting"][0]["data"] == "job"
     for client in (one, two):
         threading.Thread(target=client.DoubleBarrier(f"{base}/gate", 2).enter, daemon=True).start()
-    deadline = time.monotonic() + 20
-    while not (gate := [lock for lock in locks_below(server, base) if lock["path"] == f"{base}/gate"]):
-        assert time.monotonic() < deadline
-        time.sleep(0.1)
-    assert gate[0]["kind"] == "barrier"
-    assert sorted(sessions(gate[0]["holders"])) == sorted(map(session_of, (one, two)))
+    gate = await_shown(server, base, f"{base}/gate")
+    assert gate["kind"] == "barrier"
+    assert sorted(sessions(gate["holders"])) == sorted(map(session_of, (one, two)))
 
 
 class Curator:
@@ -197,25 +195,14 @@ def test_our_recipes_wait_behind_who_was_first(server, contender, connect, base,
         first.enter(path, {"lock": "lock-", "latch": "latch-", "write": "__WRIT__"}[kind])
     process = recipe_servers.start([contender, server.address, base, flavor, kind, 1, 100000])
     try:
-        deadline = time.monotonic() + 20
-        while True:
-            found = [lock for lock in locks_below(server, base) if lock["path"] == path]
-            if found and found[0]["waiting"]:
-                break
-            assert time.monotonic() < deadline, found
-            time.sleep(0.1)
-        assert (found[0]["kind"], found[0]["layout"]) == (shown, flavor)
-        assert sessions(found[0]["holders"]) == [first.id]
-        ours = sessions(found[0]["waiting"])
+        found = await_shown(server, base, path, lambda lock: lock["waiting"])
+        assert (found["kind"], found["layout"]) == (shown, flavor)
+        assert sessions(found["holders"]) == [first.id]
+        ours = sessions(found["waiting"])
         assert len(ours) == 1 and ours[0] != first.id
         first.client.stop()
         # It has its turns now, one after the other.
-        while True:
-            found = [lock for lock in locks_below(server, base) if lock["path"] == path]
-            if found and sessions(found[0]["holders"]) == ours:
-                break
-            assert time.monotonic() < deadline + 20, found
-            time.sleep(0.1)
+        await_shown(server, base, path, lambda lock: sessions(lock["holders"]) == ours)
     finally:
         process.kill()
         process.wait()

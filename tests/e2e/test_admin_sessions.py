@@ -7,9 +7,11 @@ import pytest
 import wire
 from admin import OPERATOR, READER, admin_server
 from admin_ensemble import AdminEnsemble
+from waiting import eventually
 from wire import Mode, Op, WatchMode
 
 API = "/api/v1"
+IDLE_MS = 40_000        # the longest timeout by default: these sessions send no pings
 
 
 @pytest.fixture
@@ -23,7 +25,7 @@ def clients(server):
     """Opens sessions that are gone when the test is over."""
     links = []
 
-    def connect(timeout_ms=10000, member=server):
+    def connect(timeout_ms=IDLE_MS, member=server):
         links.append(wire.open_session(member, timeout_ms=timeout_ms))
         return links[-1]
 
@@ -40,14 +42,6 @@ def session_of(server, link):
     return server.get(f"{API}/sessions/{hex_id(link)}")
 
 
-def eventually(condition, seconds=20):
-    deadline = time.monotonic() + seconds
-    while not (value := condition()):
-        assert time.monotonic() < deadline, f"not within {seconds} s"
-        time.sleep(0.02)
-    return value
-
-
 def test_a_session_is_shown_with_its_connection(server, clients):
     link = clients()
     link.result(Op.CREATE, wire.create("/a", flags=Mode.EPHEMERAL))
@@ -58,7 +52,7 @@ def test_a_session_is_shown_with_its_connection(server, clients):
     assert shown["id"] == hex_id(link)
     assert shown["connected"] is True
     assert shown["address"] == "{}:{}".format(*link.socket.getsockname())
-    assert shown["timeout_ms"] == 10000
+    assert shown["timeout_ms"] == IDLE_MS
     assert (shown["ephemerals"], shown["watches"]) == (2, 1)
     assert sorted(shown["ephemerals_paths"]) == ["/a", "/b"]
     assert shown["watches_list"] == [{"path": "/a", "kinds": ["data"]}]
@@ -119,7 +113,7 @@ def test_closing_a_session_takes_its_ephemerals_along(server, clients):
 
 def test_who_closed_a_session_is_in_the_audit_log(tmp_path):
     with admin_server(tmp_path / "server", config={"audit.enable": "true"}) as server:
-        link = wire.open_session(server, timeout_ms=10000)
+        link = wire.open_session(server, timeout_ms=IDLE_MS)
         assert server.http("DELETE", f"{API}/sessions/{hex_id(link)}").status == 200
 
         def users():
@@ -226,7 +220,7 @@ def test_questions_about_watches_that_mean_nothing_are_refused(server, query):
 
 def test_each_member_knows_all_sessions_and_its_own_connections(tmp_path):
     with AdminEnsemble(tmp_path / "ensemble", voters=3) as ensemble:
-        link = wire.open_session(ensemble[1], timeout_ms=10000)
+        link = wire.open_session(ensemble[1], timeout_ms=IDLE_MS)
         link.result(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
         for number, connected in ((1, True), (2, False), (3, False)):
             shown = eventually(lambda n=number: (answer := session_of(ensemble.admin(n), link))[0] == 200 and

@@ -16,6 +16,7 @@ from admin import READER
 from admin_ensemble import AdminEnsemble
 from admin_tree import BEN, EVE, SUPER, Tree, basic, digest, export, refused
 from backups import run
+from waiting import SECONDS
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -27,8 +28,7 @@ LARGE = bytes(300_000)      # four of them are more than a transaction holds
 def ensemble(tmp_path_factory):
     config = {"extendedTypesEnabled": "true", "zabd.admin.operators": f"{digest(BEN)},{digest(EVE)}",
               "DigestAuthenticationProvider.superDigest": digest(SUPER)}
-    # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
-    with AdminEnsemble(tmp_path_factory.mktemp("subtrees"), config=config, syncLimit=100) as running:
+    with AdminEnsemble(tmp_path_factory.mktemp("subtrees"), config=config) as running:
         yield running
 
 
@@ -40,8 +40,8 @@ def server(ensemble):
 @pytest.fixture(scope="module")
 def zk(server):
     """At the same server, so that its tree has what the client has written."""
-    client = KazooClient(server.address, auth_data=[("digest", SUPER)])
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS, auth_data=[("digest", SUPER)])
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()
@@ -235,7 +235,7 @@ def test_a_move_loses_no_write_of_another_client(tree, zk, base, how, in_parts):
     with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.ExitStack() as ends:
         ends.callback(moved.set)
         writer = pool.submit(write)
-        assert writing.wait(20)
+        assert writing.wait(SECONDS)
         answer = send(tree, "move", source, target, in_parts=in_parts)
     writer.result()
     assert answer.status == 200 or answer.error == "BadVersion", answer

@@ -4,13 +4,13 @@ import base64
 import os
 import subprocess
 import threading
-import time
 
 import pytest
 from kazoo.protocol.states import EventType
 
 from admin_ensemble import AdminEnsemble
 from admin_tree import DEEP, OPEN_ACL, Tree, base, export, refused, server, tree, zk  # noqa: F401 (fixtures)
+from waiting import SECONDS, eventually
 
 
 # --- one node --------------------------------------------------------------------------------------------------------
@@ -156,10 +156,7 @@ def test_every_mode_of_create(zk, tree, base):
     container = tree.create(base + "/c", mode="container").json()["path"]
     zk.create(container + "/child")
     zk.delete(container + "/child")
-    deadline = time.monotonic() + 20
-    while zk.exists(ttl) or zk.exists(container):
-        assert time.monotonic() < deadline, "they are still there"
-        time.sleep(0.1)
+    eventually(lambda: not zk.exists(ttl) and not zk.exists(container), lambda: zk.get_children(base))
     zk.create(base + "/e", ephemeral=True)
     refused(tree.create(base + "/e/child"), 409, "NoChildrenForEphemerals")
 
@@ -227,7 +224,7 @@ def test_a_recursive_delete_goes_on_where_another_deletes_too(zk, tree, base):
     assert tree.ask("DELETE", base + "/top", "?recursive=true").status == 200
     assert not zk.exists(base + "/top")
     for call in calls:
-        call.wait(10)
+        call.wait(SECONDS)
 
 
 # --- others' views ---------------------------------------------------------------------------------------------------
@@ -239,7 +236,7 @@ def shell(server, command):
         assert os.path.exists(jar), f"{jar} is missing: install Debian's libzookeeper-java and libslf4j-java"
     done = subprocess.run(["java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-cp", jars,
                            "org.apache.zookeeper.ZooKeeperMain", "-server", server.address, *command],
-                          capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+                          capture_output=True, text=True, timeout=SECONDS, stdin=subprocess.DEVNULL)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -271,14 +268,14 @@ def test_a_watching_client_is_told_of_what_is_written_here(zk, tree, base):
     came = threading.Event()
     zk.get(base, watch=lambda event: (told.append((event.type, event.path)), came.set()))
     tree.set(base, "new", 0)
-    assert came.wait(20)
+    assert came.wait(SECONDS)
     assert told == [(EventType.CHANGED, base)]
 
 
 # --- without a quorum ------------------------------------------------------------------------------------------------
 
 def test_a_member_without_a_quorum_shows_the_tree_and_refuses_writes_soon(tmp_path):
-    with AdminEnsemble(tmp_path / "ensemble", voters=3, syncLimit=100) as ensemble:
+    with AdminEnsemble(tmp_path / "ensemble", voters=3) as ensemble:
         here = next(number for number in (1, 2, 3) if number != ensemble.leader())
         tree = Tree(ensemble.admin(here))
         assert tree.create("/n", data={"format": "text", "value": "x"}).status == 201

@@ -9,6 +9,7 @@ from kazoo.security import make_digest_acl
 from admin import READER, admin_server
 from admin_tree import (AMY, BEN, DEEP, EVE, OPEN_ACL, SUPER, Tree, base, basic, digest, export, refused,  # noqa: F401
                         server, tree, zk)
+from waiting import SECONDS
 
 
 @pytest.fixture
@@ -16,8 +17,8 @@ def guarded(server, zk, base):
     """A node of ben's alone, with a child; amy may read the node."""
     zk.create(base + "/private", b"secret", acl=[make_digest_acl("ben", "ben's secret", all=True),
                                                make_digest_acl("amy", "amy's secret", read=True)])
-    ben = KazooClient(server.address, auth_data=[("digest", BEN)])
-    ben.start()
+    ben = KazooClient(server.address, timeout=SECONDS, auth_data=[("digest", BEN)])
+    ben.start(SECONDS)
     ben.create(base + "/private/child", b"below")
     ben.stop()
     ben.close()

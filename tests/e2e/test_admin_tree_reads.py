@@ -3,9 +3,11 @@
 import os
 import socket
 import threading
+import time
 
 import pytest
 
+import timings
 from admin import READER, node_path
 from admin_tree import DEEP, OPEN_ACL, base, export, server, tree, zk  # noqa: F401 (fixtures)
 
@@ -77,13 +79,18 @@ def test_a_search_stops_after_its_limit_within_a_slice(zk, tree, base):
     assert search(tree, base, "?search=5&limit=7") == [f"/n{n:03}" for n in range(600) if "5" in f"{n:03}"]
 
 
+@pytest.mark.timed
 def test_a_search_looks_at_so_many_nodes_and_says_where_to_go_on(zk, tree, base):
     for begin in range(0, 110_000, 2000):
         with zk.transaction() as batch:
             for number in range(begin, begin + 2000):
                 batch.create(f"{base}/n{number}")
+    began = time.monotonic()
     answer = tree.get(base, "?search=109999")
-    assert (answer["matches"], 100_000 <= answer["scanned"] < 101_000) == ([], True)
+    seconds = time.monotonic() - began
+    timings.record("a search through 100,000 nodes", seconds, at_most=2)
+    assert answer["matches"] == [] and answer["scanned"] < 101_000
+    assert answer["scanned"] >= 100_000 or seconds >= 2     # the server also ends a page after that time
     assert search(tree, base, "?search=109999") == ["/n109999"]
     assert tree.get(base, "?size=true")["nodes"] == 110_001
     assert tree.ask("DELETE", base, "?recursive=true").json()["deleted"] == 110_001

@@ -12,17 +12,18 @@ import admin
 import harness
 import wire
 from ensemble import Ensemble
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
 FIELDS = ["time", "session", "user", "address", "operation", "path", "result", "error", "zxid"]
-DEADLINE_SECONDS = 20
 BEN = base64.b64encode(hashlib.sha1(b"ben:secret").digest()).decode()
 
 
 def audited_server(directory, **config):
-    return admin.admin_server(directory, config={"audit.enable": "true", **config}, tickTime=200)
+    return admin.admin_server(directory, config={"audit.enable": "true", **config}, tickTime=200,
+                              maxSessionTimeout=1000 * SECONDS)
 
 
 @pytest.fixture(scope="module")
@@ -32,24 +33,18 @@ def server(tmp_path_factory):
 
 
 def records(server, file="audit.log"):
-    """Oldest first; each line must be one."""
+    """Oldest first; each line must be one. A line that is still being written is left out."""
     path = server.data_dir / file
-    lines = path.read_text().splitlines() if path.exists() else []
+    lines = path.read_text().rpartition("\n")[0].splitlines() if path.exists() else []
     return [json.loads(line) for line in lines]
 
 
 def await_records(server, holds, count=1):
     """Waits for at least so many for which holds(record), and gives them."""
-    deadline = time.monotonic() + DEADLINE_SECONDS
-    while True:
-        try:
-            found = [record for record in records(server) if holds(record)]
-        except json.JSONDecodeError:
-            found = []                  # the last line was being written
-        if len(found) >= count:
-            return found
-        assert time.monotonic() < deadline, f"{len(found)} of {count}"
-        time.sleep(0.02)
+    def found():
+        return [record for record in records(server) if holds(record)]
+    eventually(lambda: len(found()) >= count, lambda: f"{len(found())} of {count}")
+    return found()
 
 
 def of(path):
@@ -57,7 +52,7 @@ def of(path):
 
 
 def open_session(server, user=None, **more):
-    connection = wire.open_session(server.server, **more)
+    connection = wire.open_session(server.server, timeout_ms=1000 * SECONDS, **more)
     if user:
         connection.call(Op.AUTH, wire.auth("digest", user), xid=wire.XID_AUTH)
     return connection

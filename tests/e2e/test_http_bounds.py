@@ -7,8 +7,9 @@ import subprocess
 
 import harness
 from admin import READER, WithAdmin, admin_config, admin_server
-from http_sessions import LONG_SESSIONS, SECONDS, Owner, answer_on, children, eventually, refusal
+from http_sessions import LONG_SESSIONS, Owner, answer_on, children, refusal
 from secured import JAAS, digest_section, secure_settings, written
+from waiting import SECONDS, eventually
 
 
 def opening(server):

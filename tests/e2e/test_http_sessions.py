@@ -18,13 +18,14 @@ import mixed
 import recipe_servers
 from admin import OPERATOR, READER
 from admin_ensemble import AdminEnsemble
-from http_sessions import LONG_SESSIONS, SECONDS, Owner, answer_on, children, eventually, is_open, refusal
+from http_sessions import LONG_SESSIONS, Owner, answer_on, children, is_open, refusal
 from test_recipes_interop import contender, curator  # noqa: F401 (fixtures)
+from waiting import SECONDS, eventually
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "http"
 ANN = {"Authorization": "Basic " + base64.b64encode(b"ann:secret").decode()}
 ENDED = (410, "SessionExpired")
-SHORT_MS = 4000
+SHORT_MS = 8000         # a test waits for it, and a stall between two renewals is shorter
 TURNS = 10
 
 _numbers = itertools.count()
@@ -52,7 +53,7 @@ def members(ensemble):
 
 @pytest.fixture
 def zk(ensemble):
-    client = KazooClient(ensemble.hosts())
+    client = KazooClient(ensemble.hosts(), timeout=SECONDS)
     client.start(SECONDS)
     yield client
     client.stop()

@@ -11,9 +11,11 @@ import pytest
 from kazoo.client import KazooClient
 
 import harness
+import timings
 from admin import READER
 from admin_ensemble import AdminEnsemble
-from http_sessions import SECONDS, children, refusal
+from http_sessions import children, refusal
+from waiting import SECONDS, eventually
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BYTES = bytes(range(256))
@@ -23,8 +25,7 @@ _numbers = itertools.count()
 
 @pytest.fixture(scope="module")
 def ensemble(tmp_path_factory):
-    # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
-    with AdminEnsemble(tmp_path_factory.mktemp("ensemble"), extendedTypesEnabled="true", syncLimit=100) as running:
+    with AdminEnsemble(tmp_path_factory.mktemp("ensemble"), extendedTypesEnabled="true") as running:
         yield running
 
 
@@ -83,7 +84,7 @@ def test_missing_parents_are_created_on_request(member, path):
 
 @pytest.mark.parametrize("data", [b"plain", b'{"a":  1.0}', BYTES, None], ids=["text", "json", "bytes", "null"])
 def test_the_body_of_a_get_can_be_put_back(member, path, data):
-    zk = KazooClient(member.address)
+    zk = KazooClient(member.address, timeout=SECONDS)
     zk.start(SECONDS)
     zk.create(path, data)
     zk.create(f"{path}/child")
@@ -128,7 +129,7 @@ def test_a_read_waits_for_a_change_at_any_member(ensemble, member, path):
     readers = itertools.cycle(ensemble.admin(number) for number in ensemble.members)
     mark = "0x0"
 
-    def after(change, route="raw", wait_ms=20_000):
+    def after(change, route="raw", wait_ms=1000 * SECONDS):
         nonlocal mark
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             asked = f"/api/v1/{route}{path}?after={mark}&wait_ms={wait_ms}"
@@ -151,12 +152,21 @@ def test_a_read_waits_for_a_change_at_any_member(ensemble, member, path):
         assert refusal(raw(member, f"{path}?{wrong}")) == (400, "BadArguments")
 
 
+@pytest.mark.timed
 def test_a_ttl_node_does_not_wait_for_the_search_for_containers(member, path):
-    """Two of them cannot both go by a search within the minute that this test may wait."""
-    put(member, path)
-    for _ in range(2):
-        assert member.http("POST", f"/api/v1/tree{path}/ttl", body={"mode": "ttl", "ttl_ms": 300}).status == 201
-        member.await_answer(f"/api/v1/tree{path}", lambda node: node["children"]["total"] == 0, seconds=25)
+    """A search would take the emptied container too. It comes once a minute, so it may meet one of the two rounds."""
+    def container_outlasts_ttl_node(parent):
+        box, ttl = f"/api/v1/tree{parent}/box", f"/api/v1/tree{parent}/ttl"
+        assert member.http("POST", f"{box}?parents=true", body={"mode": "container"}).status == 201
+        assert member.http("POST", f"{box}/child").status == 201
+        assert member.http("DELETE", f"{box}/child?version=0").status == 200
+        assert member.http("POST", ttl, body={"mode": "ttl", "ttl_ms": 300}).status == 201
+        with timings.measure("an expired TTL node is deleted", at_most=25):
+            eventually(lambda: member.http("GET", ttl).status == 404)
+        put(member, parent)     # is applied after the other deletions of a search
+        return member.http("GET", box).status == 200
+
+    assert True in [container_outlasts_ttl_node(f"{path}/{number}") for number in range(2)]
 
 
 @pytest.mark.parametrize("root", ["/api", "/api/", "/api/v1", "/api/v1/"])

@@ -18,13 +18,15 @@ import namespaces
 import pods
 from control_plane import need, render
 from stateful_sets import StatefulSet
+from waiting import eventually
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
 ALERTS = pods.REPOSITORY / "docs" / "monitoring" / "alerts.yml"
 RULES = {rule["alert"]: rule["expr"] for group in yaml.safe_load(ALERTS.read_text())["groups"]
          for rule in group["rules"]}
-VALUES = {"observers": 1, "archive": {"command": "true %p"}, "metrics": {"serviceMonitor": {"enabled": True}}}
+VALUES = {"observers": 1, "archive": {"command": "true %p"}, "metrics": {"serviceMonitor": {"enabled": True}},
+          "config": {"zabd.silenceMs": 10000}}
 MINUTES = 11        # the longest that a rule waits, and one
 
 # What is wrong with the leader, as promtool writes series: a value, and its rise in each minute.
@@ -151,7 +153,7 @@ def scraped(tmp_path_factory: pytest.TempPathFactory) -> Scraped:
                              for name in ("zabd", "zabd-observer"))
         for members in (voters, observers):
             members.create(*members.numbers)
-        pods.eventually(lambda: all(pod.serves() for pod in network.pods), voters.logs)
+        eventually(lambda: all(pod.serves() for pod in network.pods), voters.logs)
         return Scraped(made, {pod.name: scrape(pod) for pod in network.pods}, f"zabd-{voters.leader()}")
 
 

@@ -14,6 +14,7 @@ import wire
 from certificates import Authority
 from control_plane import CHART, Kubernetes, control_plane
 from pods import Member, clients_at_work
+from waiting import SECONDS
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -95,25 +96,28 @@ def test_members_are_on_different_nodes(cluster: Kubernetes) -> None:
     assert len({node_of(cluster, f"zabd-{number}") for number in range(3)}) == 3
 
 
+@pytest.mark.timed
 def test_an_upgrade_that_brings_tls_does_not_disturb_clients(cluster: Kubernetes, trust: ssl.SSLContext,
                                                              clients: None) -> None:
     upgrade(cluster, "--set", "tls.secretName=certificates")
     cluster.await_rollout("zabd")
     for number in range(3):
-        with wire.RawConnection(member(cluster, number).host, 2281, 20) as connection:
+        with wire.RawConnection(member(cluster, number).host, 2281, SECONDS) as connection:
             connection.socket = trust.wrap_socket(connection.socket, server_hostname=name_of(number))
             assert connection.connect().timeout_ms > 0
 
 
+@pytest.mark.timed
 def test_members_begin_to_use_tls_without_a_pause(cluster: Kubernetes, trust: ssl.SSLContext, clients: None) -> None:
     for step in ("accept", "prefer", "require"):
         upgrade(cluster, "--set", f"tls.secretName=certificates,tls.members={step}")
         cluster.await_rollout("zabd")
     for number, port in itertools.product(range(3), (2888, 3888)):
-        with socket.create_connection((member(cluster, number).host, port), timeout=20) as connection:
+        with socket.create_connection((member(cluster, number).host, port), timeout=SECONDS) as connection:
             trust.wrap_socket(connection, server_hostname=name_of(number)).close()
 
 
+@pytest.mark.timed
 def test_drained_nodes_lose_their_members_one_after_the_other(cluster: Kubernetes, clients: None) -> None:
     first, second = node_of(cluster, "zabd-1"), node_of(cluster, "zabd-2")
     cluster.run("kubectl", "drain", first)
@@ -124,6 +128,7 @@ def test_drained_nodes_lose_their_members_one_after_the_other(cluster: Kubernete
     cluster.run("kubectl", "uncordon", first, second)
 
 
+@pytest.mark.timed
 def test_members_are_added_and_removed(cluster: Kubernetes, clients: None) -> None:
     """As docs/kubernetes.md says."""
     upgrade(cluster, "--set", "replicas=5")

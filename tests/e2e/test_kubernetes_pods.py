@@ -3,7 +3,6 @@
 import itertools
 import pathlib
 import shutil
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -12,6 +11,7 @@ import namespaces
 import pods
 from pods import Network, clients_at_work
 from stateful_sets import StatefulSet
+from waiting import eventually, throughout
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
@@ -32,7 +32,8 @@ def test_the_first_start_succeeds_in_every_order(network: Network, tmp_path: pat
                  for order in itertools.permutations(range(3))]
     for ensemble, (first, _, _) in ensembles:
         ensemble.create(first)
-    time.sleep(3)           # for probes to fail in
+    eventually(lambda: all(pod.started for pod in network.pods), lambda: [pod.log_text() for pod in network.pods])
+    throughout(2, lambda: not any(pod.ready for pod in network.pods))       # a period of the readiness probe
     for ensemble, (first, second, _) in ensembles:
         assert ensemble.pods[first].started and not ensemble.pods[first].ready, ensemble.logs()
         ensemble.create(second)
@@ -44,6 +45,7 @@ def test_the_first_start_succeeds_in_every_order(network: Network, tmp_path: pat
         ensemble.check_no_container_ended()
 
 
+@pytest.mark.timed
 def test_clients_work_on_while_each_pod_gets_a_new_address(network: Network, tmp_path: pathlib.Path, seed: int) -> None:
     ensemble = StatefulSet(network, tmp_path)
     ensemble.create(*ensemble.numbers)
@@ -60,6 +62,7 @@ def test_clients_work_on_while_each_pod_gets_a_new_address(network: Network, tmp
     ensemble.check_no_container_ended()
 
 
+@pytest.mark.timed
 def test_a_leader_that_is_lost_with_its_volume_comes_back(network: Network, tmp_path: pathlib.Path, seed: int) -> None:
     ensemble = StatefulSet(network, tmp_path)
     ensemble.create(*ensemble.numbers)

@@ -18,9 +18,11 @@ import harness
 import namespaces
 import pods
 import releases
+import timings
 import wire
 from control_plane import CHART, Kubernetes, control_plane
 from pods import Member, Pod, clients_at_work
+from waiting import eventually, throughout
 from wire import Op
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
@@ -68,10 +70,10 @@ class Release:
         """Waits until there is one."""
         def leaders() -> list[Pod]:
             return [pod for pod in self.running() if "Mode: leader" in pod.execute("zkServer.sh", "status").stdout]
-        return pods.eventually(leaders, self.cluster.logs)[0]
+        return eventually(leaders, self.cluster.logs)[0]
 
     def await_that(self, holds) -> None:
-        pods.eventually(holds, self.cluster.logs)
+        eventually(holds, self.cluster.logs)
 
     def break_down(self, number: int) -> None:
         self[number].break_down()
@@ -79,8 +81,9 @@ class Release:
 
     def check_only_these_serve(self, *serving: Pod) -> None:
         """Also after a while."""
-        time.sleep(STANDS_SECONDS)
-        assert [pod for pod in self.running() if pod.serves()] == list(serving), self.cluster.logs()
+        throughout(STANDS_SECONDS, lambda: all(pod.runs() for pod in serving), self.cluster.logs)
+        self.await_that(lambda: all(pod.serves() for pod in serving))
+        assert not any(pod.serves() for pod in self.running() if pod not in serving), self.cluster.logs()
 
     @contextlib.contextmanager
     def check_fails(self, logged: str) -> Iterator[None]:
@@ -130,7 +133,7 @@ def release(cluster: Kubernetes) -> Iterator[Release]:
     cluster.run("kubectl", "delete", "statefulsets,services,pods", "--all", "--wait=false")
     for pod in cluster.pods.values():
         pod.kill()
-    pods.eventually(lambda: not cluster.get("/api/v1/pods")["items"], cluster.logs)
+    eventually(lambda: not cluster.get("/api/v1/pods")["items"], cluster.logs)
     cluster.pods.clear()
 
 
@@ -149,6 +152,7 @@ def old_chart(cluster: Kubernetes, tmp_path_factory: pytest.TempPathFactory) -> 
 
 
 @pytest.mark.parametrize("down", [0, 1])
+@pytest.mark.timed
 def test_an_upgrade_waits_for_a_member_that_is_down(release: Release, seed: int, down: int) -> None:
     old = release.start()
     with release.quorum_kept(seed):
@@ -161,6 +165,7 @@ def test_an_upgrade_waits_for_a_member_that_is_down(release: Release, seed: int,
     assert all(pod.gone for pod in old)
 
 
+@pytest.mark.timed
 def test_the_last_member_is_replaced_first_while_it_is_down(release: Release, seed: int) -> None:
     release.start()
     with release.quorum_kept(seed):
@@ -169,6 +174,7 @@ def test_the_last_member_is_replaced_first_while_it_is_down(release: Release, se
         release.await_rollout()
 
 
+@pytest.mark.timed
 def test_a_member_goes_down_in_the_middle_and_needs_the_new_values(release: Release, seed: int) -> None:
     old = release.start("minReadySeconds=4")
     with release.quorum_kept(seed):
@@ -181,6 +187,7 @@ def test_a_member_goes_down_in_the_middle_and_needs_the_new_values(release: Rele
         release.await_rollout()
 
 
+@pytest.mark.timed
 def test_a_second_upgrade_makes_two_members_wait_and_they_take_turns(release: Release, seed: int) -> None:
     """The controller deletes the last pod again, although it has deleted the one before."""
     old = release.start("minReadySeconds=4")
@@ -195,6 +202,7 @@ def test_a_second_upgrade_makes_two_members_wait_and_they_take_turns(release: Re
         release.await_rollout()
 
 
+@pytest.mark.timed
 def test_members_that_are_deleted_together_restart_in_turn(release: Release, seed: int) -> None:
     old = release.start()
     with release.quorum_kept(seed):
@@ -202,6 +210,7 @@ def test_members_that_are_deleted_together_restart_in_turn(release: Release, see
         release.await_rollout()
 
 
+@pytest.mark.timed
 def test_five_members_are_upgraded_while_one_is_down(release: Release, seed: int) -> None:
     old = release.start("replicas=5")
     with release.quorum_kept(seed, quorum=3):
@@ -211,6 +220,7 @@ def test_five_members_are_upgraded_while_one_is_down(release: Release, seed: int
     assert all(pod.gone for pod in old)
 
 
+@pytest.mark.timed
 def test_the_plain_manifests_wait_too(release: Release, seed: int, tmp_path: pathlib.Path) -> None:
     def apply(text: str) -> None:
         (tmp_path / "zabd.yaml").write_text(text.replace("minReadySeconds: 30", "minReadySeconds: 1"))
@@ -233,6 +243,7 @@ def test_the_plain_manifests_wait_too(release: Release, seed: int, tmp_path: pat
 # --- bad values ---
 
 
+@pytest.mark.timed
 def test_bad_values_end_the_upgrade_before_it_changes_anything(release: Release, seed: int) -> None:
     old = release.start()
     with release.quorum_kept(seed):
@@ -251,6 +262,7 @@ def test_bad_values_end_the_upgrade_before_it_changes_anything(release: Release,
 
 
 @pytest.mark.parametrize("bad, good", [("image.tag=none", "image.tag="), ("config.tickTime=x", "config.tickTime=2000")])
+@pytest.mark.timed
 def test_a_bad_value_that_is_not_checked_costs_one_member_until_it_is_mended(release: Release, seed: int, bad: str,
                                                                              good: str) -> None:
     old = release.start()
@@ -262,6 +274,7 @@ def test_a_bad_value_that_is_not_checked_costs_one_member_until_it_is_mended(rel
         release.await_rollout()
 
 
+@pytest.mark.timed
 def test_a_rollback_mends_a_bad_value(release: Release, seed: int) -> None:
     old = release.start()
     with release.quorum_kept(seed):
@@ -289,6 +302,7 @@ def test_an_upgrade_mends_an_installation_that_never_started(release: Release, o
 # --- from 0.2.0 ---
 
 
+@pytest.mark.timed
 def test_a_release_of_0_2_0_is_upgraded_when_all_members_serve(release: Release, old_chart: pathlib.Path,
                                                                seed: int) -> None:
     old = release.start("config.maxClientCnxns=77,storage.logSize=1Gi", old_chart)
@@ -310,6 +324,7 @@ def test_a_release_of_0_2_0_is_upgraded_when_all_members_serve(release: Release,
         assert "maxClientCnxns=77" in pod.execute("cat", "/data/zoo.cfg").stdout
 
 
+@pytest.mark.timed
 def test_a_member_of_0_2_0_goes_down_in_the_middle(release: Release, old_chart: pathlib.Path, seed: int) -> None:
     """The old pods cannot wait, so the new one is not ready. With --reuse-values, the new values are missing."""
     old = release.start("minReadySeconds=8", old_chart)
@@ -317,14 +332,13 @@ def test_a_member_of_0_2_0_goes_down_in_the_middle(release: Release, old_chart: 
         release.upgrade(NEW)
         release.await_that(lambda: release[2] is not old[2] and release[2].ready)
         release.break_down(0)
-        time.sleep(8)
+        throughout(8, lambda: not old[1].deleted, release.cluster.logs)
         release.check_only_these_serve(old[1], release[2])
         assert not old[1].deleted
         old[0].mend()
         release.await_rollout()
     release.break_down(0)
-    time.sleep(6)       # for two probes to fail in
-    assert release[1].ready and release[2].ready
+    throughout(6, lambda: release[1].ready and release[2].ready, release.cluster.logs)      # two probes could fail
 
 
 def test_files_on_the_volumes_do_not_fail_the_check(release: Release) -> None:
@@ -337,13 +351,15 @@ def test_files_on_the_volumes_do_not_fail_the_check(release: Release) -> None:
 # --- members that must end ---
 
 
+@pytest.mark.timed
 def test_nobody_waits_after_an_uninstall(release: Release) -> None:
     old = release.start()
     release.break_down(0)
     release.upgrade(NEW)
     old[2].await_log(WAITS)
     release.cluster.run("helm", "uninstall", release.name)
-    pods.eventually(lambda: all(pod.gone for pod in old), release.cluster.logs, seconds=8)
+    with timings.measure("waiting pods end after an uninstall", at_most=8):
+        release.await_that(lambda: all(pod.gone for pod in old))
 
 
 def test_a_waiting_member_ends_when_it_is_told_to_and_so_does_one_without_a_quorum(release: Release) -> None:
@@ -378,6 +394,7 @@ def test_no_member_is_added_or_removed_while_another_is_down(release: Release) -
     release.await_rollout()
 
 
+@pytest.mark.timed
 def test_one_of_five_members_is_removed_with_the_quorum(release: Release, seed: int) -> None:
     release.start("replicas=5")
     with release.quorum_kept(seed, quorum=3):
@@ -412,6 +429,7 @@ def test_a_single_voter_gets_an_observer(release: Release) -> None:
 # --- values that come later ---
 
 
+@pytest.mark.timed
 def test_observers_and_sasl_come_to_an_ensemble_that_serves(release: Release, seed: int) -> None:
     jaas = "".join(f"{section} {{ org.apache.zookeeper.server.auth.DigestLoginModule required {options}; }};\n"
                    for section, options in (("Server", 'user_ann="secret"'), ("QuorumServer", 'user_member="right"'),

@@ -18,6 +18,7 @@ from control_plane import need, render
 from pods import Network, Pod
 from secured import digest_section
 from stateful_sets import StatefulSet
+from waiting import SECONDS, eventually
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
@@ -26,7 +27,7 @@ ARCHIVE = {"persistentVolumeClaim": {"claimName": "archive"}}
 COMMAND = r"""test "$(printf '%%s\n' a)" = a && test $$ -gt 1 && test '$(POD_NAME)' != "$POD_NAME"
 cp %p "$STORE/%f" # the  end"""
 VALUES = {
-    "observers": 1, "logFormat": "json",
+    "observers": 1, "logFormat": "json", "config": {"zabd.silenceMs": 10000},
     "sasl": {"secretName": "logins", "required": True, "members": "require"},
     "archive": {"volume": ARCHIVE, "command": COMMAND, "secretName": "store"},
 }
@@ -38,18 +39,18 @@ def secrets(members_password: str = "right") -> dict[str, dict[str, bytes]]:
     return {"logins": {"jaas.conf": jaas.encode()}, "store": {"STORE": b"/archive/store"}}
 
 
-def zabctl(pod: Pod, *words: str, password: str | None = None) -> str:
+def zabctl(pod: Pod, *words: str, password: str | None = None, seconds: int = SECONDS) -> str:
     """In the pod. Fails if the command does."""
     settings = f"sasl-user=ann\nsasl-password={password}" if password else ""
     done = pod.execute("sh", "-c", 'echo "$0" >/data/zabctl.conf && ZABD_TOKEN=$(cat /data/admin-token) '
-                       'exec zabctl --config /data/zabctl.conf --timeout 3s "$@"', settings, *words)
+                       f'exec zabctl --config /data/zabctl.conf --timeout {seconds}s "$@"', settings, *words)
     assert done.returncode == 0, done.stderr
     return done.stdout.strip()
 
 
 def await_service(*sets: StatefulSet) -> None:
-    pods.eventually(lambda: all(pod.serves() for one in sets for pod in one.pods.values()),
-                    lambda: "".join(one.logs() for one in sets))
+    eventually(lambda: all(pod.serves() for one in sets for pod in one.pods.values()),
+               lambda: "".join(one.logs() for one in sets))
 
 
 class Production(NamedTuple):
@@ -91,7 +92,7 @@ def moment(production: Production) -> Moment:
     zabctl(pod, "create", "/early", password="secret")
     zxid = json.loads(zabctl(pod, "--json", "stat", "/early", password="secret"))["czxid"]
     now = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
-    time.sleep(0.01)
+    time.sleep(0.01)        # so that /late has a later millisecond
     zabctl(pod, "create", "/late", password="secret")
     zabctl(pod, "archive", "now")
     harness.run("sh", "-c", "mkdir -p stopped/store && cp -p archive/*-1.* stopped && "
@@ -114,7 +115,7 @@ def test_clients_must_log_in_with_a_password_of_the_secret(production: Productio
         assert "ann" in zabctl(pod, "whoami", password="secret")
         for password in (None, "wrong"):
             with pytest.raises(AssertionError):
-                zabctl(pod, "ls", "/", password=password)
+                zabctl(pod, "ls", "/", password=password, seconds=3)
 
 
 def test_an_observer_serves_without_a_vote(production: Production) -> None:

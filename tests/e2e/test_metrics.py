@@ -4,6 +4,7 @@ them, and it moves with the work that is done."""
 import contextlib
 import json
 import math
+import os
 import pathlib
 import re
 import shutil
@@ -19,8 +20,10 @@ import pytest
 import admin
 import harness
 import namespaces
+import timings
 import wire
 from ensemble import Ensemble
+from waiting import SECONDS, eventually
 from wire import Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -190,22 +193,30 @@ def test_history_has_a_row_for_each_second(server):
         assert len(row) == len(history["columns"])
         if row[column["ops"]]:
             assert row[column["latency_avg_ms"]] <= row[column["latency_max_ms"]]
-    assert history["rows"][-1][column["nodes"]] == server.get("/commands/monitor")[1]["znode_count"] - 1
+    nodes = server.get("/commands/monitor")[1]["znode_count"] - 1
+    server.await_answer("/api/v1/history", lambda history: history["rows"][-1][column["nodes"]] == nodes)
     last = server.await_answer("/api/v1/history?seconds=2", lambda history: len(history["rows"]) > 1)   # after a gap: 1
     assert len(last["rows"]) == 2
     for wrong in ("0", "-1", "x", ""):
         assert server.get(f"/api/v1/history?seconds={wrong}")[0] == 400
 
 
+@pytest.mark.timed
 def test_seconds_in_which_the_server_stood_still_are_null(tmp_path):
     with admin.admin_server(tmp_path) as server:
         server.await_answer("/api/v1/history", lambda history: history["rows"])
         server.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, server.pid, os.WSTOPPED | os.WNOWAIT)
+        stopped = math.ceil(time.time())
         time.sleep(3.5)
+        resumed = math.floor(time.time())
         server.process.send_signal(signal.SIGCONT)
         gap = [None] * len(server.get("/api/v1/history")[1]["columns"])
-        history = server.await_answer("/api/v1/history", lambda history: gap in history["rows"])
-        assert 2 <= history["rows"].count(gap) <= 4
+        history = server.await_answer("/api/v1/history", lambda history:
+                                      history["from_ms"] // 1000 + len(history["rows"]) > resumed)
+        first = history["from_ms"] // 1000
+        assert history["rows"][stopped - first:resumed - first] == [gap] * (resumed - stopped)
+        timings.record("seconds without figures after a pause of 3.5 s", history["rows"].count(gap), at_most=4)
         assert history["rows"][0] != gap and history["rows"][-1] != gap
 
 
@@ -231,6 +242,7 @@ def test_the_busiest_paths(server):
             connection.receive_reply()
         for _ in range(1000):
             connection.result(Op.SET_DATA, wire.set_data("/hot", b"y" * 1000))
+        connection.result(Op.CLOSE_SESSION)     # or a later test would count its expiry
     for by in ("reads", "writes", "bytes"):
         top = server.get(f"/api/v1/top?by={by}&limit=1")[1]
         assert top["paths"][0]["path"] == "/hot", by
@@ -267,16 +279,13 @@ def test_types_are_those_of_zookeepers_provider(server: admin.WithAdmin) -> None
 def test_zookeepers_counters_move_with_what_they_count(server: admin.WithAdmin) -> None:
     before = metrics(server)
     work(server, 20)
-    with wire.open_session(server.server) as dropped:
+    with wire.open_session(server.server, timeout_ms=1000 * SECONDS) as dropped:
         dropped.result(Op.CREATE, wire.create("/watched"))
         dropped.result(Op.GET_DATA, wire.get_data("/watched", True))
         dropped.result(Op.SET_DATA, wire.set_data("/watched", b"new"))
     server.word("ruok")
-    for _ in range(100):        # until the server has seen the connection end
-        after = metrics(server)
-        if after["connection_drop_count"] != before["connection_drop_count"]:
-            break
-        time.sleep(0.05)
+    eventually(lambda: metrics(server)["connection_drop_count"] != before["connection_drop_count"])
+    after = metrics(server)
 
     def rise(name: str) -> float:
         return after[name] - before[name]
@@ -340,13 +349,6 @@ def prometheus(directory: pathlib.Path) -> Iterator[Callable[..., Any]]:
         process.wait()
 
 
-def eventually(holds: Callable[[], bool], what: Callable[[], object], seconds: float = 30) -> None:
-    deadline = time.monotonic() + seconds
-    while not holds():
-        assert time.monotonic() < deadline, what()
-        time.sleep(0.1)
-
-
 def test_the_providers_port_serves_metrics_and_nothing_else(tmp_path):
     port = harness.free_port()
     config = {"metricsProvider.className": PROVIDER,
@@ -366,6 +368,7 @@ def test_members_tell_of_the_ensemble(tmp_path):
         ensemble[number].write_config(**admin.admin_config(port))
     with ensemble:
         leader = ensemble.await_all_in()
+        eventually(lambda: ensemble.figures(leader)["zk_synced_followers"] == "2", ensemble.logs)
         for number, port in ports.items():
             found = Metrics(admin.http(port, "GET", "/metrics").text)
             assert found["quorum_size"] == 3

@@ -9,6 +9,7 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import NodeExistsError
 
 from admin import READER, admin_server, events
+from waiting import SECONDS
 
 METHODS = {"get", "post", "put", "delete"}
 OPEN_ACL = [{"scheme": "world", "id": "anyone", "perms": "cdrwa"}]
@@ -25,8 +26,8 @@ def server(tmp_path_factory):
 @pytest.fixture(scope="module")
 def client(server):
     """With an ephemeral, a watch and a lock."""
-    client = KazooClient(server.address)
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS)
+    client.start(SECONDS)
     client.ensure_path("/a/b")
     client.create("/a/e", b"x", ephemeral=True)
     client.get("/a", watch=lambda event: None)
@@ -261,6 +262,7 @@ def test_answers_are_as_described(server, document, client):
 
 def test_refusals_are_described_and_have_one_form(server, document):
     for path, method, operation in operations(document):
+        assert server.get("/api/v1/whoami")[0] == 200       # or each wrong token would wait longer than the last
         for headers, token, status in (({"Host": "elsewhere.example"}, READER, 421), ({}, "wrong", 401),
                                        ({}, READER, 403)):
             everybody = {} in operation["security"] and operation.get("x-role") == "nobody"

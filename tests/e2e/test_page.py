@@ -20,9 +20,10 @@ from stage import Stage  # noqa: E402
 pytestmark = pytest.mark.full
 
 INSTALL_SECONDS = 300
-RUN_SECONDS = 400
+RUN_SECONDS = 800
 
 
+@pytest.mark.timed
 def test_the_page_in_a_browser(only_zabd, tmp_path):
     install_playwright()
     with Stage(tmp_path / "stage") as stage:

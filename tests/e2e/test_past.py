@@ -14,10 +14,11 @@ from kazoo.security import OPEN_ACL_UNSAFE, make_acl
 
 import wire
 from admin import READER, WithAdmin, admin_server
-from backups import archiving, await_archived, create, eventually, run, session, zabctl, zxid_of
+from backups import archiving, await_archived, create, run, session, zabctl, zxid_of
 from bulk import create_ephemerals
 from every_kind import tree_of
 from mixed import SETTINGS
+from waiting import SECONDS, eventually
 from wire import Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -36,8 +37,8 @@ def server(tmp_path: pathlib.Path) -> Iterator[WithAdmin]:
 
 @pytest.fixture
 def client(server: WithAdmin) -> Iterator[KazooClient]:
-    client = KazooClient(server.address, auth_data=[("digest", "ben:secret")])
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS, auth_data=[("digest", "ben:secret")])
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()

@@ -11,7 +11,7 @@ import pytest
 
 import admin
 import wire
-from backups import eventually
+from waiting import eventually
 from wire import Op
 
 HISTORY = "/api/v1/history"

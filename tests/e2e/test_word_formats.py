@@ -14,7 +14,8 @@ from wire import Mode, Op, WatchMode
 
 pytestmark = pytest.mark.full
 
-SETTINGS = {"4lw.commands.whitelist": "*", "maxSessionTimeout": 30000}
+IDLE_MS = 900_000       # the sessions of populate() send no pings
+SETTINGS = {"4lw.commands.whitelist": "*", "maxSessionTimeout": IDLE_MS}
 
 MASKS = (
     (r"\w{3} \w{3} [ \d]\d \d\d:\d\d:\d\d \w+ \d{4}", "DATE"),
@@ -47,13 +48,13 @@ def servers(server_kind, tmp_path_factory):
 
 
 def populate(server):
-    first = wire.open_session(server, timeout_ms=30000)
+    first = wire.open_session(server, timeout_ms=IDLE_MS)
     first.result(Op.CREATE, wire.create("/a", b"12345"))
     for name in ("x", "y"):
         first.result(Op.CREATE, wire.create(f"/a/{name}", flags=Mode.EPHEMERAL))
     first.result(Op.GET_DATA, wire.get_data("/a", True))
     first.result(Op.GET_CHILDREN, wire.get_children("/a", True))
-    second = wire.open_session(server, timeout_ms=30000)
+    second = wire.open_session(server, timeout_ms=IDLE_MS)
     second.result(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
     second.result(Op.ADD_WATCH, wire.add_watch("/a", WatchMode.PERSISTENT))
     return first, second

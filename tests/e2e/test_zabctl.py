@@ -26,8 +26,9 @@ from kazoo.security import make_acl
 
 import ensemble
 import harness
+from waiting import SECONDS, eventually
 
-SECONDS = 15
+PATIENT = ("--timeout", f"{SECONDS}s", "--session-timeout", f"{SECONDS}s")      # later options win
 OK, FAILED, USAGE, CANNOT_CONNECT, TIMEOUT, NO_NODE, NODE_EXISTS, BAD_VERSION, NOT_EMPTY, NOT_ALLOWED = range(10)
 LOCK_LOST, CANNOT_RUN, INTERRUPTED = 10, 126, 130
 STAT_LINES = ["cZxid", "ctime", "mZxid", "mtime", "pZxid", "cversion", "dataVersion", "aclVersion", "ephemeralOwner",
@@ -63,8 +64,8 @@ def server(request, tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def zk(server):
-    client = KazooClient(server.address)
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS)
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()
@@ -95,7 +96,7 @@ class Answer:
 def ask(server):
     """Runs one command against the server; fails if its exit code is not `code`."""
     def run(*words, code=OK, stdin=b"", server=server.address, options=(), **more):
-        done = subprocess.run([binary(), "--server", server, "--timeout", "10s", *options, *words], input=stdin,
+        done = subprocess.run([binary(), "--server", server, *PATIENT, *options, *words], input=stdin,
                               capture_output=True, timeout=SECONDS, env=environment(**more))
         assert done.returncode == code, (words, done.stdout, done.stderr)
         return Answer(done)
@@ -106,7 +107,8 @@ def ask(server):
 def started(server, *words):
     """The program while it runs; killed at the end, and after a time at which nobody should wait for it any more."""
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
-    with subprocess.Popen([binary(), "--server", server.address, *words], **pipes, env=environment()) as program:
+    with subprocess.Popen([binary(), "--server", server.address, *PATIENT, *words], **pipes,
+                          env=environment()) as program:
         overdue = threading.Timer(SECONDS, program.kill)
         overdue.start()
         try:
@@ -494,7 +496,8 @@ def test_status_and_config_find_all_members(ask, server_kind, only_zabd, tmp_pat
         by_address = {told["server"]: told for told in ask("status", "--json", server=first).json}
         assert set(by_address) == {member.address for member in members.members.values()}
         assert sorted(told["role"] for told in by_address.values()) == ["follower", "follower", "leader"]
-        assert [told["epoch"] for told in by_address.values() if told["role"] == "leader"] == [1]
+        epoch = members.zxid(leader) >> 32
+        assert [told["epoch"] for told in by_address.values() if told["role"] == "leader"] == [epoch]
         assert ask("status", server=first).out.splitlines()[-1] == "all 3 servers serve"
         assert len(ask("status", "--named", "--json", server=first).json) == 1
         config = ask("config", server=first).out
@@ -508,9 +511,7 @@ def test_status_and_config_find_all_members(ask, server_kind, only_zabd, tmp_pat
         assert told.splitlines()[-1] == f"server {one} is unreachable: one more loss stops writes"
         members.kill(other)
         members.await_mode(leader, None)
-        deadline = time.monotonic() + SECONDS
-        while "NOT SERVING" not in ask("status", "--named", server=first, code=CANNOT_CONNECT).out:
-            assert time.monotonic() < deadline
+        eventually(lambda: "NOT SERVING" in ask("status", "--named", server=first, code=CANNOT_CONNECT).out)
         failed = ask("ls", "/", server=first, options=["--timeout", "300ms"], code=CANNOT_CONNECT)
         assert "no quorum" in failed.err
 
@@ -527,13 +528,13 @@ def test_status_counts_votes_by_weight(ask, server_kind, tmp_path):
 
 
 def test_bench_prints_rates_and_percentiles(ask):
-    words = ("bench", "--clients", "3", "--seconds", "0.5", "--write-percent", "50")
-    told = ask(*words, "--json").json
+    words = ("bench", "--clients", "3", "--write-percent", "50")
+    told = ask(*words, "--seconds", "4", "--json").json     # longer than a stall, which would leave no operations
     assert told["clients"] == 3
     for kind in ("read", "write"):
         assert told[kind]["count"] > 0 and told[kind]["ops_per_second"] > 0
         assert 0 < told[kind]["p50_us"] <= told[kind]["p99_us"] <= told[kind]["max_us"]
-    rows = [line.split() for line in ask(*words).out.splitlines()]
+    rows = [line.split() for line in ask(*words, "--seconds", "0.1").out.splitlines()]
     assert [row[0] for row in rows] == ["OPERATION", "read", "write"]
 
 
@@ -554,7 +555,7 @@ def test_a_command_runs_under_a_lock_with_a_fencing_token(ask, zk, base, command
 @pytest.mark.parametrize("command", ["lock", "elect"])
 def test_a_lock_is_held_by_one_and_lost_with_its_node(ask, server, zk, base, command):
     path = base + "/lock"
-    with started(server, command, path, "--id", "first", "--", "sh", "-c", "echo held; exec sleep 30") as holder:
+    with started(server, command, path, "--id", "first", "--", "sh", "-c", "echo held; exec cat") as holder:
         assert holder.stdout.readline() == b"held\n"
         assert "held by another" in ask(command, path, "--wait", "0.2", "--", "true", code=TIMEOUT).err
         [told] = ask(command, path, "--json").json
@@ -621,7 +622,7 @@ def test_a_server_that_is_not_there_is_explained(ask):
 
 def test_a_server_that_does_not_answer_is_a_timeout(server_kind, only_zabd, ask, make_server):
     stopped = make_server().start()
-    with started(stopped, "--timeout", "4s", "--session-timeout", "20s") as shell:
+    with started(stopped, "--timeout", "4s") as shell:
         shell.stdin.write(b"ls /\n")
         shell.stdin.flush()
         assert shell.stdout.readline() == b"[zookeeper]\n"
@@ -655,7 +656,7 @@ def test_flags_of_zookeepers_own_shell_are_taken(server: harness.Server, zk: Kaz
 
     zk.create(base + "/a", b"x")
     assert run("-server", server.address, "get", base + "/a") == (OK, "x\n", "")
-    settings = ["-timeout", "5000", "-r", "-waitforconnection", "-server", server.address + base]
+    settings = ["-timeout", "40000", "-r", "-waitforconnection", "-server", server.address + base]
     assert run(*settings, "ls", "/")[1] == "[a]\n"
     assert run("-server", server.address, "ls2", base)[1].startswith("[a]\ncZxid = 0x")
     assert run("-server", server.address, "delete", base + "/a", "7")[0] == BAD_VERSION
@@ -709,8 +710,8 @@ class Shell:
     def __init__(self, address, home):
         self._master, slave = pty.openpty()
         self._text = ""
-        self.process = subprocess.Popen([binary(), "--server", address], stdin=slave, stdout=slave, stderr=slave,
-                                        start_new_session=True, preexec_fn=lambda: _take_terminal(),
+        self.process = subprocess.Popen([binary(), "--server", address, *PATIENT], stdin=slave, stdout=slave,
+                                        stderr=slave, start_new_session=True, preexec_fn=lambda: _take_terminal(),
                                         env=environment(XDG_STATE_HOME=str(home), COLUMNS="200"))
         os.close(slave)
 

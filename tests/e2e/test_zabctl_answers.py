@@ -9,6 +9,8 @@ import threading
 
 import pytest
 
+from waiting import SECONDS
+
 FAILED, USAGE, CANNOT_CONNECT = 1, 2, 3
 BODY = b'{"id": "0x7", "timeout_ms": 4000}'
 OK = b"HTTP/1.1 200 OK\r\n"
@@ -17,7 +19,7 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 
 def zabctl(*words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([os.environ["ZABCTL_BINARY"], *words], capture_output=True, text=True, timeout=60)
+    return subprocess.run([os.environ["ZABCTL_BINARY"], *words], capture_output=True, text=True, timeout=SECONDS)
 
 
 def session_from(answer: bytes) -> subprocess.CompletedProcess[str]:

@@ -23,9 +23,9 @@ import harness
 import releases
 from admin_ensemble import AdminEnsemble
 from test_zabctl import (BAD_VERSION, CANNOT_CONNECT, FAILED, INTERRUPTED, NO_NODE, NODE_EXISTS, NODE_NAMES,
-                         NOT_ALLOWED, OK, TIMEOUT, USAGE, Answer, Ask, Shell, binary, environment, started)
+                         NOT_ALLOWED, OK, PATIENT, TIMEOUT, USAGE, Answer, Ask, Shell, binary, environment, started)
+from waiting import SECONDS
 
-SECONDS = 60
 MULTI = 14
 OPEN = ACL(31, Id("world", "anyone"))
 FORGED = "x\x1b]0;title\x07\x9b31m\x7f\u202e\nholds  mallory"
@@ -45,8 +45,8 @@ def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AdminEnsemble]:
 
 @contextlib.contextmanager
 def client_of(address: str) -> Iterator[KazooClient]:
-    client = KazooClient(address, timeout=30)
-    client.start()
+    client = KazooClient(address, timeout=SECONDS)
+    client.start(SECONDS)
     try:
         yield client
     finally:
@@ -69,8 +69,8 @@ def base(zk: KazooClient) -> str:
 def ask(three: AdminEnsemble) -> Ask:
     """Runs a command at the member of `zk`; fails if its exit code is not `code`."""
     def run(*words: str, code: int = OK, stdin: bytes = b"", server: str = three[2].address, **more: str) -> Answer:
-        done = subprocess.run([binary(), "--server", server, *words], input=stdin, capture_output=True, timeout=SECONDS,
-                              env=environment(**{"ZABD_TOKEN": admin.OPERATOR, **more}), check=False)
+        done = subprocess.run([binary(), "--server", server, *PATIENT, *words], input=stdin, capture_output=True,
+                              timeout=SECONDS, env=environment(**{"ZABD_TOKEN": admin.OPERATOR, **more}), check=False)
         assert done.returncode == code, (words, done.stdout, done.stderr)
         return Answer(done)
     return run
@@ -97,7 +97,7 @@ def plant(zk: KazooClient, root: str) -> dict[str, Any]:
 
 def on_terminal(address: str, *words: str) -> str:
     ours, theirs = pty.openpty()
-    with subprocess.Popen([binary(), "--server", address, *words], stdin=subprocess.DEVNULL, stdout=theirs,
+    with subprocess.Popen([binary(), "--server", address, *PATIENT, *words], stdin=subprocess.DEVNULL, stdout=theirs,
                           stderr=theirs, env=environment(ZABD_TOKEN=admin.READER)):
         os.close(theirs)
         printed = b""
@@ -207,6 +207,7 @@ def test_lock_and_kazoo_exclude_each_other(three: AdminEnsemble, zk: KazooClient
         assert holder.wait(SECONDS) == OK
     with lock, started(three[2], "lock", base, "--", "true") as waiter:
         assert "held by 'python'" in waiter.stderr.readline().decode()
+        three.eventually(lambda: len(lock.contenders()) == 2, "the second contender")
         assert [row.split()[2] for row in ask("locks", base).out.splitlines()[1:]] == ["holds", "waits"]
         assert "Curator and kazoo" in ask("lock", base, "--layout", "curator", "--", "true", code=FAILED).err
 

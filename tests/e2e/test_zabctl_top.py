@@ -11,6 +11,7 @@ import pytest
 
 import admin
 import wire
+from waiting import SECONDS
 from wire import Op
 
 CANNOT_CONNECT, USAGE, NOT_ALLOWED = 3, 2, 9
@@ -35,7 +36,8 @@ def _of_zabd(only_zabd: None) -> None:
 def top(server: admin.WithAdmin, *words: str, token: str = admin.READER) -> subprocess.CompletedProcess[str]:
     command = [os.environ["ZABCTL_BINARY"], "--server", server.address, "top", "--http",
                f"127.0.0.1:{server.admin_port}", *words]
-    return subprocess.run(command, env={**os.environ, "ZABD_TOKEN": token}, capture_output=True, text=True, timeout=30)
+    return subprocess.run(command, env={**os.environ, "ZABD_TOKEN": token}, capture_output=True, text=True,
+                          timeout=SECONDS)
 
 
 def test_it_shows_the_present(server: admin.WithAdmin) -> None:

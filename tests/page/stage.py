@@ -24,11 +24,11 @@ from kazoo.security import OPEN_ACL_UNSAFE  # noqa: E402
 import admin  # noqa: E402
 import harness  # noqa: E402
 import mixed  # noqa: E402
+import timings  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
+from waiting import SECONDS  # noqa: E402
 
-SECONDS = 20
-CONFIG = {"tickTime": 200, "maxSessionTimeout": 20000, "audit.enable": "true", "reconfigEnabled": "true",
-          **mixed.SETTINGS}
+CONFIG = {"zabd.holdMs": 1000 * SECONDS, "audit.enable": "true", "reconfigEnabled": "true", **mixed.SETTINGS}
 NODES = {
     "/app": "",
     "/app/config": '{"name":"orders","replicas":3,"big":99999999999999999999,"tags":["a","b"],"on":true}',
@@ -72,9 +72,9 @@ class Stage:
     # --- orders ---
 
     def tell(self, _):
-        """Where the pages are, and who leads."""
+        """Where the pages are, and who leads, once all that are awake serve."""
         pages = {number: f"http://{harness.HOST}:{port}" for number, port in self.ensemble.admin_ports.items()}
-        return {"pages": pages, "leader": self.ensemble.leader(), "followers": self.ensemble.followers(),
+        return {"pages": pages, "leader": self.ensemble.await_all_in(), "followers": self.ensemble.followers(),
                 "super": mixed.SUPER_AUTH.decode(), "operator": admin.OPERATOR, "reader": admin.READER}
 
     def set(self, order):
@@ -83,7 +83,7 @@ class Stage:
         self._client.ensure_path(path)
         zxid = self._client.set(path, order["data"].encode()).mzxid
         self.ensemble.eventually(lambda: all(self._seen(n, path) >= zxid for n in self.ensemble.awake()),
-                                 f"not all have {path}", SECONDS)
+                                 f"not all have {path}")
         return self.get(order)
 
     def get(self, order):
@@ -102,7 +102,7 @@ class Stage:
         before = len(self._queue(order["path"]))
         lock = client.Lock(order["path"], order["name"])
         threading.Thread(target=self._acquire, args=(lock,), daemon=True).start()
-        self.ensemble.eventually(lambda: len(self._queue(order["path"])) > before, "nobody new in the queue", SECONDS)
+        self.ensemble.eventually(lambda: len(self._queue(order["path"])) > before, "nobody new in the queue")
         return {"session": hex(client.client_id[0])}
 
     def list_often(self, order):
@@ -149,6 +149,11 @@ class Stage:
             client.set_acls("/zookeeper/config", OPEN_ACL_UNSAFE)
             return {"lines": client.get("/zookeeper/config")[0].decode().splitlines()}
 
+    def record_time(self, order):
+        """A bound on time: see timings.py."""
+        timings.record(order["what"], order["seconds"], order["at_most"])
+        return {}
+
     ORDERS = {name: method for name, method in list(locals().items()) if not name.startswith("_")}
 
     # --- inside ---
@@ -187,7 +192,7 @@ class Stage:
         return self._contenders[name]
 
     def _new_client(self, *numbers):
-        client = KazooClient(hosts=self.ensemble.hosts(*numbers), timeout=10)
+        client = KazooClient(hosts=self.ensemble.hosts(*numbers), timeout=SECONDS)
         client.start(timeout=SECONDS)
         return client
 

@@ -32,7 +32,7 @@ test('the heaviest client stands at the top, and can be limited and closed there
     const { session } = await order('list_often', { name: 'lister', server: stage.followers[1] });
     const page = await at('watches', { as: 'super' });
     await expect(page.getByRole('row', { name: '/app/workers' })).toContainText(session);
-    await page.keyboard.type('gc');
+    await page.locator('nav a[data-view=charts]').click();
     const top = page.getByRole('table', { name: 'Heaviest clients' }).locator('tbody tr').first();
     await expect(top).toContainText(`${session}127.0.0.1 digest:lister${stage.followers[1]}500`);
     await expect(page.locator('.verdict')).toContainText(/^Slowest: \w+ on server \d/);
@@ -60,7 +60,7 @@ test('a dead server is named, and has not just answered', async ({ at, stage }) 
     try {
         const page = await at('sessions');
         await expect(page.getByRole('note')).toHaveText(`Nothing from server ${number}: it is not connected.`);
-        await page.keyboard.type('ge');
+        await page.locator('nav a[data-view=ensemble]').click();
         await expect(page.getByRole('region', { name: `Server ${number}` }).locator('.age')).toHaveText('no answer');
     } finally {
         await order('start', { number });

@@ -23,7 +23,6 @@ test('a killed leader: a follower’s page shows it gone, the next one, and the 
 
     ({ killed } = await order('kill_leader'));
     await expect(card(killed)).toContainText('unreachable');
-    await expect.poll(async () => (await order('tell')).leader).not.toBe(null);
     const { leader } = await order('tell');
     expect(leader).not.toBe(killed);
     await expect(card(leader)).toContainText('leader');
@@ -76,7 +75,10 @@ test('a server that hangs: its page says so', async ({ at, stage }) => {
     await expect(healthText(page)).toHaveText('all 3 servers serve');
     paused = stage.followers[0];
     await order('pause', { number: paused });
-    await expect(health(page)).toContainText('Connection lost', { timeout: 5000 });
+    const began = performance.now();
+    await expect(health(page)).toContainText('Connection lost');
+    const seconds = (performance.now() - began) / 1000;
+    await order('record_time', { what: 'the page says that its server hangs', seconds, at_most: 5 });
     await keep(page, 'server-hangs');
     await order('resume', { number: paused });
     paused = null;

@@ -32,6 +32,7 @@ test('the tree is walked with the arrow keys', async ({ at }) => {
 test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
     const page = await at('tree/app/flags');
     await expect(data(page)).toContainText('rollout');
+    await page.clock.setFixedTime(Date.now()); // so that the letter is never too late
     const views = {
         s: 'sessions',
         w: 'watches',
