@@ -70,7 +70,7 @@ foreach(name differential mixed mixed_failures mixed_heavy mixed_random reconfig
 endforeach()
 
 # The clients' suites on an ensemble whose leader is killed again and again.
-zabd_e2e_test(clients/kazoo-restless clients e2e 600 --server zabd-ensemble --kill-every 4 -k kazoo)
+zabd_e2e_test(clients/kazoo-restless clients e2e 600 --server zabd-ensemble -k kazoo)
 zabd_e2e_test(clients/all-restless clients e2e-long 3600 --server zabd-ensemble)
 
 # The Debian packages and the image. They are built once for all these tests.

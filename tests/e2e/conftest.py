@@ -24,7 +24,8 @@ def pytest_addoption(parser):
     parser.addoption("--server", choices=("zabd", "zookeeper", "zabd-ensemble"), default="zabd",
                      help="the server under test; zabd-ensemble for tests/e2e/clients alone")
     parser.addoption("--zookeeper", choices=("3.8", "3.9"), default="3.8", help="the version of ZooKeeper's servers")
-    parser.addoption("--kill-every", type=float, default=10, help="seconds between kills of zabd-ensemble's leader")
+    parser.addoption("--kill-every", type=float, default=0.5,
+                     help="seconds of peace before zabd-ensemble loses its leader")
     parser.addoption("--seed", type=int, default=None, help="replays a random test; default: a new seed, printed")
     parser.addoption("--operations", type=int, default=20000, help="length of the differential test")
     parser.addoption("--stride", type=int, help="the sweeps of damage and interruption take every n-th case")

@@ -10,49 +10,24 @@ import re
 import signal
 
 import pytest
-from _pytest.runner import runtestprotocol
 from kazoo.client import KazooClient
 from kazoo.protocol.states import KazooState
 
 import harness
 from restless import RestlessEnsemble
-from waiting import eventually
+from waiting import SECONDS, eventually
 
 CONFIG = {"4lw.commands.whitelist": "*", "extendedTypesEnabled": "true", "maxClientCnxns": 0,
           "znode.container.checkIntervalMs": 300}
-TEST_SECONDS_MAX = 100
+TEST_SECONDS_MAX = 3 * SECONDS
 
 _restless = []  # the ensemble, if that is what runs
 _numbers = itertools.count(1)
 
 
-def pytest_runtest_protocol(item, nextitem):
-    """A test that failed while a leader was killed runs once more, without kills."""
-    if item.config.getoption("--server") != "zabd-ensemble":
-        return None
-    item.ihook.pytest_runtest_logstart(nodeid=item.nodeid, location=item.location)
-    before = unrest()
-    reports = runtestprotocol(item, nextitem=nextitem, log=False)
-    disturbed = before % 2 or unrest() != before
-    if disturbed and any(report.failed for report in reports):
-        item._initrequest()
-        with contextlib.ExitStack() as peace:
-            for ensemble in _restless:
-                peace.enter_context(ensemble.at_rest())
-            reports = runtestprotocol(item, nextitem=nextitem, log=False)
-    for report in reports:
-        item.ihook.pytest_runtest_logreport(report=report)
-    item.ihook.pytest_runtest_logfinish(nodeid=item.nodeid, location=item.location)
-    return True
-
-
 def pytest_terminal_summary(terminalreporter):
     for ensemble in _restless:
         terminalreporter.write_line(f"{ensemble.kills} leaders were killed")
-
-
-def unrest():
-    return sum(ensemble.unrest for ensemble in _restless)
 
 
 @pytest.fixture(autouse=True)
@@ -71,7 +46,7 @@ def deadline():
 @pytest.fixture(scope="session")
 def restless_ensemble(request, tmp_path_factory):
     every = request.config.getoption("--kill-every")
-    with RestlessEnsemble(tmp_path_factory.mktemp("ensemble"), CONFIG, every) as running:
+    with RestlessEnsemble(tmp_path_factory.mktemp("ensemble"), CONFIG, every, observers=2) as running:
         _restless.append(running)
         yield running
 
@@ -88,10 +63,17 @@ def server(request, server_kind, tmp_path_factory):
 
 
 @pytest.fixture
-def modes(request):
+def no_kills(server):
+    """The leader stays during this test."""
+    with getattr(server, "at_rest", contextlib.nullcontext)():
+        yield
+
+
+@pytest.fixture
+def modes(request, no_kills):
     """Of which the server's mode is one."""
     alone = request.config.getoption("--server") != "zabd-ensemble"
-    return {"standalone"} if alone else {"leader", "follower"}
+    return {"standalone"} if alone else {"observer"}
 
 
 @pytest.fixture
@@ -101,9 +83,9 @@ def connect(server):
     reconnect_soon = {"max_tries": -1, "delay": 0.02, "max_delay": 0.2}
 
     def start(**options):
-        client = KazooClient(**{"hosts": server.address, "timeout": 10, "connection_retry": reconnect_soon, **options})
+        client = KazooClient(**{"hosts": server.address, "timeout": 30, "connection_retry": reconnect_soon, **options})
         clients.append(client)
-        client.start(timeout=30)
+        client.start(timeout=SECONDS)
         return client
 
     yield start

@@ -18,14 +18,14 @@ def require(path, package):
     return path
 
 
-def run(command, timeout=60, **options):
+def run(command, timeout=SECONDS, **options):
     """The completed process, standard output and error as text in its .stdout and .stderr."""
     return subprocess.run(command, capture_output=True, text=True, timeout=timeout, stdin=subprocess.DEVNULL, **options)
 
 
 def build(command):
     """Runs a compiler; its complaints are the failure's text."""
-    done = run(command, timeout=90)
+    done = run(command, timeout=3 * SECONDS)
     assert done.returncode == 0, f"{' '.join(map(str, command))}\n{done.stdout}{done.stderr}"
 
 

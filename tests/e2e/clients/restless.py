@@ -1,9 +1,8 @@
-"""An ensemble of three as the server under test, whose leader is killed every ten seconds.
+"""An ensemble of three voters as the server under test, whose leader is killed again and again.
 
-What a client's contract allows to differ from one server: a call that is in flight when the client's server dies fails
-with a lost connection, and so may others until the client has found the next server. So a test that was disturbed by a
-kill may fail, and then runs once more without kills; one that was left in peace may not fail. Reads are linearizable
-(zabd.linearizableReads), as tests look from one client for what another one wrote.
+If it has observers, clients get only their addresses. An observer never leads, and it holds its clients' requests until
+there is a new leader, so no call may fail. Without observers, the leader's clients lose their connections.
+Reads are linearizable (zabd.linearizableReads), as tests look from one client for what another one wrote.
 """
 
 import contextlib
@@ -12,17 +11,19 @@ import threading
 import pytest
 import wire
 from ensemble import Ensemble
+from waiting import SECONDS
 
 AWAY = 1        # seconds before the killed one comes back
-SETTLING = 2    # seconds that clients have, once all members are in, to find one
+SETTLING = 2    # seconds that its clients have, once all members are in, to find one
 
 
 class RestlessEnsemble:
     """As much of harness.Server's face as tests with clients use; what asks one server by name is skipped."""
 
-    def __init__(self, directory, config, kill_every):
-        settings = {**config, "zabd.linearizableReads": "true", "maxSessionTimeout": 40000}
-        self._ensemble = Ensemble(directory, "zabd", voters=3, config=settings)
+    def __init__(self, directory, config, kill_every, observers=0):
+        settings = {**config, "zabd.linearizableReads": "true", "maxSessionTimeout": 40000,
+                    "zabd.holdMs": 1000 * SECONDS}
+        self._ensemble = Ensemble(directory, "zabd", voters=3, observers=observers, config=settings)
         self._kill_every = kill_every
         self._peace = threading.RLock()     # held: nobody is killed
         self._end = threading.Event()
@@ -34,7 +35,7 @@ class RestlessEnsemble:
 
     @property
     def address(self):
-        return self._ensemble.hosts()
+        return self._ensemble.hosts(*self._ensemble.observers)
 
     @property
     def config_lines(self):
@@ -119,4 +120,5 @@ class RestlessEnsemble:
         self._end.wait(AWAY)
         self._ensemble.launch(leader)
         self._ensemble.await_all_in()
-        self._end.wait(SETTLING)
+        if not self._ensemble.observers:
+            self._end.wait(SETTLING)

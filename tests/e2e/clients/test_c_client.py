@@ -2,10 +2,12 @@
 
 import pytest
 from programs import HERE, Program, build, require, run
+from waiting import eventually
 
 pytestmark = pytest.mark.full
 
 SHELL = "/usr/lib/zookeeper/bin/cli_mt"
+SHELL_SESSION_SECONDS = 30
 
 
 def compiled(name, directory):
@@ -55,11 +57,12 @@ def test_the_shell_creates_every_kind_of_node(shell, zk, base):
     shell.say(f"ls {base}")
     shell.expect(f"{base}: rc = 0")
     for name in zk.get_children(base):
-        assert f"\t{name}\n" in shell.output
+        eventually(lambda: f"\t{name}\n" in shell.output, lambda: shell.output)
     assert zk.exists(base + "/e").ephemeralOwner
     shell.say("quit")
     assert shell.end() == 0
-    assert zk.exists(base + "/e") is None
+    # The library waits only briefly for the answer to its close. An expiry would come after this deadline.
+    eventually(lambda: zk.exists(base + "/e") is None, timeout=SHELL_SESSION_SECONDS / 2)
 
 
 def test_the_shell_reads_writes_and_deletes(shell, zk, base):

@@ -12,7 +12,7 @@ from kazoo.exceptions import (AuthFailedError, BadVersionError, ConnectionLoss, 
 from kazoo.protocol.states import EventType, KeeperState
 from kazoo.security import (ANYONE_ID_UNSAFE, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE, ACL, Permissions,
                             make_acl, make_digest_acl, make_digest_acl_credential)
-from waiting import Events, eventually
+from waiting import SECONDS, Events, eventually
 
 
 # Nodes and their stats
@@ -133,7 +133,7 @@ def test_sync_shows_the_writes_of_others(zk, base, connect):
 def test_many_requests_in_flight_are_answered_in_order(zk, base):
     zk.create(base + "/node")
     calls = [zk.set_async(base + "/node", str(i).encode()) for i in range(500)]
-    assert [call.get(timeout=10).version for call in calls] == list(range(1, 501))
+    assert [call.get(timeout=SECONDS).version for call in calls] == list(range(1, 501))
     assert zk.get(base + "/node")[0] == b"499"
 
 
@@ -398,9 +398,9 @@ def test_fifty_clients_at_once(base, server):
     rounds, paths, problems = 10, [], []
 
     def work():
-        client = KazooClient(hosts=server.address, timeout=10)
+        client = KazooClient(hosts=server.address, timeout=SECONDS)
         try:
-            client.start(timeout=30)
+            client.start(timeout=SECONDS)
             for _ in range(rounds):
                 paths.append(client.create(base + "/n-", sequence=True))
                 client.retry(client.get_children, base)
@@ -414,6 +414,6 @@ def test_fifty_clients_at_once(base, server):
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join(60)
+        thread.join(SECONDS)
     assert not problems
     assert sorted(paths) == [f"{base}/n-{i:010d}" for i in range(50 * rounds)]

@@ -43,7 +43,7 @@ def test_a_lock_has_one_holder_at_a_time(base, connect, background):
 
     workers = [background(work, f"worker-{i}") for i in range(8)]
     for worker in workers:
-        worker.result(30)
+        worker.result()
     assert max(holders_max) == 1
     assert len(counted) == 40
 
@@ -178,7 +178,7 @@ def test_a_set_is_divided_among_its_partitioners(base, connect, background):
         eventually(acquired_with_the_other)
         return partitioner
 
-    partitioners = [run.result(30) for run in [background(acquire, "p1"), background(acquire, "p2")]]
+    partitioners = [run.result() for run in [background(acquire, "p1"), background(acquire, "p2")]]
     shares = [list(partitioner) for partitioner in partitioners]
     assert sorted(sum(shares, [])) == ["x", "y", "z"]
     assert sorted(map(len, shares)) == [1, 2]
@@ -240,7 +240,7 @@ def test_queue_entries_reach_exactly_one_consumer(zk, base, connect, background)
         queue = client.Queue(base + "/q")
         return list(iter(queue.get, None))
 
-    shares = [run.result(30) for run in [background(drain, connect()) for _ in range(4)]]
+    shares = [run.result() for run in [background(drain, connect()) for _ in range(4)]]
     assert sorted(sum(shares, [])) == expected
 
 
@@ -273,7 +273,7 @@ def test_a_counter_loses_no_increment(base, connect, background):
         counter -= 5
 
     for run in [background(count) for _ in range(5)]:
-        run.result(30)
+        run.result()
     counter = connect().Counter(base + "/c")
     assert counter.value == 75
     counter += 2

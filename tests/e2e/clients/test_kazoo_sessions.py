@@ -4,21 +4,24 @@ import contextlib
 import socket
 import subprocess
 import sys
+import time
 
 import pytest
 from kazoo.exceptions import ConnectionClosedError, NoNodeError
 from kazoo.protocol.states import EventType, KazooState
 from kazoo.security import make_digest_acl
-from waiting import Events, eventually
+from waiting import SECONDS, Events, eventually
 
 import wire
+from ensemble import Ensemble
 
-DYING_CLIENT = """
+DYING_SESSION_SECONDS = 4
+DYING_CLIENT = f"""
 import sys
 from kazoo.client import KazooClient
-client = KazooClient(hosts=sys.argv[1], timeout=4)
-client.start()
-client.create(sys.argv[2], ephemeral=True)
+client = KazooClient(hosts=sys.argv[1], timeout={DYING_SESSION_SECONDS})
+client.start({SECONDS})
+client.retry(lambda: client.exists(sys.argv[2]) or client.create(sys.argv[2], ephemeral=True))
 print("created", flush=True)
 sys.stdin.read()
 """
@@ -32,20 +35,27 @@ def drop_connection(client):
 def expire(client):
     """Ends the client's session by closing it from a second connection; again if the client takes it back first."""
     session, password = client.client_id
-    for _ in range(20):
+
+    def closed():
         with wire.RawConnection(*client.hosts[0]) as twin, contextlib.suppress(wire.ConnectionClosed):
             twin.send_frame(wire.connect_request(session_id=session, password=password))
             twin.send(wire.Op.CLOSE_SESSION)
             ended = wire.decode_connect_response(twin.receive_frame()).session_id != session
-            if ended or twin.receive_reply().err == wire.Err.OK:
-                return
-    raise AssertionError("the session cannot be closed")
+            return ended or twin.receive_reply().err == wire.Err.OK
+
+    eventually(closed)
 
 
 def follow_states(client):
     states = Events()
     client.add_listener(states)
     return states
+
+
+@pytest.fixture
+def three(tmp_path):
+    with Ensemble(tmp_path) as ensemble:
+        yield ensemble
 
 
 def test_a_dropped_connection_keeps_the_session(base, connect):
@@ -57,6 +67,21 @@ def test_a_dropped_connection_keeps_the_session(base, connect):
     assert states.next() == KazooState.CONNECTED
     assert client.client_id == session
     assert client.exists(base + "/e").ephemeralOwner == session[0]
+
+
+def test_a_session_moves_on_when_its_member_the_leader_is_killed(only_zabd, three, connect):
+    leader = three.await_all_in()
+    client, seen = connect(hosts=three.hosts(leader, *three.others(leader)), randomize_hosts=False), Events()
+    client.create("/e", b"before", ephemeral=True)
+    client.DataWatch("/e", lambda data, _: seen(data))
+    assert seen.next() == b"before"
+    session, states = client.client_id, follow_states(client)
+    three.kill(leader)
+    assert states.next() == KazooState.SUSPENDED
+    assert states.next() == KazooState.CONNECTED
+    assert client.client_id == session
+    assert client.set("/e", b"after").ephemeralOwner == session[0]
+    assert seen.next() == b"after"
 
 
 def test_auth_is_given_anew_on_a_new_connection(base, connect):
@@ -106,7 +131,7 @@ def test_a_request_made_while_the_server_is_away_is_answered_when_it_is_back(ser
     assert states.next() == KazooState.SUSPENDED
     request = client.create_async(base + "/late")
     server.start()
-    assert request.get(timeout=30) == base + "/late"
+    assert request.get(timeout=SECONDS) == base + "/late"
 
 
 def test_watch_recipes_go_on_after_a_restart(server, zk, base, connect):
@@ -148,8 +173,9 @@ def test_a_session_cannot_be_taken_with_a_wrong_password(zk, base, connect, serv
         assert states.none_pending(), "ZooKeeper would drop the holder's connection"
 
 
-def test_a_dead_clients_ephemerals_go_when_its_session_times_out(server, zk, base):
-    node, events = base + "/e", Events()
+def test_a_dead_clients_ephemerals_go_when_its_session_times_out(server, zk, base, no_kills):
+    """Each new leader would give the session its full timeout again."""
+    node, events, began = base + "/e", Events(), time.monotonic()
     client = subprocess.Popen([sys.executable, "-c", DYING_CLIENT, server.address, node],
                               stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     try:
@@ -158,8 +184,8 @@ def test_a_dead_clients_ephemerals_go_when_its_session_times_out(server, zk, bas
     finally:
         client.kill()
         client.communicate()
-    assert zk.exists(node), "a session outlives its connection"
-    assert events.next(timeout=15).type == EventType.DELETED
+    assert events.next().type == EventType.DELETED
+    assert time.monotonic() - began >= DYING_SESSION_SECONDS, "a session outlives its connection"
 
 
 def test_a_closed_client_says_so(base, connect):
@@ -172,7 +198,7 @@ def test_a_closed_client_says_so(base, connect):
 
 
 def test_the_timeout_is_negotiated_within_the_servers_bounds(server, connect):
-    for asked, given_ms in ((0.1, 4000), (7.5, 7500), (600, 40000)):
+    for asked, given_ms in ((3, 4000), (7.5, 7500), (600, 40000)):
         session = f"sid={connect(timeout=asked).client_id[0]:#x},"
         line = next(line for line in server.word("cons").splitlines() if session in line)
         assert f"to={given_ms}," in line

@@ -10,11 +10,11 @@ import wire
 from kazoo.client import KazooClient
 from programs import Program, require
 from proxy import HOST, Mesh
+from waiting import SECONDS
 from wire import EventType, Op, WatchMode
 
 SOURCE = pathlib.Path(__file__).with_name("PersistentWatcher.java")
 JARS = ("zookeeper", "slf4j-nop")
-JAVA_SECONDS = 60
 
 MakeServer = Callable[..., harness.Server]
 
@@ -26,8 +26,8 @@ def server(only_zabd: None, make_server: MakeServer) -> harness.Server:
 
 @pytest.fixture
 def writer(server: harness.Server) -> Iterator[KazooClient]:
-    client = KazooClient(server.address)
-    client.start()
+    client = KazooClient(server.address, timeout=SECONDS)
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()
@@ -52,7 +52,7 @@ def test_the_java_client_gets_what_happened_while_it_was_away(server: harness.Se
     with Mesh() as mesh:
         address = f"{HOST}:{mesh.add('client', 'server', server.port)}"
         with Program(["java", "-Xmx128m", "-XX:+UseSerialGC", "-cp", jars, SOURCE, address, "/jobs"]) as watcher:
-            watcher.expect("^watching$", JAVA_SECONDS)
+            watcher.expect("^watching$")
             writer.set("/jobs/1", b"half")
             watcher.expect("^NodeDataChanged /jobs/1$")
             watcher.say("")
@@ -86,7 +86,7 @@ def test_events_are_missed_as_in_zookeeper_if_none_are_kept(only_zabd: None, mak
 
 
 def test_a_server_that_no_longer_knows_says_look_again(server: harness.Server) -> None:
-    with wire.open_session(server, timeout_ms=40000) as away, wire.open_session(server) as other:
+    with wire.open_session(server) as away, wire.open_session(server) as other:
         away.result(Op.CREATE, wire.create("/kept"))
         seen = away.call(Op.EXISTS, wire.exists("/")).zxid
         other.result(Op.CREATE, wire.create("/kept/new"))

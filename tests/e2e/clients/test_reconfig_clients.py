@@ -15,6 +15,7 @@ from test_zkcli import Shell, java_command
 import harness
 from changing import ChangingEnsemble
 from mixed import SUPER_AUTH, ZABD
+from waiting import SECONDS
 
 
 def test_the_python_clients_own_tests_pass(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -35,18 +36,20 @@ def test_zkcli_replaces_the_server_and_curator_follows(tmp_path: pathlib.Path) -
         line, first = ensemble.newcomer(2), ensemble[1].address
         follower = ["java", "-Xmx128m", "-cp", ":".join(jars), f"{HERE}/EnsembleFollower.java", first]
         with Program(follower) as curator, Shell(java_command(first), cwd=tmp_path) as shell:
-            curator.expect(f"servers {first}$", timeout=60)
+            curator.expect(f"servers {first}$")
+            shell.await_start()
             shell.ask(f"addauth digest {SUPER_AUTH.decode()}")
             answer = shell.ask(f"reconfig -v {ensemble.version()} -add {line} -remove 1")
             assert answer == f"Committed new configuration:\n{line}\nversion={ensemble.version()}\n"
             curator.expect(f"servers {ensemble[2].address}$")
             ensemble.kill(1)
             curator.say("")
-            curator.expect("created /moved", timeout=60)
+            curator.expect("created /moved")
 
 
 def test_our_client_follows_the_members(tmp_path: pathlib.Path) -> None:
-    with ChangingEnsemble(tmp_path, {1: ZABD}, skipACL="yes", config={"zabd.holdMs": 10000}) as ensemble:
+    patient = {"zabd.holdMs": 1000 * SECONDS, "minSessionTimeout": 12000}       # a member holds for half of the timeout
+    with ChangingEnsemble(tmp_path, {1: ZABD}, skipACL="yes", config=patient) as ensemble:
         joining = ",".join(ensemble.newcomer(number) for number in (2, 3))
         harness.run(os.environ["ZABD_CLIENT_TESTS"], "[members]",
                     env={**os.environ, "ZABD_CONNECT": ensemble[1].address, "ZABD_JOINING": joining})

@@ -6,7 +6,7 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.exceptions import LockTimeout
 from kazoo.protocol.states import EventType
-from waiting import Events, eventually
+from waiting import SECONDS, Events, eventually
 
 pytestmark = pytest.mark.filterwarnings("ignore:isSet")  # kazoo 2.8 spells is_set in the old way
 
@@ -15,8 +15,8 @@ class OrderLock:
     """Only one worker charges an order."""
 
     def __init__(self, hosts, order_id):
-        self.client = KazooClient(hosts=hosts)
-        self.client.start()
+        self.client = KazooClient(hosts=hosts, timeout=SECONDS)
+        self.client.start(SECONDS)
         self.lock = self.client.Lock(f"/locks/payment/{order_id}", identifier="payment-worker")
 
     def acquire(self, timeout):
@@ -50,7 +50,7 @@ def test_the_second_worker_times_out_and_gets_the_lock_later(order_lock, zk):
     first, second = order_lock(), order_lock()
     charged = []
 
-    first.acquire(timeout=5)
+    first.acquire(timeout=SECONDS)
     try:
         with pytest.raises(TimeoutError, match="another worker"):
             second.acquire(timeout=0.3)
@@ -58,7 +58,7 @@ def test_the_second_worker_times_out_and_gets_the_lock_later(order_lock, zk):
     finally:
         first.release()
 
-    second.acquire(timeout=5)
+    second.acquire(timeout=SECONDS)
     try:
         charged.append("second")
     finally:
@@ -73,38 +73,38 @@ def test_a_worker_that_waits_is_served_when_the_first_releases(order_lock):
     done = Events()
 
     def wait_in_line():
-        second.acquire(timeout=10)
+        second.acquire(timeout=SECONDS)
         try:
             done("second")
         finally:
             second.release()
 
-    first.acquire(timeout=5)
+    first.acquire(timeout=SECONDS)
     worker = threading.Thread(target=wait_in_line)
     worker.start()
     eventually(lambda: len(first.lock.contenders()) == 2)
     assert done.none_pending()
     first.release()
     assert done.next() == "second"
-    worker.join(10)
+    worker.join(SECONDS)
 
 
 def test_a_worker_that_fails_inside_still_releases(order_lock):
     first, second = order_lock(), order_lock()
     with pytest.raises(ZeroDivisionError):
-        first.acquire(timeout=5)
+        first.acquire(timeout=SECONDS)
         try:
             1 / 0
         finally:
             first.release()
-    second.acquire(timeout=5)
+    second.acquire(timeout=SECONDS)
 
 
 def test_a_worker_that_dies_gives_the_lock_back(order_lock):
     first, second = order_lock(), order_lock()
-    first.acquire(timeout=5)
+    first.acquire(timeout=SECONDS)
     first.client.stop()
-    second.acquire(timeout=5)
+    second.acquire(timeout=SECONDS)
 
 
 class Candidate:
@@ -115,6 +115,7 @@ class Candidate:
         self.elected = elected
         self.notified = 0
         self.leader = False
+        self.watched = None
         path = client.create("/election/node_", ephemeral=True, sequence=True)
         self.name = path.rsplit("/", 1)[1]
         self.check()
@@ -125,7 +126,9 @@ class Candidate:
         if position == 0:
             self.leader = True
             self.elected(self)
-        elif not self.client.exists("/election/" + nodes[position - 1], watch=self.on_predecessor):
+        elif self.client.exists("/election/" + nodes[position - 1], watch=self.on_predecessor):
+            self.watched = nodes[position - 1]
+        else:
             self.check()
 
     def on_predecessor(self, event):
@@ -164,7 +167,8 @@ def test_a_candidate_that_gives_up_in_the_middle_elects_nobody(connect, election
     first, middle, last = (Candidate(connect(), elected) for _ in range(3))
     assert elected.next() is first
     middle.client.stop()
-    eventually(lambda: last.notified == 1)
+    eventually(lambda: last.watched == first.name)
+    assert last.notified == 1
     assert elected.none_pending()
     first.client.stop()
     assert elected.next() is last

@@ -5,7 +5,7 @@ import socket
 import struct
 
 import pytest
-from waiting import Events, eventually
+from waiting import SECONDS, Events, eventually
 
 import harness
 
@@ -63,7 +63,7 @@ def session_of(client):
 
 
 def raw_exchange(server, request):
-    with socket.create_connection((server.host, server.port), timeout=10) as connection:
+    with socket.create_connection((server.host, server.port), timeout=SECONDS) as connection:
         connection.sendall(request)
         answer = b""
         while chunk := connection.recv(65536):
@@ -83,7 +83,7 @@ def test_what_follows_the_word_is_ignored(server):
 
 
 def test_a_word_may_come_in_pieces(server):
-    with socket.create_connection((server.host, server.port), timeout=10) as connection:
+    with socket.create_connection((server.host, server.port), timeout=SECONDS) as connection:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for letter in b"ruok":
             connection.sendall(bytes([letter]))
@@ -130,7 +130,7 @@ def test_cons_describes_each_connection(server, zk, base):
     found = connection_of(zk, text.splitlines()[:-1])
     assert found["ip"] == "127.0.0.1"
     assert found["lop"] == "SETD"
-    assert found["to"] == "10000"
+    assert found["to"] == "30000"
     assert int(found["lzxid"], 16) == zk.exists(base).mzxid
     assert list(found)[4:] == ["queued", "recved", "sent", "sid", "lop", "est", "to", "lcxid", "lzxid", "lresp", "llat",
                                "minlat", "avglat", "maxlat"]

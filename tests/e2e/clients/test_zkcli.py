@@ -4,7 +4,6 @@ import re
 
 import pytest
 from programs import Program, require, run
-from waiting import SECONDS
 
 pytestmark = pytest.mark.full
 
@@ -18,10 +17,15 @@ def java_command(address):
     jars = [require("/usr/share/java/zookeeper.jar", "libzookeeper-java"),
             require("/usr/share/java/slf4j-nop.jar", "libslf4j-java")]
     return [require("/usr/bin/java", "default-jdk-headless"), "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
-            "-cp", ":".join(jars), "org.apache.zookeeper.ZooKeeperMain", "-server", address]
+            "-cp", ":".join(jars), "org.apache.zookeeper.ZooKeeperMain", "-waitforconnection", "-server", address]
 
 
 class Shell(Program):
+    def await_start(self):
+        """Two threads print these lines; -waitforconnection puts them in order."""
+        self.expect_event("None", "null")
+        self.expect(r"^Welcome to ZooKeeper!\nJLine support is \w+\n")
+
     def ask(self, command):
         """What the shell prints for the command, watch events left out."""
         self.say(command)
@@ -40,8 +44,7 @@ class Shell(Program):
 @pytest.fixture(scope="module")
 def shell(server, tmp_path_factory):
     with Shell(java_command(server.address), cwd=tmp_path_factory.mktemp("zkcli")) as program:
-        program.expect("^Welcome to ZooKeeper!$", timeout=2 * SECONDS)
-        program.expect_event("None", "null")
+        program.await_start()
         yield program
 
 
@@ -117,7 +120,7 @@ def test_delete_and_deleteall(shell, zk, base):
 
 def test_acls_are_set_shown_and_enforced(server, zk, base, tmp_path):
     with Shell(java_command(server.address), cwd=tmp_path) as shell:
-        shell.expect_event("None", "null")
+        shell.await_start()
         assert shell.ask(f"getAcl {base}") == "'world,'anyone\n: cdrwa\n"
         assert shell.ask("whoami") == "Auth scheme: User\nip: 127.0.0.1\n"
         assert stat_of(shell.ask(f"setAcl -s {base} world:anyone:r,{DIGEST}:cdrwa"))["aclVersion"] == "1"
@@ -231,7 +234,7 @@ def test_watches_can_be_removed(shell, zk, base):
 
 def test_the_shell_keeps_its_session_over_a_restart(server, connect, base, tmp_path):
     with Shell(java_command(server.address), cwd=tmp_path) as shell:
-        shell.expect_event("None", "null")
+        shell.await_start()
         shell.ask(f"create -e {base}/e")
         shell.ask(f"addWatch {base}")
         server.restart()

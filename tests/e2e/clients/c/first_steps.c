@@ -30,7 +30,7 @@
         }                                                                                             \
     } while (0)
 
-enum { kPathMax = 256, kWaitSeconds = 20, kEventsMax = 64, kSessionTimeoutMs = 10000 };
+enum { kPathMax = 256, kWaitSeconds = 60, kEventsMax = 64, kSessionTimeoutMs = 30000 };
 
 /* Events of one watcher, in the order of their arrival. The client's thread puts them in, the main thread takes. */
 struct Events {

@@ -33,7 +33,9 @@ final class Caches {
 
         String next(int count) throws Exception {
             StringBuilder told = new StringBuilder();
-            for (int i = 0; i < count; ++i) told.append(i == 0 ? "" : " ").append(events.poll(10, TimeUnit.SECONDS));
+            for (int i = 0; i < count; ++i) {
+                told.append(i == 0 ? "" : " ").append(events.poll(Session.WAIT_SECONDS, TimeUnit.SECONDS));
+            }
             return told.toString();
         }
     }

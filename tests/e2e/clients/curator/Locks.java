@@ -43,7 +43,7 @@ final class Locks {
         boolean stillMine = mine.isAcquiredInThisProcess() && !other.acquire(50, TimeUnit.MILLISECONDS);
         int participants = mine.getParticipantNodes().size();
         mine.release();
-        boolean passedOn = other.acquire(10, TimeUnit.SECONDS);
+        boolean passedOn = other.acquire(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         other.release();
         return "refused=" + refused + " reentrant=" + stillMine + " participants=" + participants
                 + " passed-on=" + passedOn + " left=" + client.getChildren().forPath(session.path("lock")).size();
@@ -68,7 +68,7 @@ final class Locks {
                 return null;
             }));
         }
-        for (Future<?> worker : running) worker.get(30, TimeUnit.SECONDS);
+        for (Future<?> worker : running) worker.get(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         workers.shutdown();
         return "turns=" + turns + " at-once=" + insideMax;
     }
@@ -77,11 +77,11 @@ final class Locks {
         InterProcessReadWriteLock first = new InterProcessReadWriteLock(session.connect(), session.path("lock"));
         InterProcessReadWriteLock second = new InterProcessReadWriteLock(session.connect(), session.path("lock"));
         first.readLock().acquire();
-        boolean shared = second.readLock().acquire(10, TimeUnit.SECONDS);
+        boolean shared = second.readLock().acquire(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         second.readLock().release();
         boolean writerWaits = !second.writeLock().acquire(200, TimeUnit.MILLISECONDS);
         first.readLock().release();
-        boolean writes = second.writeLock().acquire(10, TimeUnit.SECONDS);
+        boolean writes = second.writeLock().acquire(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         boolean readerWaits = !first.readLock().acquire(200, TimeUnit.MILLISECONDS);
         second.writeLock().release();
         return "shared=" + shared + " writer-waits=" + writerWaits + " writes=" + writes
@@ -95,7 +95,7 @@ final class Locks {
         second.acquire();
         boolean full = second.acquire(200, TimeUnit.MILLISECONDS) == null;
         first.returnLease(lease);
-        boolean free = second.acquire(10, TimeUnit.SECONDS) != null;
+        boolean free = second.acquire(Session.WAIT_SECONDS, TimeUnit.SECONDS) != null;
         return "full=" + full + " free=" + free + " holders=" + first.getParticipantNodes().size();
     }
 
@@ -111,7 +111,7 @@ final class Locks {
         StringBuilder order = new StringBuilder();
         while (!latches.isEmpty()) {
             LeaderLatch leader = latches.remove(0);
-            if (!leader.await(10, TimeUnit.SECONDS)) return "no leader after " + order;
+            if (!leader.await(Session.WAIT_SECONDS, TimeUnit.SECONDS)) return "no leader after " + order;
             long others = latches.stream().filter(LeaderLatch::hasLeadership).count();
             order.append(leader.getLeader().getId()).append(others == 0 ? " " : "! ");
             leader.close();
@@ -150,7 +150,7 @@ final class Locks {
         mine.setBarrier();
         boolean held = !other.waitOnBarrier(200, TimeUnit.MILLISECONDS);
         mine.removeBarrier();
-        return "held=" + held + " lifted=" + other.waitOnBarrier(10, TimeUnit.SECONDS);
+        return "held=" + held + " lifted=" + other.waitOnBarrier(Session.WAIT_SECONDS, TimeUnit.SECONDS);
     }
 
     private static String doubleBarrier(Session session) throws Exception {
@@ -165,16 +165,16 @@ final class Locks {
                     new DistributedDoubleBarrier(session.connect(), session.path("barrier"), members);
             running.add(workers.submit(() -> {
                 arrived.incrementAndGet();
-                if (!barrier.enter(20, TimeUnit.SECONDS)) return false;
+                if (!barrier.enter(Session.WAIT_SECONDS, TimeUnit.SECONDS)) return false;
                 if (arrived.get() < members) tooEarly.incrementAndGet();
                 entered.incrementAndGet();
-                boolean left = barrier.leave(20, TimeUnit.SECONDS);
+                boolean left = barrier.leave(Session.WAIT_SECONDS, TimeUnit.SECONDS);
                 if (entered.get() < members) tooEarly.incrementAndGet();
                 return left;
             }));
         }
         int left = 0;
-        for (Future<Boolean> worker : running) left += worker.get(30, TimeUnit.SECONDS) ? 1 : 0;
+        for (Future<Boolean> worker : running) left += worker.get(Session.WAIT_SECONDS, TimeUnit.SECONDS) ? 1 : 0;
         workers.shutdown();
         return "entered=" + entered + " left=" + left + " too-early=" + tooEarly;
     }

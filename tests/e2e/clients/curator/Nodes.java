@@ -41,7 +41,7 @@ final class Nodes {
         int version = client.setData().withVersion(stat.getVersion()).forPath(session.path("a/b")).getVersion();
         CountDownLatch answered = new CountDownLatch(1);
         client.getChildren().inBackground((c, event) -> answered.countDown()).forPath(session.path("a"));
-        boolean background = answered.await(10, TimeUnit.SECONDS);
+        boolean background = answered.await(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         client.delete().guaranteed().deletingChildrenIfNeeded().forPath(session.path("a"));
         client.sync().forPath(session.path("a"));
         return data + " version=" + version + " background=" + background
@@ -66,7 +66,8 @@ final class Nodes {
                 .forPath(session.path("container"));
         client.delete().forPath(child);
         Session.await("reaping", () -> !Session.exists(client, session.path("container")));
-        return "with-child=" + thereWithChild + " reaped watch=" + noticed.await(10, TimeUnit.SECONDS);
+        return "with-child=" + thereWithChild
+                + " reaped watch=" + noticed.await(Session.WAIT_SECONDS, TimeUnit.SECONDS);
     }
 
     private static String ttl(Session session) throws Exception {
@@ -75,8 +76,10 @@ final class Nodes {
                 .forPath(session.path("long"));
         String name = client.create().withTtl(400).withMode(CreateMode.PERSISTENT_SEQUENTIAL_WITH_TTL)
                 .forPath(session.path("short-"));
-        client.create().withTtl(400).withMode(CreateMode.PERSISTENT_WITH_TTL).forPath(session.path("parent"));
-        client.create().forPath(session.path("parent/child"));
+        client.transaction().forOperations( // together, so that the parent cannot expire before it has its child
+                client.transactionOp().create().withTtl(400).withMode(CreateMode.PERSISTENT_WITH_TTL)
+                        .forPath(session.path("parent")),
+                client.transactionOp().create().forPath(session.path("parent/child")));
         Session.await("reaping", () -> !Session.exists(client, name));
         boolean childKeeps = Session.exists(client, session.path("parent"));
         client.delete().forPath(session.path("parent/child"));
@@ -89,10 +92,12 @@ final class Nodes {
         CuratorFramework client = session.connect();
         PersistentTtlNode node = new PersistentTtlNode(session.connect(), session.path("node"), 1000, new byte[3]);
         node.start();
-        boolean created = node.waitForInitialCreate(10, TimeUnit.SECONDS);
+        boolean created = node.waitForInitialCreate(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         String touched = session.path("node/touch");
-        Session.await("touch", () -> Session.exists(client, touched));
-        Session.await("touched again and again", () -> client.checkExists().forPath(touched).getVersion() > 1);
+        Session.await("touched again and again", () -> {
+            Stat stat = client.checkExists().forPath(touched); // it expires in a stall, and is created again
+            return stat != null && stat.getVersion() > 1;
+        });
         node.close();
         Session.await("reaping", () -> !Session.exists(client, session.path("node")));
         return "created=" + created + " touched reaped";
@@ -133,7 +138,7 @@ final class Nodes {
                 return null;
             }));
         }
-        for (Future<?> worker : running) worker.get(30, TimeUnit.SECONDS);
+        for (Future<?> worker : running) worker.get(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         workers.shutdown();
         return "sum=" + new DistributedAtomicLong(session.connect(), session.path("number"), new RetryNTimes(1, 1))
                 .get().postValue();

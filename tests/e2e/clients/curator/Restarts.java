@@ -37,7 +37,7 @@ final class Restarts {
         PersistentNode node = ephemeral(client, session.path("node"));
         LeaderLatch latch = new LeaderLatch(client, session.path("latch"));
         latch.start();
-        latch.await(10, TimeUnit.SECONDS);
+        latch.await(Session.WAIT_SECONDS, TimeUnit.SECONDS);
         CuratorCache cache = CuratorCache.build(client, session.path("cached"));
         cache.start();
         long sessionBefore = Session.idOf(client);
@@ -48,7 +48,7 @@ final class Restarts {
         });
 
         Tour.awaitRestart();
-        if (!reconnected.await(20, TimeUnit.SECONDS)) return "never reconnected";
+        if (!reconnected.await(Session.WAIT_SECONDS, TimeUnit.SECONDS)) return "never reconnected";
         boolean sameSession = Session.idOf(client) == sessionBefore;
         boolean sameNode = client.checkExists().forPath(session.path("node")).getCzxid() == czxid;
         Session.await("leadership", latch::hasLeadership);
@@ -63,7 +63,9 @@ final class Restarts {
     private static PersistentNode ephemeral(CuratorFramework client, String path) throws Exception {
         PersistentNode node = new PersistentNode(client, CreateMode.EPHEMERAL, false, path, new byte[1]);
         node.start();
-        if (!node.waitForInitialCreate(10, TimeUnit.SECONDS)) throw new IllegalStateException("not created: " + path);
+        if (!node.waitForInitialCreate(Session.WAIT_SECONDS, TimeUnit.SECONDS)) {
+            throw new IllegalStateException("not created: " + path);
+        }
         return node;
     }
 

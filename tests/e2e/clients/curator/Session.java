@@ -1,16 +1,17 @@
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
+import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 
 /** The clients of one scenario, closed with it, and the part of the tree that is its own. */
 final class Session implements AutoCloseable {
-    private static final int SESSION_MS = 10_000;
-    private static final int WAIT_SECONDS = 20;
+    private static final int SESSION_MS = 30_000;
+    static final int WAIT_SECONDS = 60; // of every wait. It only turns a hang into a failure
 
     private final String address;
     private final String base;
@@ -31,8 +32,11 @@ final class Session implements AutoCloseable {
 
     /** A new client with a session of its own. */
     CuratorFramework connect() throws Exception {
-        CuratorFramework client =
-                CuratorFrameworkFactory.newClient(address, SESSION_MS, SESSION_MS, new RetryNTimes(50, 100));
+        boolean standalone = !address.contains(",");
+        CuratorFramework client = CuratorFrameworkFactory.builder().connectString(address)
+                .sessionTimeoutMs(SESSION_MS).connectionTimeoutMs(SESSION_MS).retryPolicy(new RetryNTimes(50, 100))
+                .ensembleTracker(standalone) // it would move the client to members that are killed
+                .build();
         clients.add(client);
         client.start();
         boolean connected = client.blockUntilConnected(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -47,11 +51,15 @@ final class Session implements AutoCloseable {
     /** Ends the client's session as the server would at its expiry: a second connection to it closes it. */
     void endOnServer(CuratorFramework client) throws Exception {
         ZooKeeper original = client.getZookeeperClient().getZooKeeper();
-        CountDownLatch connected = new CountDownLatch(1);
-        ZooKeeper twin = new ZooKeeper(address, SESSION_MS, event -> connected.countDown(), original.getSessionId(),
-                original.getSessionPasswd());
-        if (!connected.await(WAIT_SECONDS, TimeUnit.SECONDS)) throw new IllegalStateException("no connection");
-        twin.close();
+        long id = original.getSessionId();
+        byte[] password = original.getSessionPasswd();
+        await("the session's end", () -> { // the client may take its session back before the twin closes it
+            CompletableFuture<KeeperState> state = new CompletableFuture<>();
+            var twin = new ZooKeeper(address, SESSION_MS, event -> state.complete(event.getState()), id, password);
+            boolean ended = state.get(WAIT_SECONDS, TimeUnit.SECONDS) == KeeperState.Expired;
+            twin.close();
+            return ended;
+        });
     }
 
     static boolean exists(CuratorFramework client, String path) throws Exception {
