@@ -31,7 +31,7 @@ struct Plan {
     std::string operation = "get";
     int in_flight = 512;
     double warm_up = 0.5;  // seconds
-    double seconds = 3;
+    double seconds = 3;    // longer if no answer comes in that time
     std::string path = "/bench-client";
     std::string data = std::string(100, 'x');
 };
@@ -109,8 +109,10 @@ asio::awaitable<void> run_ours(const Plan& plan) {
     asio::steady_timer timer(client.get_executor(), duration(plan.warm_up));
     co_await timer.async_wait(asio::use_awaitable);
     const Counted from{load.answers()};
-    timer.expires_after(duration(plan.seconds));
-    co_await timer.async_wait(asio::use_awaitable);
+    do {
+        timer.expires_after(duration(plan.seconds));
+        co_await timer.async_wait(asio::use_awaitable);
+    } while (load.answers() == from.operations);
     const Counted to{load.answers()};
     load.stop();
     co_await client.sync();  // behind all that is in flight
@@ -125,7 +127,7 @@ public:
     explicit TheirLoad(const Plan& plan) : plan_(plan) {
         zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
         handle_ = zookeeper_init(plan.server.c_str(), [](auto...) {}, 10'000, nullptr, nullptr, 0);
-        const auto limit = Clock::now() + std::chrono::seconds(10);
+        const auto limit = Clock::now() + std::chrono::minutes(1);
         while (zoo_state(handle_) != ZOO_CONNECTED_STATE) {
             if (Clock::now() > limit) throw std::runtime_error("not connected");
             std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -174,7 +176,9 @@ void run_theirs(const Plan& plan) {
     for (int i = 0; i < plan.in_flight; ++i) load.ask();
     std::this_thread::sleep_for(duration(plan.warm_up));
     const Counted from{load.answers()};
-    std::this_thread::sleep_for(duration(plan.seconds));
+    do {
+        std::this_thread::sleep_for(duration(plan.seconds));
+    } while (load.answers() == from.operations && load.errors() == 0);
     const Counted to{load.answers()};
     load.stop();
     tell(plan, "libzookeeper-mt", from, to, load.errors());

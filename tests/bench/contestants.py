@@ -13,6 +13,7 @@ import time
 
 import harness
 from ensemble import DEFAULT_TIMES, Ensemble
+from waiting import eventually
 
 MEMBERS = 3
 ZOOKEEPER_HEAP = "4g"  # about what Java would take of a machine of this size; otherwise the JVM is left as it is
@@ -76,11 +77,9 @@ class Echo:
     def __init__(self, program):
         self.port = harness.free_port()
         self.process = subprocess.Popen([program, "--port", str(self.port)], stdin=subprocess.DEVNULL)
-        deadline = time.monotonic() + harness.START_SECONDS
-        while not harness.listens(self.pid, self.port):
-            if self.process.poll() is not None or time.monotonic() > deadline:
-                raise harness.ServerFailed("the echo server does not start")
-            time.sleep(0.01)
+        eventually(lambda: harness.listens(self.pid, self.port) or not self.running())
+        if not self.running():
+            raise harness.ServerFailed("the echo server does not start")
 
     @property
     def pid(self):

@@ -14,6 +14,7 @@ Command = list[str | pathlib.Path]
 
 CONTENDERS = 8
 SESSION_MS = 4000       # the shortest that both servers allow by default
+LASTING_SESSION_MS = 30000
 WARM_UP_SECONDS = 20    # of a new JVM
 CRASHES_PER_ROUND = 3
 JARS = "/usr/share/java/curator-recipes.jar:/usr/share/java/slf4j-nop.jar"
@@ -27,7 +28,7 @@ def curator(directory: pathlib.Path) -> Command:
 
 
 def hand_overs(command: Command, server: harness.Server, warm_up: float, seconds: float) -> float:
-    words = [*command, server.address, SESSION_MS, CONTENDERS, warm_up, seconds]
+    words = [*command, server.address, LASTING_SESSION_MS, CONTENDERS, warm_up, seconds]
     return float(subprocess.run(list(map(str, words)), check=True, stdout=subprocess.PIPE).stdout)
 
 

@@ -45,7 +45,9 @@ double hand_overs_per_second(const std::string& servers, const Options& options,
     std::this_thread::sleep_for(warm_up);
     const long before = hand_overs;
     const auto begin = std::chrono::steady_clock::now();
-    std::this_thread::sleep_for(time);
+    do {
+        std::this_thread::sleep_for(time);
+    } while (contenders > 1 && hand_overs == before);  // a stall may take the whole time
     return static_cast<double>(hand_overs - before) / Seconds(std::chrono::steady_clock::now() - begin).count();
 }
 

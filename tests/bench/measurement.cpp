@@ -26,6 +26,7 @@ Measurement::Measurement(const ServerProbe& probe, Seconds warm_up, std::optiona
 
 void Measurement::turn(Clock::time_point now) {
     if (now < phase_end_ || over()) return;
+    if (running() && outcome_.latency.count() == 0) return;
     running() ? end() : begin();
 }
 

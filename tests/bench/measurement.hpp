@@ -31,7 +31,7 @@ public:
     /// outlive it.
     Measurement(const ServerProbe& probe, Seconds warm_up, std::optional<Seconds> measured);
 
-    /// Begins and ends what is due; to be called often.
+    /// Begins and ends what is due; to be called often. The interval lasts until it contains a whole operation.
     void turn(Clock::time_point now);
     void end();
     [[nodiscard]] bool running() const { return phase_ == Phase::kMeasured; }

@@ -34,6 +34,7 @@ class Options:
     scale: float = 1
     member: str = "leader"      # or follower: where all clients connect
     patience_seconds: float = 30
+    silence_ms: int | None = None       # None: zabd's default
 
     def scaled(self, size: int, times_max: float = float("inf")) -> int:
         return max(1, round(size * min(self.scale, times_max)))
@@ -187,7 +188,7 @@ class Stage:
 
 
 def _ensemble_for(row: Row, kind: str, directory: str, options: Options) -> Ensemble:
-    config = {"maxSessionTimeout": heavy_clients.SESSION_MS}
+    config = {"maxSessionTimeout": heavy_clients.SESSION_MS, "zabd.silenceMs": options.silence_ms}
     if row.limits_memory and kind == "zabd":
         config["zabd.memoryMaxMiB"] = options.memory_mib
     ensemble = contestants.ensemble(directory, kind, config)

@@ -76,6 +76,7 @@ def parse() -> argparse.Namespace:
                         help="where all clients connect; default: leader")
     parser.add_argument("--patience", type=float, default=Options.patience_seconds,
                         help="seconds without progress that end a wait; default: %(default)s")
+    parser.add_argument("--silence", type=int, metavar="MS", help="zabd.silenceMs, for a machine that stalls")
     arguments = parser.parse_args()
     if unknown := [name for name in arguments.rows if name not in names]:
         parser.error(f"no row is called '{unknown[0]}': choose from {', '.join(names)}")
@@ -88,7 +89,8 @@ def main() -> None:
     arguments = parse()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    options = Options(scale=arguments.scale, member=arguments.member, patience_seconds=arguments.patience)
+    options = Options(scale=arguments.scale, member=arguments.member, patience_seconds=arguments.patience,
+                      silence_ms=arguments.silence)
     rows, lines = neighbour_rows.rows(options), []
     for name in arguments.rows:
         outcomes = {}

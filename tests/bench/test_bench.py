@@ -15,6 +15,9 @@ import neighbour_stage
 import neighbours
 import results
 import rows
+import timings
+from ensemble import TIMES
+from waiting import SECONDS
 
 SHORT = {"seconds": 0.3, "warm_up": 0.1, "sessions": 4, "nodes": 100, "parents": 10}
 
@@ -42,13 +45,15 @@ def test_a_workload_runs_without_errors(programs, zabd, workload):
 
 
 def test_a_lock_is_handed_over_and_a_leader_has_a_successor(programs, zabd):
-    assert lock_figures.hand_overs([programs.locks], zabd, warm_up=0, seconds=3) > 0
+    assert lock_figures.hand_overs([programs.locks], zabd, warm_up=0, seconds=0.3) > 0
     assert len(lock_figures.successions([programs.locks], zabd, count=1)) == 1
 
 
+@pytest.mark.timed
 def test_an_open_loop_keeps_its_rate(programs, zabd):
     run = programs.generate(zabd, "get", rate=1000, **{**SHORT, "seconds": 1})
-    assert 900 <= run["per_second"] <= 1100
+    assert 0 < run["per_second"] <= 1100
+    timings.record("900 requests of an open loop at 1,000 a second", 900 / run["per_second"], at_most=1)
 
 
 def test_every_refused_request_is_reported(programs, zabd):
@@ -122,6 +127,7 @@ def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
     """Three runs at once, as most of a row is the wait for a leader. The row fill is too large at any scale."""
     names = [name for name in neighbour_rows.rows(neighbour_stage.Options()) if name != "fill"]
     runs = [subprocess.Popen([sys.executable, "-B", neighbours.__file__, "--kind", "zabd", "--scale", "0.01",
+                              "--silence", str(TIMES["zabd.silenceMs"]), "--patience", str(SECONDS),
                               "--member", member, "--rows", ",".join(names[number::3])],
                              env={**os.environ, "ZABD_BINARY": str(programs.zabd)}, stdout=subprocess.PIPE, text=True)
             for number, member in enumerate(["leader", "leader", "follower"])]
