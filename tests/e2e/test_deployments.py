@@ -21,14 +21,14 @@ import namespaces
 import wire
 from certificates import PASSWORD, Certificate, openssl
 from deployments import PORTS, SHAPES, USER, Client, Shape
-from ensemble import Ensemble
+from ensemble import TIMES, Ensemble
 from mixed import needs_java
 from secured import Certificates, context
 from test_sasl import ids, log_in
 from test_stores import JavaStore
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 
-SECONDS = 30
 SUBJECT = r"CN=app,O=Pay\, and more,C=DE"
 LOGIN_REQUIRED = -124
 
@@ -127,7 +127,7 @@ class Deployment(Ensemble):
         return self
 
     def await_serving(self):
-        self.eventually(lambda: not {None, "read-only"} & set(self.modes().values()), "not all serve", SECONDS)
+        self.eventually(lambda: not {None, "read-only"} & set(self.modes().values()), "not all serve")
 
     def add(self, number):
         """Sets up a member, and leaves the files of the others as they are."""
@@ -136,7 +136,8 @@ class Deployment(Ensemble):
 
     def generate(self, number):
         """Writes a member's files, with a line for each member that has been set up."""
-        keys = {"dataDir": "<folder>/data", "preAllocSize": 1024, **self._addresses(), **self.shape.keys}
+        keys = {"dataDir": "<folder>/data", "preAllocSize": 1024, "zabd.silenceMs": TIMES["zabd.silenceMs"],
+                **self._addresses(), **self.shape.keys}
         if number in self.shape.observers:
             keys["peerType"] = "observer"
         files = {**self.shape.files, "zoo.cfg": "".join(f"{key}={value}\n" for key, value in keys.items())}
@@ -361,10 +362,10 @@ def test_strimzi_grows_from_three_members_to_four(deploy):
 
     leader = deployment.leader()
     deployment.kill(leader)
-    deployment.await_all_in(SECONDS)    # a quorum is now three, so the new member has voted
+    deployment.await_all_in()           # a quorum is now three, so the new member has voted
     deployment.generate(leader)         # a pod writes its zoo.cfg at each start
     deployment.launch(leader)
-    deployment.await_all_in(SECONDS)
+    deployment.await_all_in()
     assert_each_member_takes_a_write(deployment, "/restarted")
 
 
@@ -373,7 +374,7 @@ def test_pulsar_with_local_sessions_reads_without_a_quorum(deploy):
     with deployment.session(1) as link:
         link.result(Op.CREATE, wire.create("/kept", b"data"))
     deployment.kill(2, 3)
-    deployment.await_mode(1, "read-only", SECONDS)
+    deployment.await_mode(1, "read-only")
     with wire.open_session(deployment[1], read_only=True) as link:
         assert link.result(Op.GET_DATA, wire.get_data("/kept"))[0] == b"data"
 
@@ -402,4 +403,4 @@ def test_a_member_listens_on_each_address_of_its_line(deploy):
 
 def test_followers_listen_for_observers(deploy):
     deployment = deploy("observer-masters")
-    assert [harness.listens(deployment[n].pid, PORTS["observers"]) for n in deployment.followers()] == [True, True]
+    eventually(lambda: sum(harness.listens(deployment[n].pid, PORTS["observers"]) for n in deployment.followers()) == 2)

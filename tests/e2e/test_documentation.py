@@ -10,7 +10,6 @@ import pathlib
 import re
 import signal
 import subprocess
-import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -19,13 +18,14 @@ import pytest
 import namespaces
 from compiling import build_program
 from realm import Realm
+from waiting import SECONDS, eventually
 
 pytestmark = pytest.mark.full
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
 BUILD = pathlib.Path(os.environ["ZABD_BUILD_DIRECTORY"])
-SECONDS = 120
+COMMAND_SECONDS = 5 * SECONDS       # some commands build first
 
 # Commands that run until Ctrl-C, and what they print when all is well.
 FIRST_COMMAND = "scripts/run"
@@ -59,10 +59,8 @@ def until_printed(command: str, text: str, directory: pathlib.Path) -> Iterator[
         process = subprocess.Popen(["bash", "-c", f"exec {command}"], cwd=directory, stdout=output, stderr=output,
                                    env=environment(directory), start_new_session=True)
     try:
-        deadline = time.monotonic() + SECONDS
-        while text not in log.read_text():
-            assert process.poll() is None and time.monotonic() < deadline, f"{command}:\n{log.read_text()}"
-            time.sleep(0.05)
+        eventually(lambda: text in log.read_text() or process.poll() is not None, log.read_text, COMMAND_SECONDS)
+        assert text in log.read_text(), f"{command}:\n{log.read_text()}"
         yield
         process.send_signal(signal.SIGINT)
         assert process.wait(SECONDS) == 0, log.read_text()
@@ -79,7 +77,7 @@ def environment(directory: pathlib.Path) -> dict[str, str]:
 
 def run(*command: str | pathlib.Path, directory: pathlib.Path) -> str:
     done = subprocess.run(command, cwd=directory, env=environment(directory), stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=SECONDS, check=False)
+                          capture_output=True, text=True, timeout=COMMAND_SECONDS, check=False)
     assert done.returncode == 0, f"{done.stdout}{done.stderr}"
     return done.stdout
 

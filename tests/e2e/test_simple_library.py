@@ -31,7 +31,8 @@ RELEASING = """
 #include <iostream>
 int main(int, char** argv) {
     zabd::simple::Options options;
-    options.operation_timeout = std::chrono::seconds(3);
+    options.operation_timeout = std::chrono::seconds(5);
+    options.session_timeout = std::chrono::seconds(30);
     zabd::simple::Client client(argv[1], options);
     auto grant = zabd::simple::Lock(client, "/lock").acquire();
     std::cout << "held" << std::endl;

@@ -15,11 +15,11 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from types import TracebackType
 
 import namespaces
+from waiting import SECONDS, eventually
 
 SUBNET = "10.98.0"
 BRIDGE = f"{SUBNET}.254"            # this machine
@@ -113,12 +113,10 @@ class Container:
     def log(self) -> str:
         return self._log.read_text(errors="replace")
 
-    def await_in_log(self, text: str, timeout: float = 30) -> None:
-        deadline = time.monotonic() + timeout
-        while text not in self.log():
-            if time.monotonic() > deadline or not self.running():
-                raise ContainerFailed(f"no '{text}' in:\n{self.log()}")
-            time.sleep(0.02)
+    def await_in_log(self, text: str, timeout: float = SECONDS) -> None:
+        eventually(lambda: text in self.log() or not self.running(), lambda: f"no '{text}' in:\n{self.log()}", timeout)
+        if text not in self.log():
+            raise ContainerFailed(f"it has ended without '{text}':\n{self.log()}")
 
     def running(self) -> bool:
         return self._process is not None and self._process.poll() is None
@@ -127,18 +125,18 @@ class Container:
         """What a line of bash prints inside; fails unless it ends with 0."""
         done = subprocess.run(
             ["nsenter", f"--target={self.pid}", "--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd",
-             "env", "-i", *self._variables(), "bash", "-c", command], capture_output=True, text=True, timeout=60)
+             "env", "-i", *self._variables(), "bash", "-c", command], capture_output=True, text=True, timeout=SECONDS)
         if done.returncode != 0:
             raise ContainerFailed(f"{command}: exit code {done.returncode}\n{done.stdout}{done.stderr}\n{self.log()}")
         return done.stdout
 
-    def stop(self, timeout: float = 20) -> int:
+    def stop(self, timeout: float = SECONDS) -> int:
         """Sends SIGTERM to the process 1 and returns its exit code."""
         assert self._process is not None
         os.kill(self.pid, signal.SIGTERM)
         return self._process.wait(timeout)
 
-    def wait(self, timeout: float = 60) -> int:
+    def wait(self, timeout: float = SECONDS) -> int:
         """The exit code of a command that ends by itself."""
         assert self._process is not None
         return self._process.wait(timeout)

@@ -23,12 +23,13 @@ import signal
 import socket
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
 from types import TracebackType
 
+from waiting import SECONDS, eventually
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-BOOT_SECONDS = 120
+BOOT_SECONDS = 2 * SECONDS
 ENVIRONMENT = ["env", "-i", "HOME=/root", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive",
                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 NSPAWN = ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit"]
@@ -57,8 +58,8 @@ def _workplace() -> pathlib.Path:
     """Where the trees of this process are, and the packages that they have in common. Removed at the end."""
     folder = pathlib.Path(tempfile.mkdtemp(prefix="zabd-trees-", dir="/var/tmp"))
     atexit.register(folder.rmdir)
-    _run(["mount", "-t", "tmpfs", "-o", "mode=700", "trees", str(folder)], timeout=60)     # a disk takes minutes more
-    atexit.register(_run, ["umount", "--lazy", str(folder)], timeout=60)
+    _run(["mount", "-t", "tmpfs", "-o", "mode=700", "trees", str(folder)], timeout=SECONDS)  # a disk takes minutes more
+    atexit.register(_run, ["umount", "--lazy", str(folder)], timeout=SECONDS)
     (folder / "archives" / "partial").mkdir(parents=True)
     return folder
 
@@ -93,11 +94,11 @@ def package(name: str) -> pathlib.Path:
 def renumbered(deb: pathlib.Path, version: str) -> pathlib.Path:
     """The same package as another version, to upgrade to."""
     content = pathlib.Path(tempfile.mkdtemp(prefix="deb-", dir=_workplace()))
-    _run(["dpkg-deb", "--raw-extract", str(deb), str(content)], timeout=60)
+    _run(["dpkg-deb", "--raw-extract", str(deb), str(content)], timeout=SECONDS)
     control = content / "DEBIAN/control"
     control.write_text(re.sub("^Version: .*", f"Version: {version}", control.read_text(), flags=re.MULTILINE))
     other = content.with_suffix(".deb")
-    _run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", str(content), str(other)], timeout=60)
+    _run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", str(content), str(other)], timeout=SECONDS)
     return other
 
 
@@ -110,7 +111,7 @@ class DebianTree:
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="tree-", dir=_workplace()))
         _run(["cp", "--archive", "--reflink=auto", f"{_base()}/.", str(self.root)], timeout=600)
 
-    def run(self, command: str, timeout: float = 60, check: bool = True) -> str:
+    def run(self, command: str, timeout: float = SECONDS, check: bool = True) -> str:
         """What a line of bash prints, output and errors together. Raises CommandFailed unless it ends with 0."""
         return self._inside(["--private-network"], command, timeout, check)
 
@@ -195,7 +196,7 @@ class Machine:
         """The id of its systemd, for those outside."""
         return self._leader
 
-    def run(self, command: str, timeout: float = 60, check: bool = True) -> str:
+    def run(self, command: str, timeout: float = SECONDS, check: bool = True) -> str:
         """Like DebianTree.run(), in the running machine."""
         return _run(["nsenter", f"--target={self._leader}", "--mount", "--uts", "--ipc", "--net", "--pid", "--root",
                      "--wd", *_shell(command)], timeout, check)
@@ -205,13 +206,10 @@ class Machine:
         return self.run("apt-get --quiet --yes --no-install-recommends --allow-downgrades "
                         f"install {options} {self.tree.place(*packages)}", timeout=300)
 
-    def await_true(self, condition: str, timeout: float = 60) -> None:
+    def await_true(self, condition: str, timeout: float = SECONDS) -> None:
         """Until a line of bash ends with 0."""
-        deadline = time.monotonic() + timeout
-        while "not yet" in self.run(f"{{ {condition}; }} >/dev/null 2>&1 || echo not yet"):
-            if time.monotonic() > deadline:
-                raise CommandFailed(f"not within {timeout} s: {condition}")
-            time.sleep(0.1)
+        line = f"{{ {condition}; }} >/dev/null 2>&1 || echo not yet"
+        eventually(lambda: "not yet" not in self.run(line), lambda: condition, timeout)
 
     def console(self) -> str:
         """What the boot printed."""
@@ -222,7 +220,7 @@ class Machine:
         if self._process.poll() is None:
             self._process.send_signal(signal.SIGTERM)       # systemd-nspawn then asks for an orderly end
             with contextlib.suppress(subprocess.TimeoutExpired):
-                self._process.wait(60)
+                self._process.wait(SECONDS)
             self._process.kill()
             self._process.wait()
         self._log.close()

@@ -5,7 +5,6 @@ import json
 import pathlib
 import socket
 import subprocess
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator, Mapping
@@ -14,11 +13,13 @@ import pytest
 import yaml  # type: ignore[import]
 from kazoo.client import KazooClient
 
-from backups import eventually
+import timings
 from containers import BRIDGE, Container, network
 from debian_tree import package
+from ensemble import TIMES
 from harness import four_letter_word
 from secured import Certificates
+from waiting import SECONDS, eventually
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 ZOOKEEPER_DATA = REPOSITORY / "tests/vectors/zookeeper-3.8-data/standalone"
@@ -59,8 +60,8 @@ def own_network() -> Iterator[None]:
 
 @contextlib.contextmanager
 def client_of(*containers: Container) -> Iterator[KazooClient]:
-    client = KazooClient(",".join(f"{container.address}:2181" for container in containers))
-    client.start(timeout=30)
+    client = KazooClient(",".join(f"{container.address}:2181" for container in containers), timeout=SECONDS)
+    client.start(timeout=SECONDS)
     try:
         yield client
     finally:
@@ -74,7 +75,7 @@ def configuration_of(container: Container) -> dict[str, str]:
 
 def get(url: str, token: str = "") -> str:
     request = urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"} if token else {})
-    with urllib.request.urlopen(request, timeout=10) as answer:
+    with urllib.request.urlopen(request, timeout=SECONDS) as answer:
         return answer.read().decode()
 
 
@@ -99,6 +100,7 @@ def test_tools_read_the_image(image: pathlib.Path) -> None:
         assert set(config["Volumes"]) == {"/data", "/datalog", "/logs"}
 
 
+@pytest.mark.timed
 def test_without_settings_it_is_a_standalone_server(bundle: pathlib.Path) -> None:
     with Container(bundle, environment={"ZOO_4LW_COMMANDS_WHITELIST": "srvr, ruok"}) as container:
         with client_of(container) as client:
@@ -109,9 +111,8 @@ def test_without_settings_it_is_a_standalone_server(bundle: pathlib.Path) -> Non
         assert container.run("zkServer.sh status") == "Mode: standalone\n"
         assert container.run("cat /proc/1/comm; stat --format %u /proc/1 /data/zabd /datalog/zabd").split() == \
             ["zabd", "1000", "1000", "1000"]
-        begin = time.monotonic()
-        assert container.stop() == 0
-        assert time.monotonic() - begin < 5
+        with timings.measure("a container stops", at_most=5):
+            assert container.stop() == 0
         assert "stopping signal=15" in container.log()
 
 
@@ -221,6 +222,7 @@ def test_health_checks_with_only_tls_and_a_dynamic_file(bundle: pathlib.Path, tm
     with Container(bundle, environment=settings, files=files) as container:
         container.await_in_log("members server.1=")
         eventually(lambda: "dynamicConfigFile" in configuration_of(container))
+        eventually(lambda: modes([container]) == ["Mode: leader"], container.log)
         assert container.run("zkServer.sh status") == "Mode: leader\n"
         with pytest.raises(ConnectionRefusedError):
             four_letter_word(2181, "srvr", container.address)
@@ -232,9 +234,10 @@ def test_health_checks_with_only_tls_and_a_dynamic_file(bundle: pathlib.Path, tm
 
 def member(bundle: pathlib.Path, number: int, names: Mapping[str, str], address: int = 0,
            name_server: str = "127.0.0.1") -> Container:
-    """As the example for Docker Compose has it."""
+    """As the example for Docker Compose has it, but a stall of the machine does not part the members."""
     example = yaml.safe_load((REPOSITORY / "deploy/container/compose.yaml").read_text())["services"][f"zoo{number}"]
     environment = {name: str(value) for name, value in example["environment"].items()}
+    environment["ZOO_CFG_EXTRA"] = f"zabd.silenceMs={TIMES['zabd.silenceMs']}"
     return Container(bundle, address or number, environment, names=names, name_server=name_server,
                      read_only=example["read_only"])
 
@@ -271,22 +274,23 @@ def test_three_members_wait_for_their_names(bundle: pathlib.Path) -> None:
             container.resolve("zoo3", third.address)
         with client_of(third) as client:
             assert client.exists("/before")
-        assert modes(ensemble) == ["Mode: follower", "Mode: follower", "Mode: leader"]
+        eventually(lambda: modes(ensemble) == ["Mode: follower"] * 2 + ["Mode: leader"], lambda: modes(ensemble))
         assert third.log().count("cannot listen on") == 1
 
 
+@pytest.mark.timed
 @pytest.mark.parametrize("name_server, reason", (
     ("127.0.0.1", "Host not found"),
     (BRIDGE, "the name server does not answer"),
 ))
 def test_a_member_that_waits_for_its_name_stops_at_once(bundle: pathlib.Path, name_server: str, reason: str) -> None:
-    with socket.socket(type=socket.SOCK_DGRAM) as silent, member(bundle, 1, {}, name_server=name_server) as container:
+    with socket.socket(type=socket.SOCK_DGRAM) as silent, contextlib.ExitStack() as stack:
         silent.bind((BRIDGE, 53))
+        container = stack.enter_context(member(bundle, 1, {}, name_server=name_server))
         container.await_in_log(f"cannot listen on zoo1:3888: {reason}")
         assert four_letter_word(2181, "ruok", container.address) == "imok"
-        begin = time.monotonic()
-        assert container.stop() == 0
-        assert time.monotonic() - begin < 5
+        with timings.measure("a container that waits for its name stops", at_most=5):
+            assert container.stop() == 0
 
 
 def test_a_member_comes_back_with_another_address(bundle: pathlib.Path) -> None:

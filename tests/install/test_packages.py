@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from debian_tree import DebianTree, Machine, package, packages, renumbered
+from waiting import eventually
 
 CONFIGURATION = "etc/zabd/zoo.cfg"
 MEBIBYTE = 1 << 20
@@ -70,8 +71,8 @@ def test_the_service_runs_once_it_is_installed(machine: Machine) -> None:
     machine.run("systemctl restart zabd")
     assert machine.run("zabctl get /hello").strip() == "world"
     assert machine.run("stat --format=%U-%a /var/lib/zabd").strip() == "zabd-750"
-    assert "recovered zxid=" in machine.run("journalctl --unit zabd")
-    assert status(machine) == "standalone"
+    eventually(lambda: "recovered zxid=" in machine.run("journalctl --unit zabd"))
+    eventually(lambda: status(machine) == "standalone", lambda: status(machine))
 
 
 def test_the_service_may_do_little(machine: Machine) -> None:
@@ -84,7 +85,7 @@ def test_reload_and_watchdog(machine: Machine) -> None:
     process = main_process(machine)
     machine.run("systemctl reload zabd")
     assert main_process(machine) == process
-    machine.tree.write("etc/systemd/system/zabd.service.d/watchdog.conf", "[Service]\nWatchdogSec=1\n")
+    machine.tree.write("etc/systemd/system/zabd.service.d/watchdog.conf", "[Service]\nWatchdogSec=5\n")
     machine.run("systemctl daemon-reload && systemctl restart zabd")
     machine.run("kill -STOP $(pidof zabd)")
     machine.await_true('[ "$(systemctl show --property NRestarts --value zabd)" = 1 ] && zabctl ls /')
