@@ -5,17 +5,16 @@ import os
 import pathlib
 import re
 import subprocess
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import harness
 import wire
 from admin import OPERATOR, WithAdmin
 from every_kind import tree_of
+from waiting import eventually
 from wire import Op
 
-SECONDS = 60
 Done = subprocess.CompletedProcess[str]
 
 
@@ -36,16 +35,9 @@ def zabctl(server: WithAdmin, *arguments: object, token: str = OPERATOR, **optio
                "--http", f"{harness.HOST}:{server.admin_port}", ZABD_TOKEN=token, **options)
 
 
-def eventually(condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + SECONDS
-    while not condition():
-        assert time.monotonic() < deadline, "not in time"
-        time.sleep(0.02)
-
-
 @contextlib.contextmanager
 def session(server: Any) -> Iterator[wire.RawConnection]:
-    with wire.open_session(server, timeout_ms=20_000) as link:
+    with wire.open_session(server) as link:
         yield link
         link.result(Op.CLOSE_SESSION)
 

@@ -6,9 +6,9 @@ import os
 import pathlib
 import shutil
 import subprocess
-import time
 
 import harness
+from waiting import eventually
 
 NAME = "ZABD.TEST"
 PATH = os.environ["PATH"] + ":/usr/sbin"
@@ -47,10 +47,8 @@ class Realm:
     def __enter__(self) -> Realm:
         harness.run("kdb5_util", "create", "-s", "-P", "master", env=self._environment)
         self._kdc = subprocess.Popen(["krb5kdc", "-n"], env=self._environment)
-        deadline = time.monotonic() + harness.START_SECONDS
-        while not harness.listens(self._kdc.pid, self._port):
-            assert self._kdc.poll() is None and time.monotonic() < deadline, "the KDC does not start"
-            time.sleep(0.02)
+        eventually(lambda: self._kdc.poll() is not None or harness.listens(self._kdc.pid, self._port))
+        assert self._kdc.poll() is None, "the KDC does not start"
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -6,12 +6,12 @@ import os
 import pathlib
 import ssl
 import subprocess
-import time
 from collections.abc import Mapping
 
 import harness
 import wire
 from certificates import Authority, Certificate
+from waiting import SECONDS, eventually
 
 JAAS = "java.security.auth.login.config"
 
@@ -34,10 +34,8 @@ def secure_settings(certificates: Certificates, **more: str) -> dict[str, str]:
 def secure_port(server: harness.Server) -> int:
     """Waits until the port is open: ZooKeeper opens it only after its plain port has begun to serve."""
     port = int(server.config_file.read_text().partition("secureClientPort=")[2].split()[0])
-    deadline = time.monotonic() + harness.START_SECONDS
-    while server.running() and not harness.listens(server.pid, port):
-        assert time.monotonic() < deadline, f"the secure port {port} stays closed:\n{server.log_text()}"
-        time.sleep(0.01)
+    eventually(lambda: not server.running() or harness.listens(server.pid, port),
+               lambda: f"the secure port {port} stays closed:\n{server.log_text()}")
     return port
 
 
@@ -74,11 +72,12 @@ def zkcli(server: str, properties: Mapping[str, object], *command: str) -> str:
     return subprocess.run(
         ["java", "-XX:TieredStopAtLevel=1", *(f"-D{key}={value}" for key, value in properties.items()),
          "-cp", ":".join(f"/usr/share/java/{name}.jar" for name in jars), "org.apache.zookeeper.ZooKeeperMain",
-         "-server", server, *command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60).stdout
+         "-server", server, *command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+        timeout=SECONDS).stdout
 
 
 def zabctl(server: str, *words: str | pathlib.Path, lines: str = "", **variables: str) -> tuple[int, str]:
     """Its exit code and all that it prints. `lines` are for its shell."""
     done = subprocess.run([os.environ["ZABCTL_BINARY"], "--server", server, *words], env={**os.environ, **variables},
-                          input=lines, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60)
+                          input=lines, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=SECONDS)
     return done.returncode, done.stdout

@@ -4,9 +4,9 @@ import dataclasses
 import pathlib
 import re
 import shutil
-import time
 
 import harness
+from waiting import eventually
 
 RECOVERED = re.compile(r"recovered (zxid=\S+) (nodes=\d+) ")
 NO_DATA = ("lock", "lock.mdb", "figures", "slow-requests")
@@ -23,11 +23,8 @@ def start_once(server: harness.Server, lone: bool = True) -> Start:
     """The server is killed afterwards, if it runs."""
     server.log_file.unlink(missing_ok=True)
     server.launch()
-    deadline = time.monotonic() + harness.START_SECONDS
     try:
-        while server.running() and "listens on" not in server.log_text():
-            assert time.monotonic() < deadline, server.log_text()
-            time.sleep(0.003)
+        eventually(lambda: not server.running() or "listens on" in server.log_text(), server.log_text)
         if not server.running():
             return Start(None, server.process.returncode, server.log_text())
         server.await_in_log(RECOVERED.pattern)

@@ -1,20 +1,20 @@
 """What tests of take-overs share: both ways to begin one, processes that hang at a chosen step, and steady clients."""
 
+import contextlib
 import ctypes
 import os
 import pathlib
 import re
 import signal
 import subprocess
-import time
 from typing import Any
 
 import harness
 import wire
-from backups import eventually
+from waiting import SECONDS, eventually
 from writers import Writer
 
-PATIENT = {"zabd.holdMs": 30000}    # this machine may be slow
+PATIENT = {"zabd.holdMs": SECONDS * 1000}
 PR_SET_CHILD_SUBREAPER = 36
 
 
@@ -43,13 +43,12 @@ class Grandchild:
             self.returncode = os.waitstatus_to_exitcode(status) if pid else None
         return self.returncode
 
-    def wait(self, timeout: float = 60) -> int:
-        deadline = time.monotonic() + timeout
-        while (code := self.poll()) is None:
-            if time.monotonic() > deadline:
-                raise subprocess.TimeoutExpired(str(self.pid), timeout)
-            time.sleep(0.01)
-        return code
+    def wait(self, timeout: float = SECONDS) -> int:
+        with contextlib.suppress(AssertionError):
+            eventually(lambda: self.poll() is not None, timeout=timeout)
+        if self.returncode is None:
+            raise subprocess.TimeoutExpired(str(self.pid), timeout)
+        return self.returncode
 
     def send_signal(self, number: int) -> None:
         if self.poll() is None:

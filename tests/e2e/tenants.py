@@ -19,6 +19,7 @@ import beliefs
 import locks
 import wire
 from roaming import Address, Lost, Session
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 
 HABITS = ("pings", "reads", "writes", "locks")
@@ -26,7 +27,6 @@ SESSIONS, JOURNAL, LOCK = "/tenants", "/journal", "/lock"
 PAUSE_SECONDS = 0.1
 RETRY_SECONDS = 0.02
 WRITES_PER_HOLD = 4
-WAIT_SECONDS = 60
 
 
 class Worker(threading.Thread):
@@ -163,7 +163,7 @@ class Tenants:
         return self
 
     def __exit__(self, failure: object, *_: object) -> None:
-        self.close(0 if failure else WAIT_SECONDS)
+        self.close(0 if failure else SECONDS)
 
     def add(self, habit: str, members: Sequence[int], timeout_ms: int) -> Tenant:
         """Starts a tenant, which tries the members in this order."""
@@ -171,7 +171,7 @@ class Tenants:
         self._tenants[-1].start()
         return self._tenants[-1]
 
-    def close(self, seconds: float = WAIT_SECONDS) -> None:
+    def close(self, seconds: float = SECONDS) -> None:
         deadline = time.monotonic() + seconds
         for worker in self._workers():
             worker.stopping.set()
@@ -182,10 +182,8 @@ class Tenants:
         """Waits until every client has done its work once more."""
         since = time.monotonic()
         for worker in self._workers():
-            while worker.stepped < since:
-                assert worker.failure is None, f"{worker.name}: {worker.failure!r}"
-                assert time.monotonic() < since + WAIT_SECONDS, f"{worker.name} is not answered"
-                time.sleep(RETRY_SECONDS)
+            eventually(lambda: worker.stepped >= since or worker.failure, lambda: f"{worker.name} is not answered")
+            assert worker.failure is None, f"{worker.name}: {worker.failure!r}"
 
     def views(self) -> list[beliefs.View]:
         return [view for inspector in self._inspectors for view in list(inspector.views)]

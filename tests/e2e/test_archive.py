@@ -13,10 +13,10 @@ import pytest
 import harness
 import wire
 from admin import admin_server
-from backups import (archiving, await_archived, create, eventually, metric, restored_tree, run, session, zabctl, zabd,
-                     zxid_of)
+from backups import archiving, await_archived, create, metric, restored_tree, run, session, zabctl, zabd, zxid_of
 from ensemble import Ensemble
 from small_disk import SmallDisk
+from waiting import SECONDS, eventually
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -82,7 +82,7 @@ def test_a_command_is_tried_again_until_it_succeeds(tmp_path: pathlib.Path) -> N
         create(server, *(f"/{number}" for number in range(4)), data=bytes(900_000))  # more than a segment
         assert metric(server, "zabd_archive_failures_total") > 0 and metric(server, "zabd_archive_lag_seconds") > 0
         store.mkdir()
-        server.await_in_log("the archive is up to date again", timeout=90)
+        server.await_in_log("the archive is up to date again", timeout=60 + SECONDS)  # attempts are up to 60 s apart
         server.kill()
         create(server.start(), "/last")
         await_archived(server, store)
@@ -177,7 +177,7 @@ def test_a_full_archive_disk_is_pruned(tmp_path: pathlib.Path) -> None:
     with SmallDisk(tmp_path / "disk", mebibytes=1) as disk:
         with harness.zabd(tmp_path, archiving(disk.path, baseIntervalSeconds=1)) as server:
             create(server, "/large", data=random.randbytes(250_000))
-            server.await_in_log("No space left", timeout=60)
+            server.await_in_log("No space left")
             bases = set(disk.path.glob("*.base"))
             server.write_config(**{"zabd.archive.keepHours": 0, "zabd.archive.keepBases": 1})
             server.restart()

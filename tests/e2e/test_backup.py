@@ -16,10 +16,11 @@ import harness
 import wire
 from admin import OPERATOR, READER, WithAdmin, admin_server
 from admin_ensemble import AdminEnsemble
-from backups import create, eventually, flip, lasting, restored_tree, run, session, zabctl, zabd
+from backups import create, flip, lasting, restored_tree, run, session, zabctl, zabd
 from every_kind import LIVES_MS, tree_of, write_every_kind
 from mixed import SETTINGS
 from small_disk import SmallDisk
+from waiting import SECONDS, eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -119,7 +120,7 @@ def test_clients_that_saw_more_come_back_to_a_restored_ensemble(tmp_path: pathli
         follower = ensemble.admin(ensemble.followers()[0])
         create(follower, "/kept")
         client = KazooClient(ensemble.hosts(), connection_retry={"max_tries": -1, "max_delay": 0.2})
-        client.start()
+        client.start(SECONDS)
         try:
             zabctl(follower, "backup", tmp_path / "backups")
             assert "server.3=" in zabd("verify", tmp_path / "backups").stdout

@@ -12,6 +12,7 @@ import harness
 import wire
 from ensemble import Ensemble
 from mixed import needs_java
+from waiting import SECONDS
 from wire import Mode, Op
 
 READER = pathlib.Path(__file__).with_name("ReadConfigurations.java")
@@ -57,13 +58,13 @@ def write(directory: pathlib.Path, lines: str, address: str = "127.0.0.1") -> pa
 
 
 def check(file: pathlib.Path, **environment: str) -> subprocess.CompletedProcess:
-    return subprocess.run([harness.zabd_binary(), "--check", file], capture_output=True, text=True, timeout=20,
+    return subprocess.run([harness.zabd_binary(), "--check", file], capture_output=True, text=True, timeout=SECONDS,
                           env=environment or None)
 
 
 def start(file: pathlib.Path) -> subprocess.CompletedProcess:
     """For a file with which zabd must not serve."""
-    return subprocess.run([harness.zabd_binary(), file], capture_output=True, text=True, timeout=20)
+    return subprocess.run([harness.zabd_binary(), file], capture_output=True, text=True, timeout=SECONDS)
 
 
 def messages(text: str) -> list[str]:
@@ -90,7 +91,7 @@ class Started:
 
     def __exit__(self, *_: object) -> None:
         self._process.terminate()
-        self._process.communicate(timeout=20)
+        self._process.communicate(timeout=SECONDS)
         self._log.close()
 
     def log(self) -> str:
@@ -98,7 +99,7 @@ class Started:
 
     def settings(self) -> dict[str, str]:
         port = int(re.findall(r"page is at http://127.0.0.1:(\d+)", self.greeting)[0])
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=10)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=SECONDS)
         connection.request("GET", "/api/v1/config")
         return {row["key"]: row["value"] for row in json.loads(connection.getresponse().read())["settings"]}
 
@@ -107,7 +108,7 @@ class Started:
 def test_it_reads_what_zookeeper_reads(tmp_path: pathlib.Path) -> None:
     files = [write(tmp_path / str(n), lines) for n, lines in enumerate(READ_ALIKE)]
     said = subprocess.run(["java", "-XX:TieredStopAtLevel=1", "-Xmx128m", "-cp", JARS, READER, *files],
-                          capture_output=True, text=True, timeout=60, check=True).stdout.splitlines()
+                          capture_output=True, text=True, timeout=SECONDS, check=True).stdout.splitlines()
     assert len(said) == len(files)
     for lines, file, theirs in zip(READ_ALIKE, files, said):
         expected = dict(word.split("=") for word in theirs.split(" "))

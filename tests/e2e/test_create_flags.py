@@ -1,12 +1,12 @@
 """What the creates make of every flag, alone and in a multi. The table is Apache ZooKeeper's: `--server zookeeper`."""
 
-import time
 from typing import Callable, Iterator
 
 import pytest
 
 import harness
 import wire
+from waiting import eventually
 from wire import Err, Mode, Op
 
 CONTAINER, EPHEMERAL, PLAIN = "container", "ephemeral", "plain"
@@ -28,7 +28,7 @@ IN_MULTI = {(op, flag): kind for op in (Op.CREATE, Op.CREATE2, Op.CREATE_CONTAIN
 @pytest.fixture
 def client(make_server: Callable[..., harness.Server]) -> Iterator[wire.RawConnection]:
     server = make_server(config={"znode.container.checkIntervalMs": CHECK_MS})
-    with server, wire.open_session(server, timeout_ms=20000) as link:
+    with server, wire.open_session(server) as link:
         yield link
 
 
@@ -40,6 +40,14 @@ def children(client: wire.RawConnection) -> set[str]:
     return set(client.result(Op.GET_CHILDREN, wire.get_children("/")))
 
 
+def await_check(client: wire.RawConnection) -> None:
+    """Waits until the server has looked for empty containers."""
+    client.result(Op.CREATE_CONTAINER, wire.create("/marker", flags=Mode.CONTAINER))
+    client.result(Op.CREATE, wire.create("/marker/child"))
+    client.result(Op.DELETE, wire.delete("/marker/child"))
+    eventually(lambda: "marker" not in children(client))
+
+
 def kinds_of(client: wire.RawConnection, made: dict[tuple[Op, int], str]) -> dict[tuple[Op, int], str]:
     """What has been made: a container goes after its last child."""
     kinds = {}
@@ -48,11 +56,8 @@ def kinds_of(client: wire.RawConnection, made: dict[tuple[Op, int], str]) -> dic
         kinds[key] = EPHEMERAL if error == Err.NO_CHILDREN_FOR_EPHEMERALS else PLAIN
         if error == Err.OK:
             client.result(Op.DELETE, wire.delete(path + "/child"))
-    containers = sum(kind == CONTAINER for kind in (ALONE if len(made) == len(ALONE) else IN_MULTI).values())
-    deadline = time.monotonic() + 20
-    while len(made.keys() - alive(client, made)) < containers and time.monotonic() < deadline:
-        time.sleep(0.05)
-    time.sleep(3 * CHECK_MS / 1000)
+    for _ in range(2):  # when the second check runs, the first one has ended
+        await_check(client)
     return {key: kinds[key] if key in alive(client, made) else CONTAINER for key in made}
 
 

@@ -12,11 +12,12 @@ import pytest
 import harness
 import releases
 from admin import admin_server
-from backups import create, eventually, flip, metric, session, zabctl, zabd, zxid_of
+from backups import create, flip, metric, session, zabctl, zabd, zxid_of
 from ensemble import Ensemble
 from every_kind import tree_of
 from small_disk import SmallDisk
 from starts import data_files, put_back, start_once
+from waiting import SECONDS, eventually
 from wire import Op, set_data
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -214,6 +215,6 @@ def test_the_only_whole_copy_waits_for_space_at_a_stop(then, tmp_path):
         server.process.terminate()
         server.await_in_log("waits to write the only whole copy")
         disk.empty() if then == "space is freed" else server.process.terminate()
-        assert server.process.wait(60) == (0 if then == "space is freed" else 3)
+        assert server.process.wait(SECONDS) == (0 if then == "space is freed" else 3)
         if then == "space is freed":
             assert tree_of(server.start()) == nodes

@@ -6,7 +6,6 @@ import pathlib
 import shutil
 import subprocess
 import threading
-import time
 
 import pytest
 
@@ -15,6 +14,7 @@ import wire
 from ensemble import Ensemble
 from every_kind import LIVES_MS, tree_of, write_every_kind
 from mixed import OWN_NODES, SETTINGS, differences, needs_java
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 
 VECTORS = pathlib.Path(__file__).parent.parent / "vectors"
@@ -32,7 +32,7 @@ def _of_zabd(only_zabd):
 
 
 def zabd_command(*words):
-    return subprocess.run([harness.zabd_binary(), *map(str, words)], capture_output=True, text=True, timeout=60,
+    return subprocess.run([harness.zabd_binary(), *map(str, words)], capture_output=True, text=True, timeout=SECONDS,
                           check=False)
 
 
@@ -132,7 +132,7 @@ def test_snapshots_that_zookeeper_wrote_under_load_are_imported_exactly(compress
     with java:
         busy = Busy(java)
         try:
-            await_snapshots(java, 4)
+            eventually(lambda: len(snapshots(java.data_dir)) >= 4)
         finally:
             java.kill()
             busy.join()
@@ -149,13 +149,6 @@ def snapshots(data_dir):
 
 def newest_snapshot(data_dir):
     return snapshots(data_dir)[-1]
-
-
-def await_snapshots(java, count, timeout=60):
-    deadline = time.monotonic() + timeout
-    while len(snapshots(java.data_dir)) < count:
-        assert time.monotonic() < deadline, f"not {count} snapshots after {timeout} s"
-        time.sleep(0.02)
 
 
 # --- export -----------------------------------------------------------------------------------------------------------

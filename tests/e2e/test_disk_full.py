@@ -2,19 +2,18 @@
 reads and sessions live on, nothing acknowledged is lost, and the server goes on by itself."""
 
 import os
-import time
 
 import pytest
 
 import harness
 import wire
 from small_disk import SmallDisk
+from waiting import eventually, throughout
 from wire import Err, Mode, Op
 
 DISK_MEBIBYTES = 32
 SEGMENT_KIB = 4096      # half of it must last until the log's other thread has found the disk full
 DATA = b"x" * 1000
-RECOVERS_SECONDS = 15
 
 
 @pytest.fixture
@@ -36,8 +35,8 @@ def server(disk, tmp_path):
 class Writer:
     """Sets one node again and again, and knows what was acknowledged."""
 
-    def __init__(self, server, path):
-        self.link = wire.open_session(server, timeout_ms=4000)
+    def __init__(self, server, path, **request):
+        self.link = wire.open_session(server, **request)
         self.path = path
         self.acknowledged = 0
         assert self.link.call(Op.CREATE, wire.create(path, self.data(0))).err == Err.OK
@@ -51,11 +50,12 @@ class Writer:
             self.acknowledged += 1
         return reply.err
 
-    def write_until(self, wanted, seconds=60):
-        deadline = time.monotonic() + seconds
-        while (err := self.write()) != wanted:
+    def write_until(self, wanted):
+        def is_wanted(err):
             assert err in (Err.OK, Err.SYSTEM_ERROR)
-            assert time.monotonic() < deadline, f"no {wanted!r} after {seconds} s"
+            return err == wanted
+
+        eventually(lambda: any(is_wanted(self.write()) for _ in range(100)), lambda: f"no {wanted!r}")
 
     def read(self):
         reply = self.link.call(Op.GET_DATA, wire.path_and_watch(self.path))
@@ -67,8 +67,8 @@ class Writer:
 
 
 def test_a_full_disk_refuses_writes_and_the_rest_lives_on(disk, server):
-    writer = Writer(server, "/w")
-    leaver, silent = (wire.open_session(server, timeout_ms=timeout_ms) for timeout_ms in (60000, 4000))
+    writer = Writer(server, "/w", timeout_ms=5000)
+    leaver, silent = (wire.open_session(server, timeout_ms=timeout_ms) for timeout_ms in (60000, 5000))
     for link, path in ((leaver, "/leaves"), (silent, "/expires")):
         assert link.call(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL)).err == Err.OK
     disk.fill()
@@ -77,18 +77,15 @@ def test_a_full_disk_refuses_writes_and_the_rest_lives_on(disk, server):
 
     writer.check()
     assert leaver.call(Op.CLOSE_SESSION).err == Err.OK
-    deadline = time.monotonic() + 6  # beyond the session's timeout: it lives by its pings
-    while time.monotonic() < deadline:
-        assert writer.link.call(Op.PING, xid=-2).err == Err.OK
-        assert writer.write() == Err.SYSTEM_ERROR
-        time.sleep(0.2)
-    for path in ("/leaves", "/expires"):
-        assert writer.link.call(Op.EXISTS, wire.path_and_watch(path)).err == Err.NO_NODE
+    assert writer.link.call(Op.EXISTS, wire.exists("/leaves")).err == Err.NO_NODE
+    # Beyond the session's timeout: it lives by its pings.
+    throughout(6, lambda: writer.link.call(Op.PING, xid=-2).err == Err.OK and writer.write() == Err.SYSTEM_ERROR)
+    eventually(lambda: writer.link.call(Op.EXISTS, wire.exists("/expires")).err == Err.NO_NODE)
     with wire.open_session(server) as newcomer:
         assert newcomer.call(Op.GET_DATA, wire.path_and_watch("/w")).err == Err.OK
 
     disk.empty()
-    writer.write_until(Err.OK, RECOVERS_SECONDS)
+    writer.write_until(Err.OK)
     writer.check()
     server.await_in_log("disk has space again")
 
@@ -100,10 +97,10 @@ def test_what_was_acknowledged_survives_kills_on_a_full_disk(disk, server):
         writer.write_until(Err.SYSTEM_ERROR)
         server.kill()
         server.start()  # on the full disk: it serves what it has
-        writer.link = wire.open_session(server, timeout_ms=4000)
+        writer.link = wire.open_session(server)
         writer.check()
         disk.empty()
-        writer.write_until(Err.OK, RECOVERS_SECONDS)
+        writer.write_until(Err.OK)
         writer.check()
 
 
@@ -114,7 +111,7 @@ def test_a_clean_stop_on_a_full_disk_loses_nothing(disk, server):
     assert server.stop() == 0
     disk.empty()
     server.start()
-    writer.link = wire.open_session(server, timeout_ms=4000)
+    writer.link = wire.open_session(server)
     writer.check()
 
 
@@ -149,7 +146,7 @@ def test_a_disk_that_takes_no_write_at_all_is_borne(only_zabd, tmp_path):
 
         full.touch()
         writer.send(Op.SET_DATA, wire.set_data("/w", b"in flight"))
-        time.sleep(1.5)
+        server.await_in_log("(?s)disk has space again.*disk full")
         server.kill()
         server.start()  # on the full disk
         with wire.RawConnection(server.host, server.port) as again:
@@ -157,9 +154,7 @@ def test_a_disk_that_takes_no_write_at_all_is_borne(only_zabd, tmp_path):
             again.connect(session_id=session.session_id, password=session.password, timeout_ms=60000)
             assert again.result(Op.GET_DATA, wire.get_data("/w"))[0] in (b"waited", b"in flight")
             full.unlink()
-            deadline = time.monotonic() + RECOVERS_SECONDS
-            while again.call(Op.SET_DATA, wire.set_data("/w", b"last")).err != Err.OK:
-                assert time.monotonic() < deadline
+            eventually(lambda: again.call(Op.SET_DATA, wire.set_data("/w", b"last")).err == Err.OK)
             server.restart()
         with wire.open_session(server) as link:
             assert link.result(Op.GET_DATA, wire.get_data("/w"))[0] == b"last"

@@ -13,6 +13,7 @@ import harness
 import wire
 from ensemble import Ensemble
 from small_disk import SmallDisk
+from waiting import eventually, throughout
 from wire import Op
 
 ATTEMPTS_SECONDS = 2.2  # long enough for two further attempts
@@ -52,10 +53,8 @@ def on_disk(member: harness.Server, disk: SmallDisk, name: str = "data") -> harn
 
 def await_waiting(server: harness.Server, purpose: str) -> None:
     line = f"disk full directory={re.escape(str(server.data_dir))}: .* waits to {purpose}"
-    deadline = time.monotonic() + 20
-    while not re.search(line, server.log_text()):
-        assert server.running() and time.monotonic() < deadline, server.log_text()
-        time.sleep(0.02)
+    eventually(lambda: not server.running() or re.search(line, server.log_text()), server.log_text)
+    assert server.running(), server.log_text()
 
 
 def write(server: harness.Server, path: str) -> None:
@@ -71,8 +70,7 @@ def test_the_first_start_of_a_member_waits(disk: SmallDisk, ensemble: Ensemble, 
     ensemble.launch(1, 2)
     await_waiting(member, "open its data")
     said = member.log_text()
-    time.sleep(ATTEMPTS_SECONDS)
-    assert member.log_text() == said
+    throughout(ATTEMPTS_SECONDS, lambda: member.log_text() == said, member.log_text)
     disk.empty()
     ensemble.await_all_in()
     member.await_in_log("disk has space again")
@@ -119,10 +117,7 @@ def test_a_restart_needs_no_space(disk: SmallDisk, tmp_path: pathlib.Path, fill:
         disk.empty()
         write(server, "/audited")
         server.await_in_log("audit log: can be written again")
-        deadline = time.monotonic() + 10
-        while not (figures.exists() and figures.stat().st_size > 0 and "/audited" in audit.read_text()):
-            assert time.monotonic() < deadline
-            time.sleep(0.05)
+        eventually(lambda: figures.exists() and figures.stat().st_size > 0 and "/audited" in audit.read_text())
 
 
 def test_a_standalone_server_with_data_waits(disk: SmallDisk, tmp_path: pathlib.Path) -> None:
@@ -209,8 +204,8 @@ def test_clients_reconnect_without_end_when_all_disks_are_full(disk: SmallDisk, 
     for number in ensemble.members:
         on_disk(ensemble[number], disk, f"data{number}")
     with ensemble:
-        with wire.open_session(ensemble[1], timeout_ms=30_000) as link:
-            again = {"session_id": link.session.session_id, "password": link.session.password, "timeout_ms": 30_000}
+        with wire.open_session(ensemble[1]) as link:
+            again = {"session_id": link.session.session_id, "password": link.session.password}
             link.result(Op.CREATE, wire.create("/mine", flags=wire.Mode.EPHEMERAL))
             disk.fill()
             # Each write waits a little, as the log finds out in the background that there is no next segment.

@@ -2,8 +2,8 @@
 
 import harness
 import wire
-from backups import eventually
 from bulk import call_all
+from waiting import eventually
 from wire import Op
 
 NODES = 20_000
@@ -25,7 +25,7 @@ def test_the_disk_returns_when_every_tenth_node_stays(only_zabd, tmp_path):
         with wire.open_session(server, timeout_ms=TIMEOUT_MS) as link:
             deletes = [(Op.DELETE, wire.path_and_version(f"/n{n}")) for n in range(NODES) if n % 10]
             call_all(link, Op.MULTI, [wire.multi(deletes)])
-            server.await_in_log(r"info rewrote the checkpoint .* bytes_before=\d+ bytes_after=\d+", timeout=50)
+            server.await_in_log(r"info rewrote the checkpoint .* bytes_before=\d+ bytes_after=\d+")
             eventually(lambda: not (server.data_dir / "zabd/checkpoint.tmp").exists())
             assert file.stat().st_size <= 2 * NODES // 10 * BYTES_PER_NODE
             call_all(link, Op.CREATE, [wire.create("/later")])

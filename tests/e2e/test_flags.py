@@ -12,6 +12,7 @@ import pytest
 import harness
 from secured import JAAS, digest_section, written, zabctl
 from successions import replace_by_signal
+from waiting import SECONDS
 
 LOGIN = "-Dzookeeper.sessionRequireClientSASLAuth=true -D" + JAAS + "={folder}/jaas.conf -Dapp.password=pa$$word"
 IN_A_BRANCH = "if [ -f $ZOOCFGDIR/jaas.conf ]; then\n  SERVER_JVMFLAGS='{login}'\nfi\n"
@@ -27,14 +28,14 @@ def login(only_zabd: None, tmp_path: pathlib.Path) -> str:
 def who_gets_in(server: harness.Server) -> list[str]:
     def gets_in(password: str) -> bool:
         user = written(server.directory / "user", f"sasl-user=app\nsasl-password={password}\n" if password else "")
-        return zabctl(server.address, "--config", user, "--timeout", "3s", "ls", "/")[0] == 0
+        return zabctl(server.address, "--config", user, "ls", "/")[0] == 0
 
     return [password for password in ("", "${app.password}", "pa$$word") if gets_in(password)]
 
 
 def check(server: harness.Server, *arguments: str) -> subprocess.CompletedProcess:
     return subprocess.run([harness.zabd_binary(), "--check", *arguments, server.config_file], capture_output=True,
-                          text=True, timeout=20)
+                          text=True, timeout=SECONDS)
 
 
 @pytest.mark.parametrize("variable", ["KAFKA_OPTS", "PULSAR_EXTRA_OPTS"])
@@ -75,7 +76,8 @@ def test_a_script_that_this_user_cannot_read_stops_the_start(login, tmp_path):
         shutil.chown(written(tmp_path / name, f"JVMFLAGS='{login}'\n"), "nobody")
         (tmp_path / name).chmod(0o600)
         for mode in ([], ["--run-scripts"]):
-            done = subprocess.run([*powerless, *mode, server.config_file], capture_output=True, text=True, timeout=20)
+            done = subprocess.run([*powerless, *mode, server.config_file], capture_output=True, text=True,
+                                  timeout=SECONDS)
             assert done.returncode == 2 and name in done.stderr
 
 

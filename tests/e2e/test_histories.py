@@ -12,11 +12,12 @@ import releases
 import wire
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
-from backups import archiving, await_archived, create, eventually, restored_tree, run, session, zabctl, zabd, zxid_of
+from backups import archiving, await_archived, create, restored_tree, run, session, zabctl, zabd, zxid_of
 from ensemble import Ensemble
 from every_kind import tree_of
 from starts import put_back, start_once
 from test_adoption import RECORDED
+from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -145,7 +146,7 @@ def test_a_second_attempt_with_the_first_ones_options_keeps_its_writes(tmp_path)
 
 def test_a_restored_server_looks_back_along_its_own_line(tmp_path):
     archive = tmp_path / "archive"
-    with admin_server(tmp_path / "former", archiving(archive, logIntervalMs=10_000)) as former:
+    with admin_server(tmp_path / "former", archiving(archive, logIntervalMs=3_600_000)) as former:
         await_archived(former, archive)
         create(former, "/early")
         early = hex(zxid_of(former))
@@ -258,7 +259,10 @@ def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
         ensemble.kill_all()
         ensemble.wipe(2)
         ensemble.wipe(3)
-        ensemble.start()
+        ensemble.launch(1)
+        ensemble[1].await_in_log("(?s)listens on.*listens on")  # or the others may form a new ensemble without it
+        ensemble.launch(2, 3)
+        ensemble.await_all_in()
         ensemble[1].await_in_log(f"error.*most voters have no data: server=2 server=3.*zxid={zxid:#x}.*are lost")
 
 

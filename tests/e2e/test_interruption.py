@@ -12,9 +12,10 @@ import pytest
 
 import harness
 import releases
-from backups import archiving, await_archived, create, eventually, flip, zabd
+from backups import archiving, await_archived, create, flip, zabd
 from starts import put_back, start_once
 from test_adoption import RECORDED
+from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 

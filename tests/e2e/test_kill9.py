@@ -13,12 +13,13 @@ import time
 import pytest
 
 import wire
+from waiting import SECONDS
 from wire import Err, EventType, Mode, Op, WatchMode
 
 OWNERS = 3
 PIPELINED = 6
 NODES_MAX = 25
-LIVES_MS = 20000
+LIVES_MS = SECONDS * 1000
 DIES_MS = 400
 SETTINGS = {"tickTime": 200, "maxSessionTimeout": LIVES_MS, "snapCount": 300}
 

@@ -15,7 +15,9 @@ import time
 import pytest
 
 import harness
+import timings
 import wire
+from waiting import eventually, throughout
 from wire import Err, EventType, Mode, Op, WatcherType, WatchMode
 
 FRAME_BYTES_MAX = 0xfffff
@@ -44,7 +46,7 @@ class Witness:
     def __init__(self, server):
         self.home = f"/witness{next(self.numbers)}"
         self.ephemeral = self.home + "/e"
-        self.link = wire.open_session(server, timeout_ms=30000)
+        self.link = wire.open_session(server)
         self.link.result(Op.AUTH, wire.auth("digest", b"witness:secret"))
         self.link.result(Op.CREATE, wire.create(self.home))
         self.link.result(Op.CREATE, wire.create(self.ephemeral, flags=Mode.EPHEMERAL))
@@ -90,14 +92,6 @@ def memory_bytes(server):
 
 def connections(server):
     return harness.connection_count(server.pid, server.port)
-
-
-def until(holds, seconds=20):
-    """Waits for a condition; fails the test if it does not come."""
-    deadline = time.monotonic() + seconds
-    while not holds():
-        assert time.monotonic() < deadline, "the awaited condition did not come"
-        time.sleep(0.02)
 
 
 # --- frames ---
@@ -181,7 +175,7 @@ def test_a_connection_may_end_with_writes_and_reads_in_flight(server, witness, l
     pipelined = [heavy_read] * 16 + [write, read, sync, write, read, write]
     requests = b"".join(wire.frame(wire.header(1, op) + body) for op, body in pipelined)
     witness.link.call(Op.CREATE, wire.create("/heavy", b"h" * 1000000))
-    with wire.open_session(server, timeout_ms=4000) as link:
+    with wire.open_session(server) as link:
         link.send_bytes(requests + last)
         for _ in range(3):
             witness.link.result(Op.SET_DATA, wire.set_data("/heavy", b"h" * 1000000))
@@ -264,12 +258,15 @@ def test_random_bytes_on_fresh_connections(server, witness, seed):
 # --- slow and silent peers ---
 
 
-@pytest.mark.parametrize("shared_server", [{"nio.sessionlessCnxnTimeout": 1000}], indirect=True, ids=["1s"])
-@pytest.mark.parametrize("first_bytes", (b"", b"\0\0", b"ruo", wire.frame(wire.connect_request())[:30]))
-def test_who_does_not_complete_the_handshake_is_closed(server, witness, first_bytes):
-    with tcp(server) as link:
+@pytest.mark.parametrize("shared_server", [{"nio.sessionlessCnxnTimeout": 4000}], indirect=True, ids=["4s"])
+def test_who_does_not_complete_the_handshake_is_closed(server, witness):
+    beginnings = (b"", b"\0\0", b"ruo", wire.frame(wire.connect_request())[:30])
+    links = {first_bytes: tcp(server) for first_bytes in beginnings}
+    for first_bytes, link in links.items():
         link.send_bytes(first_bytes)
-        assert link.closed_by_server()
+    for first_bytes, link in links.items():
+        with link:
+            assert link.closed_by_server(), first_bytes
 
 
 def test_bytes_may_come_one_by_one(server, witness):
@@ -289,23 +286,20 @@ def test_a_word_may_come_byte_by_byte(server, witness):
         assert link.closed_by_server()
 
 
+@pytest.mark.timed
 def test_a_silent_session_expires_and_a_pinging_one_does_not(make_server):
     server = make_server(tickTime=200).start()
-    pinging, silent = (wire.open_session(server, timeout_ms=3000) for _ in range(2))
+    pinging, silent = (wire.open_session(server, timeout_ms=4000) for _ in range(2))
     pinging.result(Op.CREATE, wire.create("/pinging", flags=Mode.EPHEMERAL))
     began = time.monotonic()
     silent.result(Op.CREATE, wire.create("/silent", flags=Mode.EPHEMERAL))
     assert pinging.result(Op.EXISTS, wire.exists("/silent", True))
-    while not pinging.events:
-        pinging.call(Op.PING)
-        time.sleep(0.05)
-        assert time.monotonic() < began + 10
-    assert time.monotonic() > began + 2.9
+    eventually(lambda: pinging.call(Op.PING) and pinging.events)
+    timings.record("a silent session of 4 s expires", time.monotonic() - began, at_most=10)
+    assert time.monotonic() > began + 3.9
     assert pinging.events[0].type == EventType.DELETED
     assert silent.closed_by_server()
-    for _ in range(20):  # some ticks beyond the end that it would have had without pings
-        pinging.call(Op.PING)
-        time.sleep(0.05)
+    throughout(1, lambda: pinging.call(Op.PING))  # some ticks beyond the end that it would have had without pings
     pinging.result(Op.EXISTS, wire.exists("/pinging"))
 
 
@@ -329,6 +323,7 @@ def flood(link, data, seconds):
     return taken
 
 
+@pytest.mark.timed
 def test_a_reader_that_never_reads_costs_bounded_memory(only_zabd, server, client):
     """Its replies would be tens of gigabytes."""
     client.result(Op.CREATE, wire.create("/big", b"x" * 1000000))
@@ -338,9 +333,8 @@ def test_a_reader_that_never_reads_costs_bounded_memory(only_zabd, server, clien
         assert flood(glutton, requests, seconds=4) > 0
         grown = memory_bytes(server) - before
         assert grown < 300 * MEBIBYTE, f"grew by {grown >> 20} MiB"
-        began = time.monotonic()
-        client.result(Op.GET_DATA, wire.get_data("/"))
-        assert time.monotonic() - began < 1
+        with timings.measure("a read beside a client that never reads", at_most=1):
+            client.result(Op.GET_DATA, wire.get_data("/"))
 
 
 def test_a_watcher_that_never_reads_is_cut_off_not_hoarded_for(only_zabd, server, client):
@@ -365,7 +359,7 @@ def test_connections_per_address_are_limited(make_server):
     links = [wire.open_session(server) for _ in range(5)]
     assert turned_away(server)
     links[0].close()
-    until(lambda: accepts(server))
+    eventually(lambda: accepts(server))
     for link in links[1:]:
         link.result(Op.GET_DATA, wire.get_data("/"))
 
@@ -375,7 +369,7 @@ def test_connections_in_total_are_limited(make_server):
     links = [wire.open_session(server) for _ in range(5)]
     assert turned_away(server)
     links[0].close()
-    until(lambda: accepts(server))
+    eventually(lambda: accepts(server))
 
 
 def turned_away(server):
@@ -404,11 +398,11 @@ def test_a_thousand_quick_connections_leave_nothing_behind(server, witness):
                 link.send_frame(wire.connect_request())
             if n % 3 == 2:
                 link.abort()
-    until(lambda: connections(server) <= before)
+    eventually(lambda: connections(server) <= before)
 
 
 def test_many_connections_at_once(server, witness):
-    links = [wire.open_session(server, timeout_ms=40000) for _ in range(300)]
+    links = [wire.open_session(server) for _ in range(300)]
     for link in links:
         link.send(Op.GET_DATA, wire.get_data("/"))
     assert all(link.receive_reply().err == Err.OK for link in links)
@@ -506,4 +500,4 @@ def test_a_reset_connection_is_let_go(server, witness):
         link = wire.open_session(server)
         link.send(Op.GET_DATA, wire.get_data("/"))
         link.abort()
-    until(lambda: connections(server) <= before)
+    eventually(lambda: connections(server) <= before)

@@ -3,13 +3,13 @@
 import pathlib
 import re
 import socket
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
 
 import harness
 import wire
+from waiting import SECONDS, eventually, throughout
 
 SEEN_NEWER = 0x900000000
 ATTEMPTS = 30
@@ -23,20 +23,18 @@ def server(only_zabd: None, tmp_path: pathlib.Path) -> Iterator[harness.Server]:
 
 def send(server: harness.Server, data: bytes) -> None:
     """Sends `data` on a connection of its own and waits until the server closes it."""
-    with socket.create_connection((server.host, server.port), timeout=10) as connection:
+    with socket.create_connection((server.host, server.port), timeout=SECONDS) as connection:
         connection.sendall(data)
         while connection.recv(4096):
             pass
 
 
 def too_many_connections(server: harness.Server) -> None:
-    connections = [socket.create_connection((server.host, server.port), timeout=10) for _ in range(4)]
+    eventually(lambda: harness.connection_count(server.pid, server.port) == 0)
+    connections = [socket.create_connection((server.host, server.port), timeout=SECONDS) for _ in range(4)]
     assert connections[-1].recv(1) == b""
     for connection in connections:
         connection.close()
-    deadline = time.monotonic() + 10
-    while harness.connection_count(server.pid, server.port) > 0 and time.monotonic() < deadline:
-        time.sleep(0.005)
 
 
 def wrong_password(server: harness.Server) -> None:
@@ -84,8 +82,7 @@ def test_members_that_cannot_be_reached_are_named(only_zabd: None, tmp_path: pat
     try:
         server.await_in_log(f"cannot reach server=2: 127.0.0.1:{ports[3]}: Connection refused")
         server.await_in_log(f"cannot reach server=3: the name {nowhere} does not resolve")
-        time.sleep(1)  # it goes on trying
-        assert server.log_text().count("cannot reach server=2") == 1
+        throughout(1, lambda: server.log_text().count("cannot reach server=2") == 1)  # it goes on trying
     finally:
         server.kill()
 

@@ -7,13 +7,14 @@ import re
 import signal
 import subprocess
 import threading
-import time
 from collections.abc import Iterator
 
 import pytest
 
 import harness
+import timings
 import wire
+from waiting import eventually
 
 LINES_WAITING_MAX = 4096  # kLogLinesWaitingMax in server/monitor/server_log.hpp
 PIPE_BYTES = 4096
@@ -67,9 +68,7 @@ def test_clients_are_served_and_the_gap_is_reported(tmp_path: pathlib.Path) -> N
         log: list[bytes] = []
         reader = threading.Thread(target=lambda: log.extend(server.process.stderr))
         reader.start()
-        deadline = time.monotonic() + 20
-        while len(log) < LINES_WAITING_MAX and time.monotonic() < deadline:     # else the stop's lines displace more
-            time.sleep(0.01)
+        eventually(lambda: len(log) >= LINES_WAITING_MAX)     # else the stop's lines displace more
         assert server.stop() == 0
         reader.join()
     text = b"".join(log).decode()
@@ -78,9 +77,9 @@ def test_clients_are_served_and_the_gap_is_reported(tmp_path: pathlib.Path) -> N
     assert text.splitlines()[-1].split(" ", 2)[2].startswith("stopped zxid=")
 
 
+@pytest.mark.timed
 def test_it_ends_although_nobody_reads_its_last_lines(tmp_path: pathlib.Path) -> None:
     with unread_server(tmp_path) as server:
         log_lines(server, 200)
-        began = time.monotonic()
-        assert server.stop(with_signal=signal.SIGTERM) == 0
-        assert time.monotonic() - began < 10
+        with timings.measure("a stop while nobody reads the log", at_most=10):
+            assert server.stop(with_signal=signal.SIGTERM) == 0

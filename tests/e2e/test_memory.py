@@ -10,9 +10,9 @@ import pytest
 
 import harness
 import wire
-from backups import eventually
 from bulk import call_all, figure, in_multis
 from ensemble import Ensemble
+from waiting import SECONDS, eventually
 from wire import Err, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -54,7 +54,7 @@ def test_the_leader_refuses_growth_for_the_smallest_voter(tmp_path: pathlib.Path
         ensemble.await_all_in()
         room = "zk_zabd_tree_memory_max_bytes"
         eventually(lambda: figure(ensemble[leader], room) == figure(ensemble[small], room))
-        with wire.open_session(ensemble[other], timeout_ms=60_000) as link:
+        with wire.open_session(ensemble[other]) as link:
             created = fill(link)
             assert 0.8 < created * len(DATA) / figure(ensemble[leader], room) < 1
             ensemble[leader].await_in_log(rf"warning memory is short: .* server={small} has for it")
@@ -83,7 +83,7 @@ def test_many_large_requests_at_once_take_turns_for_memory(tmp_path: pathlib.Pat
     request = wire.frame(wire.header(1, Op.SET_DATA) + wire.set_data("/", b"x" * 1_000_000))
 
     def upload(number: int) -> bool:
-        with wire.open_session(server, timeout=60, timeout_ms=60_000) as link:
+        with wire.open_session(server) as link:
             everybody.wait()
             link.send_bytes(request[:-100] if number < 10 else request)
             return link.closed_by_server() if number < 10 else link.receive_reply().err == Err.OK
@@ -103,7 +103,7 @@ def test_a_server_that_is_full_by_the_process_s_limit_starts_again(tmp_path: pat
     server.use_limits(f"--data={700 * MEBIBYTE}")
     with server:
         server.await_in_log(r"memory limit_mib=\d+ tree_mib=\d+ from ulimit -d")
-        with wire.open_session(server, timeout_ms=60_000) as link:
+        with wire.open_session(server) as link:
             created = fill(link)
         server.kill()
         server.start()
@@ -116,16 +116,16 @@ def test_a_process_that_gets_no_more_memory_says_so(tmp_path: pathlib.Path) -> N
     server = harness.zabd(tmp_path, config={**SETTINGS, "zabd.memoryMaxMiB": 8192})
     server.use_limits(f"--data={300 * MEBIBYTE}", "--core=0")
     server.start()
-    with wire.open_session(server, timeout_ms=60_000) as link, pytest.raises(wire.ConnectionClosed):
+    with wire.open_session(server) as link, pytest.raises(wire.ConnectionClosed):
         fill(link)
-    assert server.process.wait(20) != 0
+    assert server.process.wait(SECONDS) != 0
     assert re.search(r"fatal: .*(out of memory|Cannot allocate memory)", server.log_text())
 
 
 def test_memory_returns_when_every_tenth_node_stays(tmp_path: pathlib.Path) -> None:
     nodes, data = 150_000, b"x" * 1000
     with harness.zabd(tmp_path, config=SETTINGS, tickTime=100) as server:
-        with wire.open_session(server, timeout_ms=60_000) as link:
+        with wire.open_session(server) as link:
             in_multis(link, Op.CREATE, [wire.create(f"/n{number}", data) for number in range(nodes)])
             full = private_bytes(server)
             in_multis(link, Op.DELETE, [wire.delete(f"/n{number}") for number in range(nodes) if number % 10])

@@ -15,9 +15,9 @@ import mixed
 import releases
 import wire
 from admin import admin_server
-from backups import eventually
 from bulk import call_all, create_ephemerals, figure
 from ensemble import Ensemble
+from waiting import eventually
 from wire import Err, EventType, Op, WatchMode
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -56,7 +56,7 @@ def test_a_client_that_does_not_read_is_closed_and_logged(server: harness.Server
         deaf.result(Op.CREATE, wire.create("/large", b"x" * 1_000_000))
         for _ in range(100):
             deaf.send(Op.GET_DATA, wire.get_data("/large"))
-        server.await_in_log(r"warning closed client address=127.0.0.1: it does not read", timeout=40)
+        server.await_in_log(r"warning closed client address=127.0.0.1: it does not read")
         assert figure(server, "zk_zabd_limit_hits_not_reading") == 1
         with pytest.raises(wire.ConnectionClosed):
             for _ in range(100):
@@ -83,7 +83,7 @@ def test_long_answers_to_words_are_whole(server: harness.Server) -> None:
         create_ephemerals(link, paths)
         call_all(link, Op.EXISTS, [wire.exists(path, True) for path in paths])
         for word in ("wchp", "wchc", "dump"):
-            assert sorted(line for line in server.word(word, 30).split() if line.startswith("/0")) == paths, word
+            assert sorted(line for line in server.word(word).split() if line.startswith("/0")) == paths, word
         assert server.word("wchs") == "1 connections watching 30000 paths\nTotal watches:30000\n"
 
 
@@ -143,7 +143,7 @@ def test_a_large_session_ends_beside_a_member_of_0_2_0(tmp_path: pathlib.Path, o
 def test_a_large_session_ends_beside_zookeeper(tmp_path: pathlib.Path) -> None:
     """ZooKeeper can take the list of the first session's paths, and not that of the second's."""
     kinds = {1: mixed.ZOOKEEPER, 2: mixed.ZABD, 3: mixed.ZABD}
-    with mixed.MixedEnsemble(tmp_path, kinds, syncLimit=100, maxSessionTimeout=60_000) as ensemble:
+    with mixed.MixedEnsemble(tmp_path, kinds) as ensemble:
         ensemble.make_lead(3)
         for count in (5000, 25_000):
             end_large_session(ensemble, 1, count)

@@ -8,7 +8,9 @@ import subprocess
 import pytest
 
 import harness
+import timings
 import wire
+from waiting import SECONDS
 from wire import Op
 
 EXIT_OK = 0
@@ -21,7 +23,7 @@ def zabd_alone(only_zabd):
     """None of this file is asked of Apache ZooKeeper."""
 
 
-def run_zabd(*arguments, cwd=None, timeout=20):
+def run_zabd(*arguments, cwd=None, timeout=SECONDS):
     """Runs zabd to its end; for command lines with which it must not serve."""
     return subprocess.run([harness.zabd_binary(), *map(str, arguments)], cwd=cwd, timeout=timeout,
                           capture_output=True, text=True, check=False)
@@ -74,7 +76,7 @@ def test_without_arguments_it_serves_its_default(tmp_path):
         assert (tmp_path / "zabd-data").is_dir()
     finally:
         process.terminate()
-        process.communicate(timeout=20)
+        process.communicate(timeout=SECONDS)
     assert process.returncode == EXIT_OK
 
 
@@ -188,16 +190,18 @@ def test_a_signal_ends_it_cleanly_under_load(make_server, with_signal):
         assert again.call(Op.CREATE, wire.create("/next")).zxid > acknowledged[-1].zxid
 
 
+@pytest.mark.timed
 def test_it_ends_although_clients_keep_their_connections(make_server):
     server = make_server().start()
     links = [wire.open_session(server) for _ in range(20)]
-    assert server.stop(timeout=5) == EXIT_OK
+    with timings.measure("a stop with idle clients", at_most=5):
+        assert server.stop() == EXIT_OK
     assert all(link.closed_by_server() for link in links)
 
 
 def test_sessions_and_their_nodes_survive_a_restart(make_server):
     server = make_server().start()
-    link = wire.open_session(server, timeout_ms=30000)
+    link = wire.open_session(server)
     link.result(Op.CREATE, wire.create("/mine", flags=wire.Mode.EPHEMERAL))
     server.restart()
     with wire.open_session(server, session_id=link.session.session_id, password=link.session.password) as again:

@@ -5,16 +5,19 @@ import time
 
 import pytest
 
+import timings
 import wire
+from waiting import SECONDS, eventually
 from wire import Err, EventType, Mode, Op, WatchMode
 
-SETTINGS = {"extendedTypesEnabled": "true", "znode.container.checkIntervalMs": 200, "tickTime": 1000}
+SETTINGS = {"extendedTypesEnabled": "true", "znode.container.checkIntervalMs": 200, "tickTime": 1000,
+            "maxSessionTimeout": SECONDS * 1000}
 
 
 @pytest.fixture
 def client(make_server):
     server = make_server(config=SETTINGS).start()
-    with wire.open_session(server, timeout_ms=20000) as link:
+    with wire.open_session(server) as link:
         link.result(Op.CREATE, wire.create("/home"))
         yield link
 
@@ -56,9 +59,7 @@ def test_what_is_not_due_stays(client):
     client.result(Op.CREATE_TTL, wire.create_ttl("/home/written", ttl_ms=5000))
     client.result(Op.CREATE_TTL, wire.create_ttl("/home/clock", ttl_ms=5500))
     client.result(Op.ADD_WATCH, wire.add_watch("/home/clock", WatchMode.PERSISTENT))
-    while not client.events:
-        client.result(Op.SET_DATA, wire.set_data("/home/written", b"again"))
-        time.sleep(0.1)
+    eventually(lambda: client.result(Op.SET_DATA, wire.set_data("/home/written", b"again")) and client.events)
     assert next_event(client) == (EventType.DELETED, "/home/clock")
     assert set(client.result(Op.GET_CHILDREN, wire.get_children("/home"))) == {"new", "full", "parent", "written"}
     client.result(Op.EXISTS, wire.exists("/home/parent", True))
@@ -76,16 +77,14 @@ def test_what_was_due_while_the_server_was_down_goes_after_its_start(make_server
         server.kill()
     server.start()
     with wire.open_session(server) as link:
-        missing = set()
-        while len(missing) < 2:
-            missing = {path for path in ("/t", "/c") if link.call(Op.EXISTS, wire.exists(path)).err == Err.NO_NODE}
-            time.sleep(0.02)
+        eventually(lambda: all(link.call(Op.EXISTS, wire.exists(path)).err == Err.NO_NODE for path in ("/t", "/c")))
 
 
+@pytest.mark.timed
 def test_a_short_interval_holds_on_an_idle_server(only_zabd, make_server):
     """Nothing else wakes the server; at its usual 100 ms each of these would wait nearly so long."""
     server = make_server(config={**SETTINGS, "znode.container.checkIntervalMs": 10}).start()
-    with wire.open_session(server, timeout_ms=20000) as link:
+    with wire.open_session(server) as link:
         waits = []
         for _ in range(20):
             link.result(Op.CREATE_CONTAINER, wire.create("/c", flags=Mode.CONTAINER))
@@ -95,4 +94,4 @@ def test_a_short_interval_holds_on_an_idle_server(only_zabd, make_server):
             emptied = time.monotonic()
             assert next_event(link) == (EventType.DELETED, "/c")
             waits.append(time.monotonic() - emptied)
-        assert statistics.median(waits) < 0.06, waits
+        timings.record("median wait for a container check every 10 ms", statistics.median(waits), at_most=0.06)

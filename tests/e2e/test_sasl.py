@@ -21,6 +21,7 @@ from admin import admin_server
 from realm import Realm
 from secured import JAAS, digest_section, written, zabctl, zkcli
 from small_disk import SmallDisk
+from waiting import SECONDS
 from wire import Err, Op
 
 PROVIDERS = "org.apache.zookeeper.server.auth."
@@ -57,8 +58,8 @@ def ids(link: wire.RawConnection) -> set[str]:
 
 @contextlib.contextmanager
 def kazoo(server: str, **options: str) -> Iterator[KazooClient]:
-    client = KazooClient(server, sasl_options=options)
-    client.start()
+    client = KazooClient(server, timeout=SECONDS, sasl_options=options)
+    client.start(SECONDS)
     try:
         yield client
     finally:
@@ -128,7 +129,7 @@ def test_one_jaas_file_for_zkcli_and_zabctl(realm: Realm, kerberos: dict[str, st
 
 def test_what_fails_with_kerberos_is_named(realm: Realm, kerberos: dict[str, str], tmp_path: pathlib.Path) -> None:
     with harness.zabd(tmp_path, kerberos) as server:
-        printed = zabctl(server.address, "--kerberos", "--timeout", "2s", "ls", "/", **realm.kinit("ann"))[1]
+        printed = zabctl(server.address, "--kerberos", "--timeout", "4s", "ls", "/", **realm.kinit("ann"))[1]
         assert "zookeeper/127.0.0.1@ZABD.TEST not found in Kerberos database" in printed
         realm.keytab("other/localhost")
         other = written(tmp_path / "settings", "kerberos=true\nserver-principal=other/localhost\n")

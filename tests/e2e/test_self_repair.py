@@ -9,8 +9,9 @@ import harness
 import wire
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
-from backups import create, eventually, flip, metric, session, zabd
+from backups import create, flip, metric, session, zabd
 from ensemble import Ensemble
+from waiting import eventually
 from wire import Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -20,7 +21,8 @@ PRECIOUS = b"these bytes will rot"
 
 
 def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
-    with AdminEnsemble(tmp_path) as ensemble:
+    # The others must detect that 3 is paused, but a stall of the machine must not part them.
+    with AdminEnsemble(tmp_path, config={"zabd.silenceMs": 4000}) as ensemble:
         create(ensemble[2], "/early")
         eventually(lambda: metric(ensemble.admin(3), "zabd_members_agreeing") == 2)
         ensemble.kill(2)
@@ -42,7 +44,7 @@ def test_an_old_copy_does_not_vote(tmp_path: pathlib.Path) -> None:
         assert not list(ensemble[2].data_dir.glob("zabd/quarantine*"))
         ensemble[2].write_config(**{"zabd.scrub.repair": "true"})
         ensemble.launch(2)
-        ensemble[2].await_in_log("(?s)is an old copy.*quarantine-1.*has lost its history", timeout=60)
+        ensemble[2].await_in_log("(?s)is an old copy.*quarantine-1.*has lost its history")
         assert ensemble.leader() is None
         ensemble.launch(1)
         ensemble.await_converged()
@@ -63,7 +65,7 @@ def rot(server: harness.Server, pattern: str) -> None:
 def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) -> None:
     with Ensemble(tmp_path, config=SCRUBBING) as ensemble:
         rot(ensemble[3], pattern)
-        ensemble[3].await_in_log("moved log and checkpoint to", timeout=60)
+        ensemble[3].await_in_log("moved log and checkpoint to")
         ensemble.await_converged()
         assert ensemble.tree(3)["/precious"][0].startswith(PRECIOUS)
         assert "found damage" not in ensemble[1].log_text()
@@ -91,6 +93,6 @@ def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_pat
             link.result(Op.CREATE, wire.create(f"/{word}"))
     copy(1, 2)
     with ensemble:
-        ensemble[3].await_in_log(r"3 differed: /changed \(data\), /right \(missing\), /wrong \(extra\)", timeout=60)
+        ensemble[3].await_in_log(r"3 differed: /changed \(data\), /right \(missing\), /wrong \(extra\)")
         ensemble.await_converged()
         assert ensemble.tree(3)["/changed"][0] == b"right"

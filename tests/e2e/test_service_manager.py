@@ -12,8 +12,7 @@ import pytest
 
 import harness
 import wire
-
-PATIENCE = 20
+from waiting import SECONDS
 
 
 class Manager:
@@ -22,7 +21,7 @@ class Manager:
     def __init__(self, path: pathlib.Path) -> None:
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self._socket.bind(str(path))
-        self._socket.settimeout(PATIENCE)
+        self._socket.settimeout(SECONDS)
         self.environment = {"NOTIFY_SOCKET": str(path)}
 
     def hear(self, key: str) -> dict[str, str]:
@@ -47,8 +46,9 @@ def test_a_service_from_its_start_to_its_end(manager: Manager, tmp_path: pathlib
     with harness.zabd(tmp_path / "server", environment=manager.environment) as server:
         assert int(manager.hear("EXTEND_TIMEOUT_USEC")["EXTEND_TIMEOUT_USEC"]) >= 30_000_000
         assert manager.hear("READY")["MAINPID"] == str(server.pid)
+        before = time.monotonic_ns() // 1000
         server.process.send_signal(signal.SIGHUP)
-        assert abs(int(manager.hear("RELOADING")["MONOTONIC_USEC"]) / 1e6 - time.monotonic()) < PATIENCE
+        assert before <= int(manager.hear("RELOADING")["MONOTONIC_USEC"]) <= time.monotonic_ns() // 1000
         manager.hear("READY")
         server.stop()
         manager.hear("STOPPING")
@@ -65,7 +65,7 @@ def test_the_watchdog_hears_of_a_live_process_alone(manager: Manager, tmp_path: 
             manager._socket.settimeout(1)
             while True:
                 manager.hear("WATCHDOG")
-        manager._socket.settimeout(PATIENCE)
+        manager._socket.settimeout(SECONDS)
         server.process.send_signal(signal.SIGCONT)
         manager.hear("WATCHDOG")
 
@@ -89,7 +89,7 @@ def test_a_process_that_takes_over_becomes_the_main_one(manager: Manager, tmp_pa
             server.process.send_signal(signal.SIGUSR2)
             manager.hear("RELOADING")
             successor = int(manager.hear("READY")["MAINPID"])
-            assert server.process.wait(PATIENCE) == 0 and successor != server.pid
+            assert server.process.wait(SECONDS) == 0 and successor != server.pid
             client.result(wire.Op.CREATE, wire.create("/after"))
         os.kill(successor, signal.SIGTERM)
         manager.hear("STOPPING")

@@ -9,14 +9,16 @@ import time
 import pytest
 
 import harness
+import timings
 import wire
+from waiting import SECONDS, eventually, throughout
 from wire import Err, Op
 
-SYNC_MS = 2000
-TIMEOUT_MS = 3000
-HANG_MS = 4000      # longer than a session lasts
+TIMEOUT_MS = 4000
+HANG_MS = 5000      # longer than a session lasts
 WARNING_MS = 500
 HANGS = r"slow disk: a sync of the log has not returned running_ms=(\d+)\n"
+TOOK = r"slow disk: a sync of the log took_ms=(\d+) average_ms=\d+ syncs=\d+"
 
 
 @pytest.fixture
@@ -24,10 +26,9 @@ def server(only_zabd, tmp_path):
     delay = tmp_path / "delay"
     delay.write_text("20")  # a disk that is fast is waited for when there is nothing else to do; this one never is
     shim = {"LD_PRELOAD": os.environ["ZABD_SLOW_DISK_SHIM"], "ZABD_SYNC_DELAY_FILE": str(delay)}
-    settings = {"tickTime": 200, "minSessionTimeout": TIMEOUT_MS, "globalOutstandingLimit": 10,
+    settings = {"tickTime": 200, "maxSessionTimeout": SECONDS * 1000, "globalOutstandingLimit": 10,
                 "fsync.warningthresholdms": WARNING_MS}
     with harness.zabd(tmp_path / "server", environment=shim, config=settings) as server:
-        server.slow_down = lambda ms: delay.write_text(str(ms))
         yield server
 
 
@@ -44,47 +45,48 @@ def hanging_syncs(delay):
             delay.unlink()
 
 
+@pytest.mark.timed
 def test_sessions_live_and_reads_are_answered_while_a_sync_hangs(server, tmp_path):
     """S-29"""
     writer, reader = (wire.open_session(server, timeout_ms=TIMEOUT_MS) for _ in range(2))
     assert writer.call(Op.CREATE, wire.create("/a", b"0")).err == Err.OK
     waits = []
 
-    def ask_for(seconds):
-        end = time.monotonic() + seconds
-        while (asked := time.monotonic()) < end:
-            reply = reader.call(Op.GET_DATA, wire.path_and_watch("/a"))
-            assert wire.decode_reply(Op.GET_DATA, reply.body)[0] == b"0"
-            writer.send(Op.PING, xid=-2)
-            assert writer.receive_reply().xid == -2     # and not the answer to the write
-            waits.append(time.monotonic() - asked)
-            time.sleep(0.1)
+    def are_answered():
+        asked = time.monotonic()
+        assert reader.result(Op.GET_DATA, wire.path_and_watch("/a"))[0] == b"0"
+        writer.send(Op.PING, xid=-2)
+        assert writer.receive_reply().xid == -2     # and not the answer to the write
+        waits.append(time.monotonic() - asked)
+        return True
 
     with hanging_syncs(tmp_path / "delay"):
         earlier = len(server.log_text())
         writer.send(Op.SET_DATA, wire.set_data("/a", b"1"), xid=1)
-        while not (warning := re.search(HANGS, server.log_text()[earlier:])):
-            assert len(waits) < 200, "no warning"
-            ask_for(0.1)
-        running_ms = int(warning[1])
-        assert WARNING_MS <= running_ms < TIMEOUT_MS
-        ask_for((HANG_MS - running_ms) / 1000)
+        running_ms = int(eventually(lambda: are_answered() and re.search(HANGS, server.log_text()[earlier:]))[1])
+        assert running_ms >= WARNING_MS
+        timings.record("the warning of a sync that hangs", running_ms / 1000, at_most=3)
+        throughout((HANG_MS - running_ms) / 1000, are_answered)
     assert writer.receive_reply().err == Err.OK
-    assert statistics.median(waits) < 0.5       # a single one may be the machine's fault
+    timings.record("median of a read and a ping while a sync hangs", statistics.median(waits), at_most=0.5)
     assert reader.result(Op.GET_DATA, wire.path_and_watch("/a"))[0] == b"1"
-    server.await_in_log(r"slow disk: a sync of the log took_ms=[4-9]\d\d\d average_ms=\d+ syncs=\d+")
+    took_ms = eventually(lambda: [ms for ms in map(int, re.findall(TOOK, server.log_text())) if ms >= HANG_MS])[0]
+    timings.record("the logged length of a sync that hung for 5 s", took_ms / 1000, at_most=10)
 
 
-def test_requests_in_flight_are_bounded(server):
+def test_requests_in_flight_are_bounded(server, tmp_path):
     """Beyond globalOutstandingLimit the server stops reading, and what it has not read it does not hold."""
-    writer = wire.open_session(server, timeout_ms=10 * SYNC_MS)
+    writer = wire.open_session(server)
     assert writer.call(Op.CREATE, wire.create("/a", b"0")).err == Err.OK
-    server.slow_down(SYNC_MS)
-    for xid in range(1, 101):
-        writer.send(Op.SET_DATA, wire.set_data("/a", b"1"), xid=xid)
-    time.sleep(0.3)
-    outstanding = int(re.search(r"Outstanding: (\d+)", server.word("srvr")).group(1))
-    assert 10 < outstanding < 30  # the limit, and what one turn of reading had taken in when it was passed
-    server.slow_down(0)
+
+    def outstanding():
+        return int(re.search(r"Outstanding: (\d+)", server.word("srvr"))[1])
+
+    with hanging_syncs(tmp_path / "delay"):
+        for xid in range(1, 101):
+            writer.send(Op.SET_DATA, wire.set_data("/a", b"1"), xid=xid)
+            if xid == 11:       # one turn of reading takes all that has arrived, so the rest must come later
+                eventually(lambda: outstanding() > 10, outstanding)
+        throughout(0.3, lambda: 10 < outstanding() < 30, outstanding)
     for xid in range(1, 101):
         assert writer.receive_reply().xid == xid

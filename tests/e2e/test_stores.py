@@ -6,7 +6,6 @@ import pathlib
 import shutil
 import ssl
 import subprocess
-import time
 
 import pytest
 
@@ -16,6 +15,7 @@ from certificates import PASSWORD, Authority, Certificate, openssl
 from ensemble import Ensemble
 from mixed import needs_java
 from secured import Certificates, context, secure_session, secure_settings, written, zabctl
+from waiting import SECONDS, eventually
 
 NETTY = {"serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory"}
 both_kinds = pytest.mark.parametrize("kind", ["zabd", "zookeeper"])
@@ -67,7 +67,7 @@ def shown_by(server: harness.Server, certificates: Certificates) -> str:
 
 def checked(tmp_path: pathlib.Path, settings: dict[str, str]) -> subprocess.CompletedProcess:
     file = harness.zabd(tmp_path / "checked", settings).config_file
-    return subprocess.run([harness.zabd_binary(), "--check", file], capture_output=True, text=True, timeout=20)
+    return subprocess.run([harness.zabd_binary(), "--check", file], capture_output=True, text=True, timeout=SECONDS)
 
 
 @needs_java
@@ -135,10 +135,7 @@ def test_the_password_is_renewed_with_the_store(certificates, tmp_path):
     with harness.zabd(tmp_path / "server", secure_settings(certificates, **settings)) as server:
         assert shown_by(server, certificates) == "first"
         put("second")
-        deadline = time.monotonic() + 30
-        while shown_by(server, certificates) != "second":
-            assert time.monotonic() < deadline, "the old certificate stays"
-            time.sleep(0.1)
+        eventually(lambda: shown_by(server, certificates) == "second")
 
 
 @pytest.mark.parametrize("options", [["-passout", "pass:"], ["-nomac", "-passout", f"pass:{PASSWORD}"],

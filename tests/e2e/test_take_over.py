@@ -5,17 +5,18 @@ import functools
 import os
 import pathlib
 import socket
-import time
 from collections.abc import Iterator
 
 import pytest
 
 import harness
 import wire
+from backups import create
 from ensemble import Ensemble
 from histories import finish, playing
 from split import SplitEnsemble
 from successions import PATIENT, Steady
+from waiting import SECONDS
 from wire import Op, WatchMode
 from writers import lost
 
@@ -32,7 +33,7 @@ def test_clients_of_a_lone_server_notice_nothing(alone: harness.Server) -> None:
     writers = [Steady(f"writer{n}", [alone]) for n in range(4)]
     links = []
     for n in range(WATCHERS):
-        link = wire.open_session(alone, timeout_ms=20000)
+        link = wire.open_session(alone)
         link.result(Op.CREATE, wire.create(f"/w{n}"))
         link.result(Op.ADD_WATCH, wire.path_and_kind(f"/w{n}", WatchMode.PERSISTENT))
         links.append(link)
@@ -56,7 +57,7 @@ def test_a_request_that_is_half_sent_is_answered_by_the_new_process(alone: harne
         request = wire.frame(wire.header(77, Op.CREATE) + wire.create("/half", b"x" * 1000))
         link.send_bytes(request[:500])
         stranger.sendall(b"sr")
-        time.sleep(0.1)
+        create(alone, "/later")     # after these round trips the old process has read both halves
         alone.replace()
         link.send_bytes(request[500:])
         assert link.receive_reply().xid == 77
@@ -65,9 +66,10 @@ def test_a_request_that_is_half_sent_is_answered_by_the_new_process(alone: harne
 
 
 def test_a_client_may_be_silent_for_longer_than_a_new_connection(only_zabd: None, tmp_path: pathlib.Path) -> None:
-    with harness.zabd(tmp_path, {"nio.sessionlessCnxnTimeout": 300}) as server, wire.open_session(server) as link:
+    with harness.zabd(tmp_path) as server, wire.open_session(server) as link:
+        server.write_config(**{"nio.sessionlessCnxnTimeout": 300})
         server.replace()
-        with socket.create_connection((server.host, server.port), timeout=20) as stranger:
+        with socket.create_connection((server.host, server.port), timeout=SECONDS) as stranger:
             assert stranger.recv(1) == b""
         link.result(Op.CREATE, wire.create("/after"))
 

@@ -9,9 +9,10 @@ import pytest
 
 import harness
 import wire
-from backups import archiving, await_archived, create, eventually, restored_tree
+from backups import archiving, await_archived, create, restored_tree
 from ensemble import Ensemble
 from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal, listening
+from waiting import SECONDS, eventually
 from wire import Op
 from writers import lost
 
@@ -24,7 +25,9 @@ STEPS = {
     "opening-the-data": ("new", "fdatasync"),
     "confirming": ("new", "send"),
 }
-QUICK, USUAL = {"zabd.takeOverTimeoutMs": 2000}, {"zabd.takeOverTimeoutMs": 60000}
+TIMEOUT = "zabd.takeOverTimeoutMs"
+QUICK = {TIMEOUT: 4000}     # the steps before the hanging one must fit in, also if the machine stalls
+ENDLESS = {TIMEOUT: 10 * SECONDS * 1000}
 LAZY_CHECKPOINT = {"zabd.checkpoint.quietMs": 600000, "zabd.checkpoint.ageMs": 600000}
 steps = pytest.mark.parametrize("step", STEPS)
 kinds = pytest.mark.parametrize("kind", ["standalone", "follower", pytest.param("leader", marks=pytest.mark.full)])
@@ -34,7 +37,7 @@ class Halted:
     """A take-over under load that has come to a step."""
 
     def __init__(self, stack, directory, kind, step, old_keys={}, new_keys={}):
-        keys = {**PATIENT, **LAZY_CHECKPOINT, **old_keys}
+        keys = {**PATIENT, **ENDLESS, **LAZY_CHECKPOINT, **old_keys}
         if kind == "standalone":
             self.server = harness.zabd(directory, keys)
             stalls = {"old": Stall(self.server, "old")}
@@ -47,7 +50,7 @@ class Halted:
             number = ensemble.leader() if kind == "leader" else ensemble.followers()[0]
             self.server, stalls = ensemble[number], {"old": of_members[number]}
         stalls["new"] = Stall(self.server, "new")
-        self.writer = Steady("writer", [self.server], timeout_ms=20000)
+        self.writer = Steady("writer", [self.server], timeout_ms=SECONDS * 1000)
         stack.callback(self.writer.abandon)
         self.writer.wait_for_progress()
         who, call = STEPS[step]
@@ -103,8 +106,8 @@ def test_a_stop_of_the_old_process_ends_both(halt, step):
     halted.old.terminate()
     if STEPS[step][0] == "old":
         halted.stall.end()
-    assert halted.old.wait(30) == 0
-    halted.new.wait(30)
+    assert halted.old.wait(SECONDS) == 0
+    halted.new.wait(SECONDS)
     halted.stall.end()
     halted.writer.abandon()
     assert lost([halted.writer], halted.server.start()) == []
@@ -116,10 +119,10 @@ def test_a_stop_of_the_new_process_is_obeyed(halt, step):
     halted.new.terminate()
     if STEPS[step][0] == "new":
         halted.stall.end()
-    assert halted.new.wait(30) == 0
+    assert halted.new.wait(SECONDS) == 0
     halted.stall.end()
     if step == "confirming":    # it is the server by then
-        assert halted.old.wait(30) == 0
+        assert halted.old.wait(SECONDS) == 0
     else:
         halted.assert_served_by(halted.old)
         assert halted.writer.connections == 1
@@ -127,22 +130,22 @@ def test_a_stop_of_the_new_process_is_obeyed(halt, step):
 
 @pytest.mark.parametrize("step", [step for step, (who, _) in STEPS.items() if who == "new"])
 def test_a_new_process_that_hangs_is_killed(halt, step):
-    halted = halt("standalone", step, old_keys=QUICK, new_keys=USUAL)
-    assert halted.new.wait(30) == -signal.SIGKILL
+    halted = halt("standalone", step, old_keys=QUICK, new_keys=ENDLESS)
+    assert halted.new.wait(SECONDS) == -signal.SIGKILL
     halted.assert_served_by(halted.old)
     assert halted.writer.connections == 1
 
 
 @pytest.mark.parametrize("step", ["closed", "sending-sockets"])
 def test_an_old_process_that_hangs_is_killed(halt, step):
-    halted = halt("standalone", step, new_keys=QUICK)
-    assert halted.old.wait(30) == -signal.SIGKILL
+    halted = halt("standalone", step, new_keys={TIMEOUT: 2000})     # the new process waits for several such steps
+    assert halted.old.wait(SECONDS) == -signal.SIGKILL
     halted.assert_served_by(halted.new)
 
 
 def test_a_server_whose_checkpoint_hangs_refuses_and_never_pauses(halt):
-    halted = halt("standalone", "writing-the-checkpoint", old_keys=QUICK, new_keys=USUAL)
-    assert halted.new.wait(30) == 1
+    halted = halt("standalone", "writing-the-checkpoint", old_keys={TIMEOUT: 500}, new_keys=ENDLESS)
+    assert halted.new.wait(SECONDS) == 1
     assert "its checkpoint is not written in time" in halted.server.log_text()
     halted.assert_served_by(halted.old)
     assert halted.writer.connections == 1
@@ -154,13 +157,13 @@ def test_other_signals_end_neither_process(halt):
     for process in (halted.old, halted.new):
         process.send_signal(signal.SIGHUP)
     halted.stall.end()
-    assert halted.old.wait(30) == 0
+    assert halted.old.wait(SECONDS) == 0
     halted.assert_served_by(halted.new)
 
 
 @pytest.mark.parametrize("then", ["time passes", "the server stops"])
 def test_a_new_process_that_has_not_asked_yet_does_not_stay(only_zabd, then, tmp_path):
-    server = harness.zabd(tmp_path, QUICK if then == "time passes" else {})
+    server = harness.zabd(tmp_path, QUICK if then == "time passes" else ENDLESS)
     stall = Stall(server, "both")
     with server:
         stall.at("flock")
@@ -177,7 +180,7 @@ def test_a_new_process_that_has_not_asked_yet_does_not_stay(only_zabd, then, tmp
 def with_hanging_archive(directory):
     server = harness.zabd(directory / "server", archiving(directory / "archive"))
     stall = Stall(server, "all")
-    with server, wire.open_session(server, timeout_ms=40000) as link:
+    with server, wire.open_session(server) as link:
         create(server, "/before")
         await_archived(server, directory / "archive")
         stall.at(f"fsync {directory}/archive")

@@ -18,10 +18,11 @@ import harness
 import namespaces
 import releases
 import wire
-from backups import archiving, await_archived, eventually, zabd
+from backups import archiving, await_archived, zabd
 from ensemble import Ensemble
 from secured import JAAS, context, digest_section, secure_session, secure_settings, written, zabctl
 from successions import PATIENT, WAYS, Stall, Steady, begin_by_command, begin_by_signal, listening, replace_by_signal
+from waiting import SECONDS, eventually
 from wire import Op, WatchMode
 from writers import lost
 
@@ -70,9 +71,9 @@ def everything(server, certificates):
 
 def assert_every_port_answers(server, keys, certificates, path):
     tls = context(certificates, certificates.app)
-    assert admin.http(keys["admin.serverPort"], "GET", "/readyz", token=None, timeout=10).status == 200
-    assert admin.http(keys["metricsProvider.httpPort"], "GET", "/metrics", timeout=10).status == 200
-    assert admin.http(keys["metricsProvider.httpsPort"], "GET", "/metrics", context=tls, timeout=10).status == 200
+    assert admin.http(keys["admin.serverPort"], "GET", "/readyz", token=None).status == 200
+    assert admin.http(keys["metricsProvider.httpPort"], "GET", "/metrics").status == 200
+    assert admin.http(keys["metricsProvider.httpsPort"], "GET", "/metrics", context=tls).status == 200
     with secure_session(server, tls) as link:
         link.result(Op.CREATE, wire.create(path))
     eventually(lambda: path in (server.data_dir / "audit.log").read_text())
@@ -128,7 +129,7 @@ def test_the_old_member_goes_on_if_the_new_one_cannot_join(only_zabd, release, w
     with ensemble:
         server = ensemble[ensemble.followers()[0]]
         old = server.process
-        with wire.open_session(server, timeout_ms=20000) as link:
+        with wire.open_session(server) as link:
             link.result(Op.ADD_WATCH, wire.path_and_kind("/meanwhile", WatchMode.PERSISTENT))
             program.upgrade()
             server.write_config(**{"sslQuorum": "true", "initLimit": 5,
@@ -151,7 +152,7 @@ def test_a_broken_certificate_is_noticed_while_the_old_process_has_the_good_one(
     with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": own})) as server:
         with secure_session(server, context(certificates, certificates.app)) as link:
             own.write_text("half")
-            assert begin_by_command(server).wait(60) == 2
+            assert begin_by_command(server).wait(SECONDS) == 2
             link.result(Op.CREATE, wire.create("/still-over-tls"))
 
 
@@ -159,7 +160,7 @@ def test_a_server_refuses_if_its_own_certificate_is_gone(only_zabd, certificates
     own = shutil.copy(certificates.server.pem, tmp_path / "own.pem")
     with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": own})) as server:
         server.write_config(**{"ssl.keyStore.location": own.rename(tmp_path / "moved.pem")})
-        assert begin_by_command(server).wait(60) == 1
+        assert begin_by_command(server).wait(SECONDS) == 1
         assert f"it could not go on if this process failed: {own}" in server.log_text()
         shutil.copy(certificates.server.pem, own)
         server.replace()
@@ -182,7 +183,7 @@ def test_a_take_over_does_not_wait_for_a_reader_of_the_output(only_zabd, tmp_pat
         old = server.process
         server.process = subprocess.Popen([harness.zabd_binary(), "--take-over", server.config_file], stdout=full,
                                           stderr=full)
-        assert old.wait(20) == 0
+        assert old.wait(SECONDS) == 0
         link.result(Op.CREATE, wire.create("/after"))
 
 
@@ -198,7 +199,7 @@ def test_a_server_of_0_2_0_that_waits_for_its_archive_is_killed(only_zabd, tmp_p
         stall.await_reached()
         program.upgrade()
         old, server.process = server.process, begin_by_signal(server)
-        assert old.wait(30) == -signal.SIGKILL
+        assert old.wait(SECONDS) == -signal.SIGKILL
         writer.wait_for_progress()
         writer.stop()
         stall.end()
@@ -274,7 +275,7 @@ def test_the_old_process_keeps_its_port_if_the_new_one_is_taken(only_zabd, taken
             server.port = harness.free_port()
         server.write_config(clientPortAddress="0.0.0.0")
         with socket.create_server((OTHER, server.port)):
-            assert begin_by_command(server).wait(60) == 1
+            assert begin_by_command(server).wait(SECONDS) == 1
         link.result(Op.CREATE, wire.create("/after"))
         assert "Mode: standalone" in harness.four_letter_word(port, "srvr")
 
@@ -295,13 +296,13 @@ def test_at_the_limit_of_open_files_one_of_the_two_keeps_all_clients(only_zabd, 
         links = []
         with pytest.raises((wire.ConnectionClosed, ConnectionError)):
             while len(links) < 400:
-                links.append(stack.enter_context(wire.open_session(server, timeout_ms=40000)))
+                links.append(stack.enter_context(wire.open_session(server)))
         assert len(links) == 400 - 64 - 36      # the rest is kept for storage and for HTTP
         limited(server, soft if successor_may == 400 else 100, successor_may)
         if successor_may == 400:
             WAYS[way](server)
         else:
-            assert begin_by_command(server).wait(60) == 1
+            assert begin_by_command(server).wait(SECONDS) == 1
             assert "limit of open files is too low" in server.log_text()
         for link in links:
             link.result(Op.EXISTS, wire.exists("/"))
@@ -366,7 +367,7 @@ def test_no_clients_are_taken_from_another_process_that_has_the_servers_socket(o
         other.listen()
         if runs:
             server.start().await_in_log("no other process can take this server's place")
-            assert begin_by_command(server).wait(60) == 1
+            assert begin_by_command(server).wait(SECONDS) == 1
             assert "another process has taken the name of its socket" in server.log_text()
         else:
             server.launch("--take-over")
@@ -407,7 +408,7 @@ def test_a_server_with_which_its_container_ends_is_not_replaced(only_zabd, first
         os.kill(pid, signal.SIGUSR2)
         server.await_in_log("this process goes on: its container ends with it")
         inside = subprocess.run(["nsenter", f"--target={pid}", "--pid", "--mount", harness.zabd_binary(), "--take-over",
-                                 server.config_file], capture_output=True, text=True, timeout=60)
+                                 server.config_file], capture_output=True, text=True, timeout=SECONDS)
         assert inside.returncode == 1 and "its container ends with it" in inside.stderr
 
 

@@ -16,7 +16,8 @@ import wire
 from admin import READER, admin_server
 from admin_ensemble import AdminEnsemble
 from admin_tree import BEN, SUPER, basic, digest
-from test_zabctl import FAILED, NO_NODE, NOT_ALLOWED, OK, SECONDS, USAGE, Answer, binary, environment
+from test_zabctl import FAILED, NO_NODE, NOT_ALLOWED, OK, USAGE, Answer, binary, environment
+from waiting import SECONDS
 from wire import Err, Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -71,8 +72,7 @@ class Tenant(wire.RawConnection):
     def seconds_to_read(self, path, count):
         """Sends all requests at once. Each must succeed."""
         start = time.monotonic()
-        for _ in range(count):
-            self.send(Op.GET_DATA, wire.get_data(path))
+        self.send_bytes(wire.frame(wire.header(1, Op.GET_DATA) + wire.get_data(path)) * count)
         assert {self.receive_reply().err for _ in range(count)} == {Err.OK}
         return time.monotonic() - start
 

@@ -19,6 +19,7 @@ import wire
 from admin import admin_server
 from certificates import PASSWORD, Certificate
 from secured import Certificates, context, secure_port, secure_session, secure_settings, zkcli
+from waiting import SECONDS, eventually
 from wire import Err, Op
 
 
@@ -30,8 +31,8 @@ def server(only_zabd: None, certificates: Certificates, tmp_path: pathlib.Path) 
 
 def test_kazoo_over_tls(server: harness.Server, certificates: Certificates) -> None:
     client = KazooClient(f"127.0.0.1:{secure_port(server)}", use_ssl=True, certfile=str(certificates.app.certificate),
-                         keyfile=str(certificates.app.key), ca=str(certificates.authority.certificate))
-    client.start()
+                         keyfile=str(certificates.app.key), ca=str(certificates.authority.certificate), timeout=SECONDS)
+    client.start(SECONDS)
     try:
         client.create("/big", b"x" * 900_000)           # many records
         assert client.get("/big")[0] == b"x" * 900_000
@@ -62,19 +63,20 @@ def test_clients_that_are_not_trusted(server: harness.Server, certificates: Cert
     server.await_in_log(f"refused client address=127.0.0.1: TLS: .*{why}")
 
 
-def test_a_secure_port_speaks_nothing_else(server: harness.Server) -> None:
-    # Four bytes are less than the head of a record, so the server closes only at its deadline of 10 s.
-    with socket.create_connection(("127.0.0.1", secure_port(server)), timeout=20) as connection:
-        connection.sendall(b"ruok")
-        assert connection.recv(10) != b"imok"
-    server.await_in_log("refused client address=127.0.0.1: TLS: ")
+def test_a_secure_port_speaks_nothing_else(only_zabd: None, certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    # Four bytes are less than the head of a record, so the server closes only at its deadline.
+    with harness.zabd(tmp_path, secure_settings(certificates, **{"nio.sessionlessCnxnTimeout": "4000"})) as server:
+        with socket.create_connection(("127.0.0.1", secure_port(server)), timeout=SECONDS) as connection:
+            connection.sendall(b"ruok")
+            assert connection.recv(10) != b"imok"
+        server.await_in_log("refused client address=127.0.0.1: TLS: ")
 
 
 def test_words_inside_tls(server: harness.Server, certificates: Certificates) -> None:
     answer = subprocess.run(
         ["openssl", "s_client", "-quiet", "-verify_return_error", "-CAfile", certificates.authority.certificate,
          "-cert", certificates.app.pem, "-key", certificates.app.pem, "-connect", f"127.0.0.1:{secure_port(server)}"],
-        input=b"srvr", capture_output=True, timeout=20)
+        input=b"srvr", capture_output=True, timeout=SECONDS)
     assert answer.stdout.startswith(b"Zookeeper version"), answer.stderr
 
 
@@ -122,13 +124,10 @@ def test_new_certificates_without_a_restart(only_zabd: None, certificates: Certi
         def shown() -> str:
             with secure_session(server, context(certificates, certificates.app)) as link:
                 return str(link.socket.getpeercert()["subject"])
-        deadline = time.monotonic() + 30
-        while "renewed" not in shown():
-            assert time.monotonic() < deadline, "the old certificate stays"
-            time.sleep(0.1)
+        eventually(lambda: "renewed" in shown())
         old.result(Op.CREATE, wire.create("/still-connected"))
         (tmp_path / "second" / "tls.key").write_text("no key")
-        server.await_in_log("new certificates are not used: .*tls.key", timeout=30)
+        server.await_in_log("new certificates are not used: .*tls.key")
         assert "renewed" in shown()
 
 
@@ -157,7 +156,7 @@ def test_settings_that_cannot_work(only_zabd: None, certificates: Certificates, 
         server.start()
     server.write_config()
     check = subprocess.run([harness.zabd_binary(), "--check", server.directory / "zoo.cfg"], capture_output=True,
-                           text=True, timeout=20)
+                           text=True, timeout=SECONDS)
     assert check.returncode == 2 and error in check.stdout + check.stderr
 
 
@@ -209,10 +208,11 @@ def test_a_certificate_that_expires_soon(certificates: Certificates, tmp_path: p
 
 
 def test_resuming_a_session_does_not_prolong_a_certificate(server: harness.Server, certificates: Certificates) -> None:
-    tls = context(certificates, certificates.authority.issue("brief", days=5 / 86400))
+    valid_seconds = 8
+    tls = context(certificates, certificates.authority.issue("brief", days=valid_seconds / 86400))
     with secure_session(server, tls) as link:
         ticket = link.socket.session
-    time.sleep(6)
+    time.sleep(valid_seconds + 1)
     with wire.RawConnection(server.host, secure_port(server)) as link:
         link.socket = tls.wrap_socket(link.socket, server_hostname="localhost", session=ticket)
         assert link.socket.session_reused

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import pathlib
 
 import pytest
@@ -43,23 +44,35 @@ def test_a_file_that_cannot_be_used_is_named_at_once(setting: str, why: str, tmp
     assert code != 0 and why in printed
 
 
-@pytest.mark.parametrize("fault, why", [
-    ("expired", "the certificate CN=own is refused: certificate has expired"),
-    ("host", "the certificate CN=own is not for the host elsewhere.example"),
-    ("authority", "is refused: self-signed certificate in certificate chain"),
-    ("none", "the server requires a client certificate"),
-    ("stranger", "the other side refuses our certificate: unknown CA"),
-    ("file", "/none.pem: cannot be read"),
-    ("port", "closed by the server: is this its port for TLS?"),
-])
-def test_what_fails_is_named(fault: str, why: str, certificates: Certificates, tmp_path: pathlib.Path) -> None:
-    own = certificates.authority.issue("own", hosts=["127.0.0.1"], days=-1 if fault == "expired" else 30)
+FAULTS = {
+    "expired": "the certificate CN=own is refused: certificate has expired",
+    "host": "the certificate CN=own is not for the host elsewhere.example",
+    "authority": "is refused: self-signed certificate in certificate chain",
+    "none": "the server requires a client certificate",
+    "stranger": "the other side refuses our certificate: unknown CA",
+    "file": "/none.pem: cannot be read",
+    "port": "closed by the server: is this its port for TLS?",
+}
+
+
+def assert_named(fault: str, own: pathlib.Path, certificates: Certificates, directory: pathlib.Path) -> None:
     keys = {"tls-ca": certificates.stranger.pem if fault == "authority" else certificates.authority.certificate,
-            "tls-cert": {"none": "", "stranger": certificates.stranger.pem, "file": "/none.pem"}.get(fault, own.pem),
+            "tls-cert": {"none": "", "stranger": certificates.stranger.pem, "file": "/none.pem"}.get(fault, own),
             "tls-server-name": "elsewhere.example" if fault == "host" else ""}
-    settings = written(tmp_path / "settings", "".join(f"{key}={value}\n" for key, value in keys.items()))
-    with harness.zabd(tmp_path, secure_settings(certificates, **{"ssl.keyStore.location": str(own.pem)})) as server:
+    with harness.zabd(directory, secure_settings(certificates, **{"ssl.keyStore.location": str(own)})) as server:
+        settings = written(directory / "settings", "".join(f"{key}={value}\n" for key, value in keys.items()))
         at = server.address if fault == "port" else f"127.0.0.1:{secure_port(server)}"
         for command in (["status"], ["ls", "/"]):
-            code, printed = zabctl(at, "--config", settings, "--timeout", "2s", *command)
-            assert code != 0 and why in printed
+            code, printed = zabctl(at, "--config", settings, "--timeout", "5s", *command)
+            assert code != 0 and FAULTS[fault] in printed, fault
+
+
+def test_what_fails_is_named(certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    """The cases run side by side, because zabctl tries until its timeout."""
+    valid, expired = (certificates.authority.issue(name, ["127.0.0.1"], "/CN=own", days).pem
+                      for name, days in (("valid", 30), ("expired", -1)))
+    with concurrent.futures.ThreadPoolExecutor(len(FAULTS)) as pool:
+        cases = [pool.submit(assert_named, fault, expired if fault == "expired" else valid, certificates,
+                             tmp_path / fault) for fault in FAULTS]
+    for case in cases:
+        case.result()

@@ -9,13 +9,14 @@ import harness
 from admin import admin_server, http
 from certificates import Certificate
 from secured import Certificates, context, secure_settings
+from waiting import SECONDS
 
 
 def curl(certificates: Certificates, own: Certificate | None, port: int, path: str) -> str:
     """The body; empty if it fails."""
     return subprocess.run(["curl", "--silent", "--fail", "--noproxy", "*", *(["--cert", str(own.pem)] if own else []),
                            "--cacert", certificates.authority.certificate, f"https://localhost:{port}{path}"],
-                          capture_output=True, text=True, timeout=30).stdout
+                          capture_output=True, text=True, timeout=SECONDS).stdout
 
 
 def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.Path) -> None:

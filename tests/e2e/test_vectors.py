@@ -204,7 +204,7 @@ class Replay:
             elif "closed by server" in frame["event"]:
                 self._expect_end(label)
             elif "new connection opened" in frame["event"]:
-                self._open(label).connect(timeout_ms=10000)
+                self._open(label).connect()
         self._check_event_zxids()
 
     def close(self):
@@ -214,7 +214,7 @@ class Replay:
     def _open(self, label):
         if label in self._connections:
             self._connections[label].close()
-        self._connections[label] = wire.RawConnection(self._server.host, self._server.port, timeout=10)
+        self._connections[label] = wire.RawConnection(self._server.host, self._server.port)
         self._asked[label].clear()
         return self._connections[label]
 

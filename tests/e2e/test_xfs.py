@@ -6,7 +6,8 @@ import subprocess
 import pytest
 
 import harness
-from backups import create, eventually
+from backups import create
+from waiting import eventually
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 

@@ -14,6 +14,8 @@ import select
 import socket
 import struct
 
+from waiting import SECONDS
+
 
 class Op(enum.IntEnum):
     NOTIFICATION = 0
@@ -176,7 +178,8 @@ def header(xid, op):
     return struct.pack(">ii", xid, op)
 
 
-def connect_request(timeout_ms=10000, session_id=0, password=NO_PASSWORD, last_zxid=0, read_only=False, protocol=0):
+def connect_request(timeout_ms=SECONDS * 1000, session_id=0, password=NO_PASSWORD, last_zxid=0, read_only=False,
+                    protocol=0):
     """read_only=None leaves the byte out, as clients before 3.4 do."""
     flag = b"" if read_only is None else boolean(read_only)
     return int32(protocol) + int64(last_zxid) + int32(timeout_ms) + int64(session_id) + buffer(password) + flag
@@ -401,7 +404,7 @@ class RawConnection:
     session    the last ConnectResponse
     """
 
-    def __init__(self, host, port, timeout=20):
+    def __init__(self, host, port, timeout=SECONDS):
         self.socket = socket.create_connection((host, port), timeout=timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.events = []
@@ -502,7 +505,7 @@ class RawConnection:
         self.close()
 
 
-def open_session(server, timeout=20, **request):
+def open_session(server, timeout=SECONDS, **request):
     """A RawConnection to `server` (a harness.Server) with an established session."""
     connection = RawConnection(server.host, server.port, timeout)
     response = connection.connect(**request)

@@ -559,10 +559,12 @@ class Workload:
 
     def _expire_a_session(self):
         """Its ephemerals go in one txn, and whoever watches is told."""
-        home, session = "/expiring", self._pair.open_session(timeout_ms=0)
+        home, session = "/expiring", self._pair.open_session(TIMEOUT_MS)
         self._pair.perform(self._janitor, [Step(Op.CREATE, (home,)), Step(Op.ADD_WATCH, (home, WatchMode.RECURSIVE))])
         self._pair.perform(session, [Step(Op.CREATE, (home + "/e", b"", wire.OPEN_ACL, Mode.EPHEMERAL_SEQUENTIAL))] * 3)
         self._pair.flush([self._janitor])
+        session.timeout_ms = 0  # the shortest, now that it has nothing left to do
+        self._pair.reattach(session, old_links_close=True)
         self._pair.detach(session, abruptly=True)
         self._pair.await_events(self._janitor, 3)
         self._pair.perform(self._janitor, [Step(Op.GET_CHILDREN2, (home,))])
