@@ -49,7 +49,7 @@ TEST_CASE("a blocking watch gives events, and up when none comes", "[blocking]")
     auto watch = client.watch("/", true);
     CHECK_FALSE(watch.next(10ms));
     client.create("/a");
-    const auto event = watch.next(5s);
+    const auto event = watch.next(kTimeMax);
     REQUIRE(event);
     CHECK(event->path == "/a");
     CHECK(event->type == EventType::kCreated);
@@ -60,7 +60,7 @@ TEST_CASE("a blocking watch may outlive its client", "[blocking]") {
     auto client = std::make_unique<BlockingClient>(site.connection_string());
     auto watch = client->watch("/");
     client.reset();
-    CHECK(code_of([&] { watch.next(5s); }) == Errc::kClosed);
+    CHECK(code_of([&] { watch.next(kTimeMax); }) == Errc::kClosed);
 }
 
 TEST_CASE("a blocking watch says that the credentials were refused", "[blocking]") {
@@ -68,8 +68,8 @@ TEST_CASE("a blocking watch says that the credentials were refused", "[blocking]
     BlockingClient client(site.connection_string());
     auto watch = client.watch("/");
     CHECK(code_of([&] { client.add_auth("nonsense", "x"); }) == Errc::kAuthFailed);
-    CHECK(watch.next(5s)->state == State::kAuthFailed);
-    CHECK(code_of([&] { watch.next(5s); }) == Errc::kAuthFailed);
+    CHECK(watch.next(kTimeMax)->state == State::kAuthFailed);
+    CHECK(code_of([&] { watch.next(kTimeMax); }) == Errc::kAuthFailed);
 }
 
 TEST_CASE("closing a blocking client wakes who waits", "[blocking]") {
@@ -77,7 +77,7 @@ TEST_CASE("closing a blocking client wakes who waits", "[blocking]") {
     BlockingClient client(site.connection_string());
     auto watch = client.watch("/");
     std::thread closing([&] { client.close(); });
-    const auto event = watch.next(20s);
+    const auto event = watch.next(kTimeMax);
     closing.join();
     CHECK((event && event->state == State::kClosed));
     CHECK(code_of([&] { client.get("/"); }) == Errc::kClosed);
@@ -116,6 +116,6 @@ TEST_CASE("a blocking call on the client's own thread is refused", "[blocking]")
 
 TEST_CASE("a blocking client that cannot connect says so and leaves nothing behind", "[blocking]") {
     const Options options{.operation_timeout = 200ms};
-    CHECK(code_of([&] { const BlockingClient client("127.0.0.1:1", options); }) == Errc::kOperationTimeout);
-    CHECK(code_of([&] { const BlockingClient client("no:port:here", options); }) == Errc::kBadArguments);
+    CHECK(code_of([&] { const BlockingClient client(closed_address(), options); }) == Errc::kOperationTimeout);
+    CHECK(code_of([&] { const BlockingClient client("no:port:here"); }) == Errc::kBadArguments);
 }

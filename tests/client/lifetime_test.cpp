@@ -42,7 +42,7 @@ asio::awaitable<void> hold(std::string servers, std::shared_ptr<int> witness) {
 }
 
 asio::awaitable<void> hold_unconnected(std::shared_ptr<int> witness) {
-    Client client(co_await asio::this_coro::executor, "127.0.0.1:1");
+    Client client(co_await asio::this_coro::executor, closed_address());
     co_await client.get("/");
     *witness = 1;
 }
@@ -88,8 +88,7 @@ TEST_CASE("a client destroyed at any time ends all that waits, once", "[lifetime
     const auto ended = load.ended;
     client.reset();
     CHECK(load.ended == ended);
-    context.run_for(2s);
-    CHECK(context.stopped());
+    run_out(context);
     CHECK(load.ended == Load::kAll);
 }
 
@@ -117,7 +116,7 @@ TEST_CASE("the session ends with its client, unless somebody has noted it", "[li
         auto other = co_await site.connect();
         auto gone = other.make_watch();
         {
-            auto client = co_await site.connect({.session_timeout = 20s});
+            auto client = co_await site.connect({.session_timeout = 2 * kTimeMax});
             co_await client.create("/e", "", {.mode = CreateMode::kEphemeral});
             co_await other.exists("/e", {.watch = &gone});
             if (noted) static_cast<void>(client.session());
@@ -178,13 +177,13 @@ TEST_CASE("watches outlive their client harmlessly", "[lifetime]") {
     CHECK(!early.open());
     context.run_for(20ms);
     client.reset();
-    context.run_for(2s);
+    run_out(context);
     early.close();
     while (moved.poll()) continue;
     error_code end;
     moved.next([&](error_code error, const Event&) { end = error; });
     context.restart();
-    context.run_for(1s);
+    run_out(context);
     CHECK(end == Errc::kClosed);
 }
 
@@ -225,8 +224,7 @@ TEST_CASE("a handler may destroy the client that calls it", "[lifetime]") {
     int ended = 0;
     client->get("/", {}, [&](error_code, const NodeData&) { ++ended, client.reset(); });
     client->get("/", {}, [&](error_code, const NodeData&) { ++ended; });
-    context.run_for(2s);
-    CHECK(context.stopped());
+    run_out(context);
     CHECK(ended == 2);
 }
 
@@ -251,7 +249,7 @@ TEST_CASE("a client that never ran lets go of its handlers", "[lifetime]") {
     const auto witness = std::make_shared<int>(0);
     {
         asio::io_context context;
-        Client client(context.get_executor(), "127.0.0.1:1");
+        Client client(context.get_executor(), closed_address());
         client.get("/", {}, [witness](error_code, const NodeData&) {});
         client.connected({}, [witness](error_code) {});
     }

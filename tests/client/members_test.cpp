@@ -11,7 +11,8 @@ using namespace zabd::client::tests;
 TEST_CASE("clients spread over new members and leave removed ones, without a failed write", "[.][members]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
-        const Options options{.session_timeout = 4s, .follow_members = true};
+        // Each move takes up to a quarter of the timeout.
+        const Options options{.session_timeout = 8s, .follow_members = true};
         std::vector<Client> clients;
         while (clients.size() < 50) {
             auto client = co_await site.connect(options);

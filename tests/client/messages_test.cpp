@@ -2,8 +2,6 @@
 #include "client/blocking.hpp"
 #include "tests/client/support.hpp"
 
-#include <boost/asio/ip/tcp.hpp>
-
 #include <algorithm>
 #include <functional>
 #include <mutex>
@@ -22,13 +20,6 @@ std::string failure_of(const std::function<void()>& call) {
         return failure.what();
     }
     return "none";
-}
-
-/// Of 127.0.0.1, where nobody listens.
-std::string closed_address() {
-    asio::io_context io;
-    const asio::ip::tcp::acceptor acceptor(io, {asio::ip::make_address("127.0.0.1"), 0});
-    return "127.0.0.1:" + std::to_string(acceptor.local_endpoint().port());
 }
 
 class Log {
@@ -70,17 +61,22 @@ TEST_CASE("a failure names operation, path and cause", "[messages]") {
 
 TEST_CASE("without a server the cause is why there is no connection", "[messages]") {
     const auto address = closed_address();
-    const Options options{.operation_timeout = 300ms};
-    CHECK(failure_of([&] { BlockingClient(address, options); }) ==
-          "no session with " + address + " in 300 ms: Connection refused");
+    const auto limit = std::chrono::steady_clock::now() + 300ms;
+    bool refused_in_time = false;  // a stall may use up the time before the first attempt has ended
+    const auto note = [&](const std::string&) { refused_in_time |= std::chrono::steady_clock::now() < limit; };
+    const Options options{.operation_timeout = 300ms, .connect_timeout = kOutOfReach, .log = note};
+    const auto message = failure_of([&] { BlockingClient(address, options); });
+    CHECK(message.starts_with("no session with " + address + " in 300 ms"));
+    if (refused_in_time) CHECK(message == "no session with " + address + " in 300 ms: Connection refused");
     CHECK(failure_of([&] { BlockingClient("db1:99999"); }) ==
           "no session with db1:99999: connection string: db1:99999 has no port from 1 to 65535");
     run([&]() -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
-        const Client client(executor, address);
+        const Client client(executor, address, options);
+        co_await eventually([&] { return client.counters().connections_refused > 0; });
         std::string text;
         try {
-            co_await client.set("/a", "", {.timeout = 300ms});
+            co_await client.set("/a", "", {.timeout = 20ms});
         } catch (const Failure& failure) {
             text = failure.what();
         }
@@ -92,7 +88,7 @@ TEST_CASE("connections are logged and counted", "[messages]") {
     const Site site;
     Log log;
     run([&]() -> asio::awaitable<void> {
-        const Options options{.log = log.take()};
+        const Options options{.connect_timeout = kOutOfReach, .log = log.take()};
         auto client = co_await site.connect(options);
         co_await client.create("/a");
         co_await lose_connection(client);

@@ -25,7 +25,7 @@ namespace {
 
 constexpr auto kSlowName = "slow.test";  // 127.0.0.2 and 127.0.0.1, after a while
 constexpr auto kSlow = 1100ms;           // longer than a connection may take, and a question for the quorum
-constexpr Millis kConnectTimeout{100};
+constexpr Millis kConnectTimeout{300};
 
 /// Takes no connection: its queue is full, so that the system does not answer.
 class Deaf {
@@ -113,7 +113,9 @@ TEST_CASE("a server's dead address is given up in time, however long its name to
         options.connect_timeout = kConnectTimeout;
         const auto server = std::string(kSlowName) + ":" + std::to_string(server_port());
         Client client(executor, server, options);
-        const auto [error] = co_await client.connected(5s, as_value);
+        const auto began = timings::Clock::now();
+        const auto [error] = co_await client.connected(kTimeMax, as_value);
+        timings::record_since("client: connects past a slow name and a dead address", began, 5s);
         CHECK(!error);
         co_await client.close();
     });
@@ -128,6 +130,7 @@ TEST_CASE("the search for a server with a quorum goes past one that does not ans
         asio::co_spawn(executor, member.serve(), asio::detached);
         const Deaf deaf(executor, dead_address());
         Options options;
+        options.connect_timeout = kOutOfReach;
         options.allow_read_only = true;
         options.shuffle_hosts = false;
         const auto slow = std::string(kSlowName) + ":" + std::to_string(server_port());

@@ -88,10 +88,8 @@ TEST_CASE("each operation completes once, whatever ends it", "[once]") {
         case End::kCancelled: everything.cancel(); break;
         case End::kDisconnected: client->drop_connection(); break;
     }
-    const auto deadline = std::chrono::steady_clock::now() + 10s;
-    while (!everything.all_ended() && std::chrono::steady_clock::now() < deadline) context.run_one_for(100ms);
+    CHECK(zabd::waiting::run_until(context, [&] { return everything.all_ended(); }));
     client.reset();
-    context.run_for(2s);
-    CHECK(context.stopped());
+    run_out(context);
     CHECK(everything.times() == std::vector<int>(everything.times().size(), 1));
 }

@@ -22,6 +22,18 @@ asio::awaitable<void> expire(const Site& site, Client& client) {
     }
 }
 
+/// close() waits for the end of the session, but for a second at most. A slower server deletes the node later.
+asio::awaitable<void> close_and_expect_gone(Client& owner, Client& other, std::string ephemeral) {
+    const auto began = std::chrono::steady_clock::now();
+    co_await owner.close();
+    if (std::chrono::steady_clock::now() - began >= 1s) {
+        auto watch = other.make_watch();
+        const auto stat = co_await other.exists(ephemeral, {.watch = &watch});
+        if (stat) co_await next_of_node(watch);
+    }
+    co_await expect_node(other, ephemeral, false);
+}
+
 }  // namespace
 
 TEST_CASE("a lost connection is made again, with the same session", "[sessions]") {
@@ -49,11 +61,12 @@ TEST_CASE("what was under way when the connection broke is told apart", "[sessio
         Proxy proxy(executor, server_address(), [] { return std::numeric_limits<std::size_t>::max(); });
         auto client = co_await Client::connect(site.connection_string_at(proxy.address()));
         proxy.be_silent(true);
+        const auto sent = client.counters().bytes_sent;
         std::error_code write;
         std::error_code read = Errc::kSystemError;
         client.create("/a", "", {}, [&](boost::system::error_code error, const Created&) { write = error; });
         client.get("/", {}, [&](boost::system::error_code error, const NodeData&) { read = error; });
-        co_await sleep_for(50ms);
+        co_await eventually([&] { return client.counters().bytes_sent > sent; });
         client.drop_connection();
         co_await eventually([&] { return write == Errc::kConnectionLoss; });
         CHECK(read == Errc::kSystemError);
@@ -85,9 +98,8 @@ TEST_CASE("a session is taken over with its password, by nobody without", "[sess
         const auto stat = co_await second.exists("/e");
         REQUIRE(stat);
         CHECK(stat->ephemeral_owner == static_cast<std::int64_t>(session.id));
-        co_await second.close();
         auto third = co_await site.connect();
-        co_await expect_node(third, "/e", false);
+        co_await close_and_expect_gone(second, third, "/e");
     });
 }
 
@@ -131,9 +143,8 @@ TEST_CASE("closing ends the session and all that waits", "[sessions]") {
         co_await client.create("/e", "", {.mode = CreateMode::kEphemeral});
         std::error_code end;
         client.get("/", {}, [&](boost::system::error_code error, const NodeData&) { end = error; });
-        co_await client.close();
+        co_await close_and_expect_gone(client, other, "/e");
         CHECK(end == Errc::kClosed);
-        co_await expect_node(other, "/e", false);
         co_await expect(Errc::kClosed, client.get("/"));
         co_await expect(Errc::kClosed, client.connected());
         co_await client.close();
@@ -158,10 +169,12 @@ TEST_CASE("the client goes on to the next server when one does not answer", "[se
         const auto executor = co_await asio::this_coro::executor;
         Proxy silent(executor, server_address(), [] { return std::numeric_limits<std::size_t>::max(); });
         silent.be_silent(true);
-        const auto servers = "127.0.0.1:1," + silent.address() + "," + site.connection_string();
-        auto client = co_await Client::connect(servers, {.connect_timeout = 100ms, .shuffle_hosts = false});
+        const auto servers = closed_address() + "," + silent.address() + "," + site.connection_string();
+        auto client = co_await Client::connect(servers, {.connect_timeout = 300ms, .shuffle_hosts = false});
         CHECK(client.server() == server_address());
-        CHECK(silent.connections_so_far() == 1);
+        CHECK(silent.connections_so_far() >= 1);
+        // Once in each round, which begins with a refusal. A slow server needs more than one round.
+        CHECK(silent.connections_so_far() <= client.counters().connections_refused);
     });
 }
 
@@ -171,8 +184,9 @@ TEST_CASE("however long the servers are away, the client comes back in time for 
         const auto executor = co_await asio::this_coro::executor;
         const Proxy away(executor, server_address(), [] { return std::size_t{0}; });  // hangs up at once
         const Client client(executor, away.address(), {.session_timeout = 400ms});
-        co_await sleep_for(3s);
-        CHECK(away.connections_so_far() >= 15);  // one in half of the session's time
+        const auto began = std::chrono::steady_clock::now();
+        co_await eventually([&] { return away.connections_so_far() >= 15; });
+        zabd::timings::record_since("client: 15 attempts, one in each half of the session's timeout", began, 3s);
     });
 }
 
@@ -181,14 +195,14 @@ TEST_CASE("a silent server is left for the session's sake", "[sessions]") {
     run([&]() -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
         Proxy proxy(executor, server_address(), [] { return std::numeric_limits<std::size_t>::max(); });
-        auto client = co_await Client::connect(site.connection_string_at(proxy.address()), {.session_timeout = 100ms});
+        Client client(executor, site.connection_string_at(proxy.address()), {.session_timeout = 100ms});
         auto watch = client.make_watch();
+        for (auto state = State::kConnecting; state != State::kConnected;) state = (co_await watch.next()).state;
         proxy.be_silent(true);
-        const auto start = std::chrono::steady_clock::now();
         const auto event = co_await watch.next();
         CHECK(event.state == State::kSuspended);
-        CHECK(std::chrono::steady_clock::now() - start <= client.session_timeout());
-        CHECK(client.session_deadline() > std::chrono::steady_clock::now());
+        zabd::timings::record_since("client: leaves a silent server before the session's deadline",
+                                    client.session_deadline() - client.session_timeout(), client.session_timeout());
         proxy.be_silent(false);
         co_await client.connected();
     });

@@ -12,6 +12,7 @@
 #include "client/client.hpp"
 #include "tests/client/proxy.hpp"
 #include "tests/client/soak_model.hpp"
+#include "tests/waiting.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/asio/as_tuple.hpp>
@@ -46,7 +47,7 @@ constexpr auto as_value = asio::as_tuple(asio::use_awaitable);
 constexpr int kClients = 4;
 constexpr int kNodesEach = 4;
 constexpr std::size_t kHistoryMax = 12;
-constexpr auto kSettleTimeMax = 30s;
+constexpr auto kSettleTimeMax = waiting::kTimeMax;
 
 struct Arguments {
     std::string server;

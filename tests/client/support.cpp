@@ -1,5 +1,7 @@
 #include "tests/client/support.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
+
 #include <cstdlib>
 #include <random>
 
@@ -9,6 +11,19 @@ std::string server_address() {
     const char* text = std::getenv("ZABD_CONNECT");
     if (text == nullptr) FAIL("set ZABD_CONNECT to the server to test against, such as 127.0.0.1:2181");
     return text;
+}
+
+std::string closed_address() {
+    static asio::io_context io;
+    static const asio::ip::tcp::socket bound(io, {asio::ip::address_v4::loopback(), 0});
+    return "127.0.0.1:" + std::to_string(bound.local_endpoint().port());
+}
+
+void run_out(asio::io_context& context) {
+    const auto began = timings::Clock::now();
+    context.run_for(kTimeMax);
+    timings::record_since("client: the work of a destroyed client ends", began, 2s);
+    CHECK(context.stopped());
 }
 
 Site::Site() : chroot_("/client-" + std::to_string(std::random_device{}())) {
@@ -25,9 +40,9 @@ asio::awaitable<void> sleep_for(Millis time) {
 }
 
 asio::awaitable<void> eventually(std::function<bool()> predicate) {
-    const auto deadline = std::chrono::steady_clock::now() + 10s;
+    const auto deadline = std::chrono::steady_clock::now() + kTimeMax;
     while (!predicate()) {
-        if (std::chrono::steady_clock::now() > deadline) FAIL("did not come true in ten seconds");
+        if (std::chrono::steady_clock::now() > deadline) FAIL("did not come true in time");
         co_await sleep_for(2ms);
     }
 }

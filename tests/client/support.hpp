@@ -15,6 +15,8 @@
 
 #include "client/client.hpp"
 #include "tests/catch.hpp"
+#include "tests/timings.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -36,12 +38,19 @@ namespace zabd::client::tests {
 
 namespace asio = boost::asio;
 using namespace std::chrono_literals;
+using waiting::kOutOfReach;
+using waiting::kTimeMax;
 
 inline constexpr auto as_value = asio::as_tuple(asio::use_awaitable);
-inline constexpr Millis kTimeMax{20'000};  // of one run()
 
 /// What ZABD_CONNECT says; fails the test without it.
 std::string server_address();
+
+/// An address that refuses connections. This process holds the port, so that no other test gets it.
+std::string closed_address();
+
+/// Runs a context whose clients are destroyed, and checks that they have left no work in it.
+void run_out(asio::io_context& context);
 
 /// A fresh node on the server, and clients that have it as their root.
 class Site {
@@ -61,7 +70,7 @@ private:
 
 asio::awaitable<void> sleep_for(Millis time);
 
-/// Until the predicate holds; fails the test after ten seconds.
+/// Until the predicate holds; fails the test after kTimeMax.
 asio::awaitable<void> eventually(std::function<bool()> predicate);
 
 /// Breaks the client's connection, and returns when it knows.
@@ -105,7 +114,9 @@ void run(Body body, Millis limit = kTimeMax) {
         ended = true;
         failure = thrown;
     });
+    const auto began = timings::Clock::now();
     context.run_for(limit);
+    timings::record_since("client: a case and its background work end", began, 20s);
     if (failure) std::rethrow_exception(failure);
     if (!ended) FAIL("the test did not end within " << limit.count() << " ms");
     if (!context.stopped()) FAIL("something still ran in the background " << limit.count() << " ms after the start");

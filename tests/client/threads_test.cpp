@@ -56,12 +56,12 @@ TEST_CASE("a handler that throws does the client no harm", "[threads]") {
     asio::io_context context;
     Client client(context, site.connection_string());
     client.exists("/", {}, [](const auto&, const auto&) { throw std::runtime_error("by a handler"); });
-    CHECK_THROWS_AS(context.run_for(5s), std::runtime_error);
+    CHECK_THROWS_AS(context.run_for(kTimeMax), std::runtime_error);
     bool there = false;
     client.exists("/", {}, [&](const auto& error, const auto& stat) {
         there = !error && stat;
         client.close(asio::detached);
     });
-    context.run_for(5s);
+    context.run_for(kTimeMax);
     CHECK(there);
 }

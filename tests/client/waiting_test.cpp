@@ -53,10 +53,11 @@ TEST_CASE("a future is good on another thread", "[waiting]") {
     auto created = client.create("/a", "x", {}, asio::use_future);
     auto failed = client.get("/none", {}, asio::use_future);
     auto closed = client.connected({}, asio::use_future);
-    std::thread runner([&] { context.run_for(2s); });
+    std::thread runner([&] { context.run_for(kTimeMax); });
     CHECK(created.get().path == "/a");
     CHECK_THROWS_AS(failed.get(), boost::system::system_error);
     closed.get();
+    context.stop();
     runner.join();
 }
 
@@ -108,7 +109,7 @@ TEST_CASE("a deadline passes while the server is silent", "[waiting]") {
 TEST_CASE("a deadline passes while there is no server", "[waiting]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
-        Client client(co_await asio::this_coro::executor, "127.0.0.1:1");
+        Client client(co_await asio::this_coro::executor, closed_address());
         co_await expect(Errc::kNotSent, client.create("/a", "", {.timeout = 50ms}));
         co_await expect(Errc::kOperationTimeout, client.connected(50ms));
     });
@@ -119,7 +120,7 @@ TEST_CASE("cancelling ends the wait at once", "[waiting]") {
     asio::io_context context;
     Proxy proxy(context.get_executor(), server_address(), unlimited);
     proxy.be_silent(true);
-    Client client(context.get_executor(), site.connection_string_at(proxy.address()));
+    Client client(context.get_executor(), site.connection_string_at(proxy.address()), {.connect_timeout = kOutOfReach});
     std::vector<error_code> ends;
     asio::cancellation_signal signals[4];
     const auto end = [&](error_code error, auto&&...) { ends.push_back(error); };
@@ -128,14 +129,15 @@ TEST_CASE("cancelling ends the wait at once", "[waiting]") {
     client.connected({}, asio::bind_cancellation_slot(signals[2].slot(), end));
     auto watch = client.make_watch();
     watch.next(asio::bind_cancellation_slot(signals[3].slot(), end));
-    context.run_for(50ms);
+    REQUIRE(zabd::waiting::run_until(context, [&] { return client.counters().bytes_sent > 0; }));
+    context.poll();
     CHECK(ends.empty());
     for (auto& signal : signals) signal.emit(asio::cancellation_type::terminal);
     CHECK(ends.empty());
-    context.run_for(50ms);
+    context.poll();
     CHECK(ends == std::vector<error_code>(4, asio::error::operation_aborted));
     for (auto& signal : signals) signal.emit(asio::cancellation_type::terminal);  // nobody waits any more
-    context.run_for(10ms);
+    context.poll();
     CHECK(ends.size() == 4);
 }
 

@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 import harness
+from waiting import SECONDS
 
 sys.path.append(str(pathlib.Path(__file__).parent / "clients"))
 from restless import RestlessEnsemble  # noqa: E402
@@ -15,7 +16,7 @@ from restless import RestlessEnsemble  # noqa: E402
 SHORT_SESSIONS = {"tickTime": 200, "maxSessionTimeout": 40000}
 CONFIG = {"maxClientCnxns": 0, "znode.container.checkIntervalMs": 300, "4lw.commands.whitelist": "*"}
 KILL_EVERY = 1
-CONTENDER_SECONDS_MAX = 90
+CONTENDER_SECONDS_MAX = 3 * SECONDS
 
 
 def program(variable, path):
@@ -27,10 +28,10 @@ def program(variable, path):
 
 
 @contextlib.contextmanager
-def running(kind, directory):
+def running(kind, directory, observers=0):
     """A server of the kind, with an .address."""
     if kind == "zabd-ensemble":
-        with RestlessEnsemble(directory, CONFIG, KILL_EVERY) as ensemble:
+        with RestlessEnsemble(directory, CONFIG, KILL_EVERY, observers) as ensemble:
             yield ensemble
     else:
         with harness.server_of_kind(kind, directory, config=CONFIG, **SHORT_SESSIONS) as server:

@@ -9,17 +9,18 @@ import subprocess
 import pytest
 
 from recipe_servers import program
+from waiting import SECONDS
 
-TESTS_SECONDS_MAX = 180
+TESTS_SECONDS_MAX = 6 * SECONDS
 SOAK_SECONDS = 8
-SOAK_SECONDS_MAX = 180
+SOAK_SECONDS_MAX = 6 * SECONDS
 
 
 @pytest.fixture
 def server(server_kind, make_server):
-    # Tests open many sessions from one address, and some that are to end soon.
+    # Tests open many sessions from one address, and some that are to end soon or to outlast every wait.
     config = {"extendedTypesEnabled": "true"} if server_kind == "zabd" else {}
-    return make_server(config=config, maxClientCnxns=0, minSessionTimeout=100).start()
+    return make_server(config=config, maxClientCnxns=0, minSessionTimeout=100, maxSessionTimeout=2000 * SECONDS).start()
 
 
 def run(command, seconds_max, **environment):
@@ -30,6 +31,7 @@ def run(command, seconds_max, **environment):
     return done.stdout
 
 
+@pytest.mark.timed
 def test_client(server):
     run([program("ZABD_CLIENT_TESTS", "tests/client/zabd-client-tests")], TESTS_SECONDS_MAX, ZABD_CONNECT=server.address)
 

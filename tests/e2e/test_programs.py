@@ -11,13 +11,13 @@ import pytest
 from kazoo.client import KazooClient
 
 import harness
+from waiting import SECONDS, eventually
 
 pytestmark = pytest.mark.full
 
 ROUNDS = 3
 STOPPED_SECONDS = 3.0  # the programs' sessions live for two
 AWAY_SECONDS = 1.0  # the server
-SETTLED_SECONDS = 30
 
 
 class Program:
@@ -32,11 +32,11 @@ class Program:
         return self.output.read_text().splitlines()
 
     def await_last_line(self, line: str) -> None:
-        deadline = time.monotonic() + SETTLED_SECONDS
-        while self.lines()[-1:] != [line]:
+        def printed() -> bool:
             assert self.process.poll() is None, pathlib.Path(f"{self.output}.errors").read_text()
-            assert time.monotonic() < deadline, f"waiting for {line!r}: {self.lines()[-5:]}"
-            time.sleep(0.05)
+            return self.lines()[-1:] == [line]
+
+        eventually(printed, lambda: f"waiting for {line!r}: {self.lines()[-5:]}")
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +46,7 @@ def programs(build_project: Callable[[pathlib.Path], pathlib.Path]) -> pathlib.P
 
 @pytest.fixture
 def server(make_server: Callable[..., harness.Server]) -> harness.Server:
-    return make_server(config={"tickTime": "100"}).start()
+    return make_server(config={"tickTime": "100", "maxSessionTimeout": 1000 * SECONDS}).start()
 
 
 @pytest.fixture
@@ -79,8 +79,9 @@ def bad_days(server: harness.Server, programs: list[Program]) -> None:
 
 @pytest.fixture
 def kazoo(server: harness.Server) -> Iterator[KazooClient]:
-    client = KazooClient(server.address, connection_retry={"max_tries": -1}, command_retry={"max_tries": -1})
-    client.start()
+    soon = {"max_tries": -1, "max_delay": 0.2}
+    client = KazooClient(server.address, timeout=SECONDS, connection_retry=soon, command_retry=soon)
+    client.start(SECONDS)
     yield client
     client.stop()
     client.close()
@@ -89,10 +90,16 @@ def kazoo(server: harness.Server) -> Iterator[KazooClient]:
 def test_each_order_is_done_once(server: harness.Server, start: Callable[..., Program], kazoo: KazooClient) -> None:
     kazoo.create("/done", b"0")
     workers = [start("worker") for _ in range(3)]
+
+    def orders_done() -> int:
+        return sum(worker.output.read_text().count("done") for worker in workers)
+
+    eventually(lambda: all(worker.lines() for worker in workers))
     bad_days(server, workers)
-    time.sleep(1)
+    before = orders_done()
+    eventually(lambda: orders_done() > before + 100)
     kazoo.retry(kazoo.create, "/stop")
-    assert [worker.process.wait(SETTLED_SECONDS) for worker in workers] == [0, 0, 0]
+    assert [worker.process.wait(SECONDS) for worker in workers] == [0, 0, 0]
     told = [line.split() for worker in workers for line in worker.lines()]
     done = [int(order) for outcome, order in told if outcome == "done"]
     unsure = {int(order) for outcome, order in told if outcome == "unsure"}
@@ -106,9 +113,16 @@ def test_one_scheduler_runs_at_a_time(server: harness.Server, start: Callable[..
                                       tmp_path: pathlib.Path) -> None:
     log = tmp_path / "jobs"
     schedulers = [start("scheduler", log) for _ in range(3)]
+
+    def jobs() -> list[list[int]]:
+        """The time and the token of each, from the complete lines."""
+        return [list(map(int, line.split())) for line in log.read_text().split("\n")[:-1]]
+
+    eventually(log.exists)
     bad_days(server, schedulers)
-    time.sleep(STOPPED_SECONDS)
-    tokens = [int(line) for line in log.read_text().split()]
+    before = len(jobs())
+    eventually(lambda: len(jobs()) > before + 50)
+    tokens = [token for _, token in sorted(jobs())]
     assert tokens == sorted(tokens), "a job of a former leader's"
     assert len(tokens) > 50 and all(scheduler.process.poll() is None for scheduler in schedulers)
 

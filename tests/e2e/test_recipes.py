@@ -1,19 +1,21 @@
 """The recipes of the C++ client: each case of zabd-recipes-tests against a live server, as a process of its own.
 
-ZABD_RECIPES_TESTS names the program. On the ensemble, whose leader is killed every few seconds, a case that failed
-while that happened runs once more without kills: calls that are in flight then may fail, and grants are uncertain for a
-moment. Exclusion that was broken is never excused.
+ZABD_RECIPES_TESTS names the program. On the ensemble, whose leader is killed every few seconds, the cases connect to
+observers, which hold their calls meanwhile. The contenders connect to the voters, and so lose their connections too.
 """
 
+import contextlib
 import os
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
 import recipe_servers
+from waiting import SECONDS
 
-CASE_SECONDS_MAX = 60
-EXCLUSION = ("crowded", "room.most")  # how a case says that there were too many
+CASE_SECONDS_MAX = 3 * SECONDS
+CASES_AT_ONCE = 4
 KILLS = 3
 TURNS_AT_ONCE = 30
 
@@ -23,14 +25,15 @@ def program():
     return recipe_servers.program("ZABD_RECIPES_TESTS", "tests/recipes/zabd-recipes-tests")
 
 
-@pytest.mark.parametrize("kind", ["zabd", "zabd-ensemble", pytest.param("zookeeper", marks=pytest.mark.full)])
+@pytest.mark.parametrize("kind", [pytest.param("zabd", marks=pytest.mark.timed), "zabd-ensemble",
+                                  pytest.param("zookeeper", marks=pytest.mark.full)])
 def test_recipes(kind, request, program, tmp_path):
     if request.config.getoption("--server") == "zookeeper" and kind != "zookeeper":
         pytest.skip("another server was asked for")
-    cases = cases_of(program)
-    assert cases
-    with recipe_servers.running(kind, tmp_path) as server:
-        failures = [text for case in cases if (text := failure_of(case, program, server))]
+    with recipe_servers.running(kind, tmp_path, observers=2) as server:
+        with getattr(server, "at_rest", contextlib.nullcontext)():      # each new leader renews all sessions
+            failures = failures_of("[expiry]", program, server)
+        failures += failures_of("~[expiry]~[.]", program, server)
     assert not failures, "\n".join(failures)
 
 
@@ -43,28 +46,20 @@ def test_exclusion_while_leaders_are_killed(flavor, recipe, limit, only_zabd, tm
             recipe_servers.check_contenders([recipe_servers.start(command) for _ in range(4)], TURNS_AT_ONCE)
 
 
-def cases_of(program):
+def cases_of(program, tags):
     def printed(*options):
-        return subprocess.run([program, *options], capture_output=True, text=True).stdout
+        return subprocess.run([program, tags, *options], capture_output=True, text=True).stdout
 
     of_catch_2 = "--list-test-names-only"
     return printed(*([of_catch_2] if of_catch_2 in printed("--help") else ["--list-tests", "-v", "quiet"])).splitlines()
 
 
-def failure_of(case, program, server):
-    """What the case printed when it failed; None if it did not."""
-    before = unrest(server)
-    failure = run(case, program, server.address)
-    disturbed = before % 2 or unrest(server) != before
-    if not failure or not disturbed or any(word in failure for word in EXCLUSION):
-        return failure
-    with server.at_rest():
-        return run(case, program, server.address)
-
-
-def unrest(server):
-    """Odd while a leader is being killed, and then grows."""
-    return getattr(server, "unrest", 0)
+def failures_of(tags, program, server):
+    """Runs the cases with these tags. Returns what the failed ones printed."""
+    cases = cases_of(program, tags)
+    assert cases
+    with ThreadPoolExecutor(CASES_AT_ONCE) as pool:
+        return [text for text in pool.map(lambda case: run(case, program, server.address), cases) if text]
 
 
 def run(case, program, address):

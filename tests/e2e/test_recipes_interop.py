@@ -14,6 +14,7 @@ from kazoo.client import KazooClient
 
 import recipe_servers
 from recipe_servers import start
+from waiting import SECONDS
 
 TURNS = 40
 JARS = "/usr/share/java/curator-recipes.jar:/usr/share/java/slf4j-nop.jar"
@@ -41,8 +42,8 @@ def connect(server):
     clients = []
 
     def start():
-        clients.append(KazooClient(hosts=server.address))
-        clients[-1].start(timeout=20)
+        clients.append(KazooClient(hosts=server.address, timeout=30))
+        clients[-1].start(timeout=SECONDS)
         return clients[-1]
 
     yield start
@@ -63,7 +64,7 @@ def curator(tmp_path_factory):
     """How to run Curator's contender."""
     classes = tmp_path_factory.mktemp("classes")
     compiler = ["javac", "-Xlint:all,-path,-processing", "-Werror", "-cp", JARS, "-d", classes]
-    subprocess.run([*compiler, CURATOR], check=True, timeout=60)
+    subprocess.run([*compiler, CURATOR], check=True, timeout=3 * SECONDS)
     return [*JAVA, "-cp", f"{JARS}:{classes}", "Contender"]
 
 

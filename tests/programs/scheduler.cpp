@@ -1,6 +1,6 @@
 // Several of these stand by, and one at a time runs a job every 20 ms.
 //
-//     scheduler SERVERS LOG        each run appends the token of its leadership to the log
+//     scheduler SERVERS LOG        each run appends its time and the token of its leadership to the log
 //
 // It runs until it is killed.
 #include <boost/asio/co_spawn.hpp>
@@ -8,6 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <zabd/recipes/leader_selector.hpp>
 
+#include <chrono>
 #include <exception>
 #include <fstream>
 #include <string>
@@ -21,8 +22,11 @@ namespace {
 
 asio::awaitable<void> lead(std::string log, const Grant& leadership) {
     asio::steady_timer pause(co_await asio::this_coro::executor);
-    while (leadership.held()) {
-        std::ofstream(log, std::ios::app) << std::to_string(leadership.token().value) + '\n' << std::flush;
+    for (;;) {
+        // Read before the check, because the process may be stopped between the check and the write.
+        const auto time = std::chrono::steady_clock::now().time_since_epoch().count();
+        if (!leadership.held()) co_return;
+        std::ofstream(log, std::ios::app) << time << ' ' << leadership.token().value << '\n';
         pause.expires_after(20ms);
         co_await pause.async_wait(asio::use_awaitable);
     }

@@ -27,7 +27,8 @@ TEST_CASE("a barrier holds everybody back until it is removed", "[barrier]") {
         std::size_t passed = 0;
         Tasks tasks(co_await asio::this_coro::executor);
         for (int i = 0; i < 20; ++i) tasks.start(pass(i % 2 == 0 ? first : second, passed));
-        co_await sleep_for(100ms);
+        co_await until_idle(first);
+        co_await until_idle(second);
         CHECK(passed == 0);
         co_await expect(barrier.remove(), true);
         co_await tasks.join();
@@ -40,7 +41,7 @@ TEST_CASE("a barrier says what it found", "[barrier]") {
     run([&]() -> asio::awaitable<void> {
         auto client = co_await site.connect();
         Barrier barrier(client, "/not/there/yet");
-        co_await expect(barrier.wait_for(10s), true);
+        co_await expect(barrier.wait_for(kTimeMax), true);
         co_await expect(barrier.remove(), false);
         co_await expect(barrier.set(), true);
         co_await expect(barrier.set(), false);
@@ -62,7 +63,7 @@ TEST_CASE("a barrier that goes while the connection is down is not missed", "[ba
             std::size_t passed = 0;
             Tasks tasks(co_await asio::this_coro::executor);
             tasks.start(pass(waiter, passed));
-            co_await sleep_for(20ms);
+            co_await until_idle(waiter);
             waiter.drop_connection();
             CHECK(passed == 0);
             co_await barrier.remove();
@@ -81,10 +82,10 @@ TEST_CASE("a session that ends opens no barrier, and misses none", "[barrier]") 
         std::size_t passed = 0;
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(pass(waiter, passed));
-        co_await sleep_for(20ms);
+        co_await until_idle(waiter);
         co_await site.expire(waiter);
         co_await waiter.connected();
-        co_await sleep_for(50ms);
+        co_await until_idle(waiter);
         CHECK(passed == 0);
         co_await barrier.remove();
         co_await tasks.join();

@@ -83,10 +83,11 @@ TEST_CASE("a blocking lock is waited for as long as one says", "[blocking]") {
     const Site site;
     BlockingClient client(site.connection_string());
     BlockingLock lock(client, "/lock");
-    auto held = lock.acquire(10s);
+    auto held = lock.acquire(kTimeMax);
     REQUIRE(held);
     CHECK(!lock.try_acquire());
     CHECK(!lock.acquire(50ms));
+    client.run(until_idle(client.async()));
     CHECK(lock.contenders().size() == 1);
     held->release();
     CHECK(held->state() == GrantState::kLost);
@@ -101,7 +102,7 @@ TEST_CASE("blocking recipes may outlive their client", "[blocking]") {
     CHECK(leadership.held());
     client.reset();
     CHECK(!leadership.perhaps_held());
-    CHECK_THROWS_AS(latch.lead(1s), boost::system::system_error);
+    CHECK_THROWS_AS(latch.lead(kTimeMax), boost::system::system_error);
 }
 
 TEST_CASE("a blocking queue and cache", "[blocking]") {
@@ -113,12 +114,12 @@ TEST_CASE("a blocking queue and cache", "[blocking]") {
     CHECK(!queue.take(20ms));
     queue.put({"one"});
     queue.put({"two"});
-    CHECK(queue.take(10s) == Messages{"one"});
-    auto claim = queue.claim(10s);
+    CHECK(queue.take(kTimeMax) == Messages{"one"});
+    auto claim = queue.claim(kTimeMax);
     REQUIRE(claim);
     CHECK(claim->messages() == Messages{"two"});
     CHECK(claim->done());
-    while (!cache.find("/queue")) REQUIRE(cache.next(10s));
+    while (!cache.find("/queue")) REQUIRE(cache.next(kTimeMax));
     CHECK(cache.fresh());
 }
 

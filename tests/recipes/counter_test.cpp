@@ -106,13 +106,7 @@ TEST_CASE("a traced addition is made once although its answer is lost", "[counte
         co_await tasks.join();
         Counter counter(one, "/counter");
         co_await expect(counter.get(), 2 * kAdditions);
-        // The marks go in the background.
-        for (int i = 0; i < 100; ++i) {
-            const auto marks = co_await one.children("/counter");
-            if (marks.names.empty()) co_return;
-            co_await sleep_for(10ms);
-        }
-        FAIL("marks are left");
+        co_await until_children(one, "/counter", 0);  // the marks go in the background
     });
 }
 

@@ -38,14 +38,6 @@ asio::awaitable<void> go_round(Client& client, Rounds& rounds, bool drops) {
     }
 }
 
-asio::awaitable<void> until_members(Client& client, std::size_t count) {
-    for (std::size_t seen = count + 1; seen != count;) {
-        const auto [error, children] = co_await client.children("/barrier", {}, as_value);
-        seen = children.names.size();
-        co_await sleep_for(2ms);
-    }
-}
-
 /// Which error it ends with.
 asio::awaitable<void> expect_failure(DoubleBarrier& barrier, Errc expected) {
     boost::system::error_code error;
@@ -92,7 +84,7 @@ TEST_CASE("who gives up entering is not counted", "[double_barrier]") {
 
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(one.enter());
-        co_await expect(two.enter_for(5s), true);
+        co_await expect(two.enter_for(kTimeMax), true);
         co_await tasks.join();
         co_await expect(two.leave_for(50ms), false);
         co_await one.leave();
@@ -138,7 +130,8 @@ TEST_CASE("a member whose session ends is out, and the others wait for another",
         DoubleBarrier two(client, "/barrier", 2);
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(expect_failure(lost, Errc::kSessionExpired));
-        co_await until_members(client, 1);
+        co_await until_children(client, "/barrier", 1);
+        co_await until_idle(doomed);
         co_await site.expire(doomed);
         co_await tasks.join();
 
@@ -164,7 +157,7 @@ TEST_CASE("a member that dies inside keeps nobody from leaving", "[double_barrie
         co_await tasks.join();
         tasks.start(one.leave());
         tasks.start(two.leave());
-        co_await sleep_for(50ms);
+        co_await until_idle(client);
         CHECK(tasks.running() == 2);
         co_await site.expire(doomed);
         co_await tasks.join();
@@ -190,7 +183,7 @@ TEST_CASE("a double barrier meets members of other libraries by their nodes", "[
         co_await client.ensure_path("/barrier");
         co_await client.create("/barrier/3c9d1a52-0e0f-4b43-9a87-7d0d9d1f4a10", "", {.mode = CreateMode::kEphemeral});
         DoubleBarrier barrier(client, "/barrier", 2);
-        co_await expect(barrier.enter_for(5s), true);
+        co_await expect(barrier.enter_for(kTimeMax), true);
         const auto ready = co_await client.exists("/barrier/ready");
         CHECK(ready.has_value());
     });

@@ -15,6 +15,8 @@ namespace {
 
 using boost::system::error_code;
 
+constexpr auto kExpiringSession = 5s;  // outlasts a stall while its client is at work
+
 TEST_CASE("a grant of nothing is lost, and releasing it does nothing", "[grant]") {
     run([]() -> asio::awaitable<void> {
         Grant grant;
@@ -147,13 +149,14 @@ TEST_CASE("a grant is lost when somebody deletes its node", "[grant]") {
     });
 }
 
-TEST_CASE("without a connection a grant is lost by our own clock, and stays lost", "[grant]") {
+TEST_CASE("without a connection a grant is lost by our own clock, and stays lost", "[grant][expiry]") {
     const Site site;
     run([&]() -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
         Cable cable(executor);
         client::Options options;
-        options.session_timeout = 1s;
+        options.session_timeout = kExpiringSession;
+        options.backoff_max = 100ms;
         Client client(executor, site.connection_string_at(cable.address()), options);
         co_await client.connected();
         Lock lock(client, "/lock");
@@ -184,9 +187,7 @@ struct Process {
     void await(Body body) {
         std::optional<std::exception_ptr> outcome;
         asio::co_spawn(context, std::move(body), [&](std::exception_ptr failure) { outcome = failure; });
-        const auto deadline = Clock::now() + kTimeMax;
-        while (!outcome && Clock::now() < deadline) context.run_one_for(100ms);
-        REQUIRE(outcome.has_value());
+        REQUIRE(waiting::run_until(context, [&] { return outcome.has_value(); }));
         if (*outcome) std::rethrow_exception(*outcome);
     }
 
@@ -195,9 +196,9 @@ struct Process {
     std::optional<Lock> lock;
 };
 
-TEST_CASE("a holder that wakes up after its session has ended is turned away", "[grant][fence]") {
+TEST_CASE("a holder that wakes up after its session has ended is turned away", "[grant][fence][expiry]") {
     const Site site;
-    Process first(site, 1s);
+    Process first(site, kExpiringSession);
     Process second(site);
     Fence fence;  // of a resource somewhere else
     Grant early;

@@ -61,9 +61,9 @@ TEST_CASE("one of many leads, and the next when it resigns or its session ends",
         };
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(stand(second, next));
-        while ((co_await third.participants()).size() < 2) co_await sleep_for(2ms);
+        co_await until_size(2, [&] { return third.participants(); });
         tasks.start(stand(third, last));
-        while ((co_await third.participants()).size() < 3) co_await sleep_for(2ms);
+        co_await until_size(3, [&] { return third.participants(); });
 
         auto participants = co_await third.participants();
         CHECK(participants.front().identifier == "a");
@@ -89,7 +89,7 @@ TEST_CASE("who withdraws its candidacy is out of the queue", "[leader]") {
         LeaderLatch latch(client, "/leader");
         auto leadership = co_await latch.lead();
         co_await expect(got(latch.lead_within(100ms)), false);
-        while ((co_await latch.participants()).size() > 1) co_await sleep_for(2ms);
+        co_await until_size(1, [&] { return latch.participants(); });
         CHECK(leadership.held());
     });
 }
@@ -110,7 +110,8 @@ TEST_CASE("leaders take fair turns, never two at once", "[leader]") {
             callbacks.on_started = [&, name](const Grant& grant) -> asio::awaitable<void> {
                 crowded = crowded || ++leading > 1 || !grant.perhaps_held();
                 turns.push_back(name);
-                return sleep_for(3ms);
+                // The turn lasts until the last leader has queued again.
+                return until_size(3, [&selectors] { return selectors.front()->participants(); });
             };
             callbacks.on_stopped = [&] { --leading; };
             selectors.push_back(std::make_unique<LeaderSelector>(clients[selectors.size()], "/leader", callbacks));
@@ -190,9 +191,10 @@ TEST_CASE("a turn may go on while the grant is uncertain, if one wants that", "[
         LeaderSelector selector(client, "/leader", callbacks);
         Running running(co_await asio::this_coro::executor, selector);
         co_await eventually([&] { return started == 1; });
+        const auto connections = client.counters().connections;
         client.drop_connection();
-        co_await sleep_for(100ms);
-        co_await client.connected();
+        co_await eventually([&] { return client.counters().connections > connections; });
+        co_await until_idle(client);
         CHECK(stopped == 0);
         co_await site.expire(client);
         co_await eventually([&] { return started == 2; });
@@ -218,7 +220,7 @@ TEST_CASE("what a leader's callback throws ends the selector, after on_stopped",
         co_await eventually([&] { return running.ended(); });
         CHECK(stopped);
         CHECK_THROWS_WITH(std::rethrow_exception(running.failure()), "no good");
-        while (!(co_await selector.participants()).empty()) co_await sleep_for(2ms);
+        co_await until_size(0, [&] { return selector.participants(); });
     });
 }
 

@@ -54,7 +54,7 @@ asio::awaitable<std::vector<std::unique_ptr<Contestant>>> make_contestants(const
                                                                            Flavor flavor = Flavor::kBoth) {
     std::vector<std::unique_ptr<Contestant>> contestants;
     client::Options options;
-    options.session_timeout = 30s;  // no pings meanwhile
+    options.session_timeout = 30s;
     for (int i = 0; i < count; ++i) {
         auto client = co_await site.connect(options);
         contestants.push_back(std::make_unique<Contestant>(std::move(client), flavor));
@@ -70,11 +70,7 @@ asio::awaitable<std::size_t> queue_length(Client& client) {
 }
 
 asio::awaitable<void> await_queue_length(Client& client, std::size_t length) {
-    const auto deadline = Clock::now() + 10s;
-    while (co_await queue_length(client) != length) {
-        if (Clock::now() > deadline) FAIL("the queue never had " << length);
-        co_await sleep_for(5ms);
-    }
+    co_await eventually([&] { return queue_length(client); }, [&](std::size_t found) { return found == length; });
 }
 
 TEST_CASE("a lock is held by one at a time, and everybody gets it", "[lock]") {
@@ -104,10 +100,9 @@ TEST_CASE("a lock stays exclusive, and nobody is forgotten, while connections br
         for (auto& contestant : contestants) {
             for (int i = 0; i < 2; ++i) tasks.start(take_turns(contestant->lock, room, 10));
         }
-        for (int i = 0; tasks.running() > 0; ++i) {
-            contestants[static_cast<std::size_t>(i) % contestants.size()]->client->drop_connection();
-            co_await sleep_for(7ms);
-        }
+        std::vector<client::Handle> clients;
+        for (const auto& contestant : contestants) clients.push_back(*contestant->client);
+        co_await break_connections(clients, tasks, room.turns, 7ms);
         co_await tasks.join();
         CHECK_FALSE(room.crowded);
         CHECK(room.turns == 80);
@@ -153,18 +148,23 @@ TEST_CASE("a release wakes only the next in the queue", "[lock]") {
             tasks.start(wait(i));
             co_await await_queue_length(*contestants[0]->client, i + 1);
         }
-        co_await sleep_for(100ms);  // all have listed, and wait
+        std::vector<client::Counters> before;
+        for (const auto& contestant : contestants) {
+            co_await until_idle(*contestant->client);
+            before.push_back(contestant->client->counters());
+        }
         co_await first.release();
         co_await eventually([&] { return granted.size() == 1; });
-        const auto released = contestants[1]->client->last_zxid();
-        co_await sleep_for(100ms);
         for (std::size_t i = 2; i < contestants.size(); ++i) {
-            CHECK(contestants[i]->client->last_zxid() < released);  // it has asked nothing since
+            auto& waiter = *contestants[i]->client;
+            co_await waiter.sync("/");  // an event would come before the reply
+            CHECK(waiter.counters().events == before[i].events);
+            CHECK(waiter.counters().requests == before[i].requests + 1);
         }
-        while (tasks.running() > 0) {
+        co_await eventually([&] {
             granted.clear();
-            co_await sleep_for(1ms);
-        }
+            return tasks.running() == 0;
+        });
         co_await tasks.join();
     });
 }
@@ -199,7 +199,7 @@ TEST_CASE("who waits for a lock gives up after its limit and leaves the queue", 
         co_await await_queue_length(*contestants[0]->client, 1);
         CHECK(held.held());
         co_await held.release();
-        const auto free = co_await contestants[1]->lock.acquire_within(10s);
+        const auto free = co_await contestants[1]->lock.acquire_within(kTimeMax);
         CHECK(free.has_value());
     });
 }
@@ -239,7 +239,7 @@ TEST_CASE("who is cancelled leaves the queue, at whatever step", "[lock]") {
         signal.emit(asio::cancellation_type::terminal);
         co_await eventually([&] { return ended; });
         CHECK_THROWS_AS(std::rethrow_exception(outcome), system_error);
-        co_await sleep_for(20ms);  // a create that was under way may still arrive
+        co_await until_idle(*contestants[1]->client);  // a create that was under way may still arrive
         co_await await_queue_length(*contestants[0]->client, 1);
         CHECK(held.held());
     });
@@ -257,6 +257,7 @@ TEST_CASE("who waits when its session ends is told, and may come again", "[lock]
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
         co_await await_queue_length(*contestants[0]->client, 2);
+        co_await until_idle(*contestants[1]->client);
         co_await site.expire(*contestants[1]->client);
         co_await tasks.join();
         CHECK(outcome == ContestErrc::kContenderGone);
@@ -339,7 +340,7 @@ TEST_CASE("once numbers have wrapped, the order is that in which nodes were made
         co_await first.release();
         co_await expect(got(lock.acquire_within(100ms)), false);
         co_await client.remove("/lock/lock--000000005");
-        co_await expect(got(lock.acquire_within(10s)), true);
+        co_await expect(got(lock.acquire_within(kTimeMax)), true);
     });
 }
 

@@ -24,8 +24,8 @@ TEST_CASE("a multi-lock holds all of its locks", "[multi_lock]") {
         co_await expect(got(b.try_acquire()), false);
         co_await grant.release();
         CHECK(grant.state() == GrantState::kLost);
-        co_await expect(got(a.acquire_within(10s)), true);
-        co_await expect(got(b.acquire_within(10s)), true);
+        co_await expect(got(a.acquire_within(kTimeMax)), true);
+        co_await expect(got(b.acquire_within(kTimeMax)), true);
     });
 }
 
@@ -38,7 +38,7 @@ TEST_CASE("a multi-lock that cannot have one of its locks has none", "[multi_loc
         MultiLock both(client, {"/a", "/b"});
         co_await expect(got(both.acquire_within(100ms)), false);
         Lock a(client, "/a");
-        co_await expect(got(a.acquire_within(10s)), true);
+        co_await expect(got(a.acquire_within(kTimeMax)), true);
     });
 }
 

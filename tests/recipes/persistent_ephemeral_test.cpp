@@ -25,12 +25,7 @@ asio::awaitable<std::optional<std::string>> own_data(Client& client) {
 }
 
 asio::awaitable<void> until_own(Client& client, std::string data) {
-    for (int i = 0; i < 1'000; ++i) {
-        const auto found = co_await own_data(client);
-        if (found == data) co_return;
-        co_await sleep_for(5ms);
-    }
-    FAIL("no node with " << data);
+    co_await eventually([&] { return own_data(client); }, [&](const auto& found) { return found == data; });
 }
 
 asio::awaitable<boost::system::error_code> failure_of_node(PersistentEphemeral& node) {
@@ -75,7 +70,7 @@ TEST_CASE("a persistent ephemeral that is destroyed goes, made or not", "[persis
         }
         for (int i = 0; i < 3; ++i) {
             co_await expect(client.exists(kKeptPath, {.linearizable = true}), std::nullopt);
-            co_await sleep_for(10ms);
+            co_await until_idle(client);
         }
     });
 }
@@ -139,13 +134,13 @@ TEST_CASE("what another session has may be waited for", "[persistent_ephemeral]"
         co_await former.create(kKeptPath, "of old", {.mode = CreateMode::kEphemeral});
         {
             PersistentEphemeral gives_up(client, kKeptPath, "of now", Leftover::kWait);
-            co_await sleep_for(30ms);
+            co_await until_idle(client);
         }
         PersistentEphemeral node(client, kKeptPath, "of now", Leftover::kWait);
-        co_await sleep_for(50ms);
+        co_await until_idle(client);
         CHECK_FALSE(node.present());
         co_await expect(own_data(former), "of old");
-        co_await former.close();
+        co_await site.expire(former);
         co_await node.established();
         co_await expect(own_data(client), "of now");
         co_await node.close();

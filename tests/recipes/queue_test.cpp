@@ -131,7 +131,7 @@ TEST_CASE("an idle consumer misses no entry", "[queue]") {
             CAPTURE(round);
             std::string got;
             tasks.start([&]() -> asio::awaitable<void> { got = co_await take_one(queue); });
-            if (round % 3 == 1) co_await sleep_for(3ms);
+            if (round % 3 == 1) co_await until_idle(client);
             if (round % 10 == 9) client.drop_connection();
             if (round == 20) co_await site.expire(client);
             const Messages messages{std::to_string(round)};
@@ -169,8 +169,10 @@ TEST_CASE("no entry is taken before it is due", "[queue]") {
         const auto now = system_clock::now();
         const Messages late{"late"};
         const Messages soon{"soon"};
-        co_await producer.put_delayed(late, now + 300ms);
+        const Messages distant{"distant"};
+        co_await producer.put_delayed(distant, now + kOutOfReach);
         co_await expect(queue.take_for(20ms), std::nullopt);
+        co_await producer.put_delayed(late, now + 300ms);
         co_await producer.put_delayed(soon, now + 150ms);
         co_await expect(take_one(queue), "soon");
         CHECK(system_clock::now() >= now + 150ms);
@@ -206,7 +208,7 @@ TEST_CASE("a claimed entry is nobody else's until it is given back", "[queue]") 
             CHECK(second.messages().front() == message_of(1, 0));
             done = co_await second.done();
         });
-        co_await sleep_for(20ms);
+        co_await until_idle(other);
         co_await claim.give_back();
         co_await tasks.join();
         CHECK(done);
@@ -233,7 +235,7 @@ TEST_CASE("a claim whose session ends goes to another, and says so", "[queue]") 
             co_await expect(lost.done(), false);
             done = co_await claim.done();
         });
-        co_await sleep_for(20ms);
+        co_await until_idle(client);
         co_await site.expire(doomed);
         co_await doomed.connected();
         co_await tasks.join();

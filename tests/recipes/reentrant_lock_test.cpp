@@ -23,7 +23,7 @@ TEST_CASE("an owner acquires again what it holds, and the last release lets go",
         CHECK(inner.grant().held());
         co_await expect(got(others.try_acquire()), false);
         co_await inner.release();
-        co_await expect(got(others.acquire_within(10s)), true);
+        co_await expect(got(others.acquire_within(kTimeMax)), true);
     });
 }
 
@@ -37,7 +37,7 @@ TEST_CASE("another owner waits, though it uses the same object", "[reentrant_loc
         auto mine = co_await lock.acquire(me);
         co_await expect(got(lock.acquire_within(you, 100ms)), false);
         mine = {};
-        co_await expect(got(lock.acquire_within(you, 10s)), true);
+        co_await expect(got(lock.acquire_within(you, kTimeMax)), true);
     });
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("an owner that waits already may not ask again", "[reentrant_lock]") {
         const auto wait = [&]() -> asio::awaitable<void> { const auto mine = co_await lock.acquire(me); };
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
-        co_await sleep_for(20ms);
+        co_await until_idle(client);
         co_await expect(failure_of(lock.acquire(me)), ContestErrc::kOwnerBusy);
         co_await held.release();
         co_await tasks.join();

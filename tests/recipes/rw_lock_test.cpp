@@ -64,12 +64,12 @@ TEST_CASE("a reader that comes behind a waiting writer waits for it", "[rw_lock]
         auto second = co_await lock.read().acquire();
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(visit(lock.write(), "writer"));
-        while ((co_await lock.read().contenders()).size() < 3) co_await sleep_for(2ms);
+        co_await until_size(3, [&] { return lock.read().contenders(); });
         tasks.start(visit(lock.read(), "reader"));
         tasks.start(visit(lock.read(), "reader"));
-        while ((co_await lock.read().contenders()).size() < 5) co_await sleep_for(2ms);
+        co_await until_size(5, [&] { return lock.read().contenders(); });
         co_await first.release();
-        co_await sleep_for(50ms);
+        co_await until_idle(client);
         CHECK(order.empty());
         co_await second.release();
         co_await tasks.join();
@@ -84,7 +84,7 @@ TEST_CASE("a writer that gives up lets the readers behind it in", "[rw_lock]") {
         ReadWriteLock lock(client, "/lock");
         const auto reader = co_await lock.read().acquire();
         co_await expect(got(lock.write().acquire_within(100ms)), false);
-        co_await expect(got(lock.read().acquire_within(10s)), true);
+        co_await expect(got(lock.read().acquire_within(kTimeMax)), true);
         co_await expect(got(lock.write().try_acquire()), false);
     });
 }

@@ -54,10 +54,8 @@ TEST_CASE("a semaphore keeps its limit while connections break", "[semaphore]") 
         Occupancy room;
         Tasks tasks(co_await asio::this_coro::executor);
         for (int i = 0; i < 6; ++i) tasks.start(take_turns(semaphores[i % 2], room, 5));
-        for (int i = 0; tasks.running() > 0; ++i) {
-            (i % 2 == 0 ? first : second).drop_connection();
-            co_await sleep_for(11ms);
-        }
+        const std::vector<client::Handle> clients{first, second};
+        co_await break_connections(clients, tasks, room.turns, 11ms);
         co_await tasks.join();
         CHECK(room.most <= 2);
         CHECK(room.turns == 30);
@@ -88,12 +86,12 @@ TEST_CASE("who does not get a lease in time leaves the semaphore as it was", "[s
         auto lease = co_await semaphore.acquire();
         co_await expect(got(semaphore.acquire_within(100ms)), false);
         co_await expect(got(semaphore.acquire_within(100ms)), false);
-        while ((co_await semaphore.holders()).size() > 1) co_await sleep_for(5ms);
+        co_await until_size(1, [&] { return semaphore.holders(); });
         const auto holders = co_await semaphore.holders();
         REQUIRE(holders.size() == 1);
         CHECK(holders[0].identifier == "me");
         co_await lease.release();
-        co_await expect(got(semaphore.acquire_within(10s)), true);
+        co_await expect(got(semaphore.acquire_within(kTimeMax)), true);
     });
 }
 
@@ -112,7 +110,7 @@ TEST_CASE("a lease comes back when its holder's session ends", "[semaphore]") {
         };
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
-        co_await sleep_for(50ms);
+        co_await until_idle(client);
         CHECK_FALSE(granted);
         co_await site.expire(holder);
         co_await tasks.join();

@@ -11,8 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using recipes::tests::Site;
-
-constexpr auto kSoon = 20s;
+using waiting::kTimeMax;
 
 template <class Work>
 std::optional<Errc> refusal_of(Work work) {
@@ -33,7 +32,7 @@ public:
     }
     std::vector<std::string> await(std::size_t count) {
         std::unique_lock lock(mutex_);
-        changed_.wait_for(lock, kSoon, [&] { return texts_.size() >= count; });
+        changed_.wait_for(lock, kTimeMax, [&] { return texts_.size() >= count; });
         return texts_;
     }
 
@@ -124,7 +123,7 @@ TEST_CASE("simple: a lock excludes, and a write with a lost grant is fenced off"
     auto second = lock.acquire(Millis::max()).value();
     CHECK(second.token() > first.token());
     CHECK(refusal_of([&] { one.commit(first, Transaction().set("/data", "late")); }) == Errc::kFenced);
-    CHECK(first.changed(GrantState::kHeld, kSoon) == GrantState::kLost);
+    CHECK(first.changed(GrantState::kHeld, kTimeMax) == GrantState::kLost);
     CHECK(two.get("/data").data == "one");
     CHECK_THROWS_WITH(two.commit(second, Transaction().check("/data").remove("/none")),
                       "write under " + second.path() + ", operation 2 of 2: no such node");
@@ -144,7 +143,7 @@ TEST_CASE("simple: readers share, leases are counted, and the next candidate lea
     auto leases = std::pair(two.acquire(), two.acquire());
     CHECK_FALSE(two.acquire(20ms));
     leases.first.release();
-    CHECK(two.acquire(kSoon));
+    CHECK(two.acquire(kTimeMax));
     CHECK(refusal_of([&] { return Semaphore(client, "/none", 0); }) == Errc::kBadArguments);
 
     auto leader = Election(client, "/leader", {.identifier = "first"}).lead();
@@ -152,7 +151,7 @@ TEST_CASE("simple: readers share, leases are counted, and the next candidate lea
     CHECK_FALSE(second.lead(20ms));
     CHECK(second.candidates().at(0) == "first");
     leader.release();
-    CHECK(second.lead(kSoon));
+    CHECK(second.lead(kTimeMax));
 }
 
 TEST_CASE("simple: barriers hold and open", "[simple]") {
@@ -168,11 +167,11 @@ TEST_CASE("simple: barriers hold and open", "[simple]") {
     CHECK(refusal_of([&] { own.leave(); }) == Errc::kBadArguments);
     CHECK_FALSE(own.enter(20ms));
     auto other = std::async(std::launch::async, [member = DoubleBarrier(client, "/round", 2)]() mutable {
-        return member.enter(kSoon) && member.leave(kSoon);
+        return member.enter(kTimeMax) && member.leave(kTimeMax);
     });
-    CHECK(own.enter(kSoon));
+    CHECK(own.enter(kTimeMax));
     CHECK(refusal_of([&] { own.enter(); }) == Errc::kBadArguments);
-    CHECK(own.leave(kSoon));
+    CHECK(own.leave(kTimeMax));
     CHECK(other.get());
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <random>
 
@@ -39,15 +40,15 @@ asio::awaitable<Client> Site::connect(client::Options options) const {
 asio::awaitable<void> Site::expire(Client& client) const {
     const auto session = client.session();
     // The rightful owner may win its session back before the thief has closed it: then once more.
-    while (client.session().id == session.id && client.state() != client::State::kLost) {
-        client::Options options;
-        options.session = session;
-        options.renew_session = false;
+    for (;;) {
+        const client::Options options{.session = session, .renew_session = false};
         Client thief(co_await asio::this_coro::executor, connection_string(), options);
-        const auto [failed] = co_await thief.connected(2s, as_value);
-        if (!failed) co_await thief.close();
-        co_await sleep_for(100ms);
+        const auto [failed] = co_await thief.connected(kTimeMax, as_value);
+        if (failed) break;
+        co_await thief.close();
     }
+    co_await eventually(
+        [&] { return client.session_id() != session.id && client.state() == client::State::kConnected; });
 }
 
 asio::awaitable<void> Tasks::join() {
@@ -63,8 +64,35 @@ asio::awaitable<void> sleep_for(Millis time) {
     co_await timer.async_wait(asio::use_awaitable);
 }
 
+asio::awaitable<void> until_idle(client::Handle client) {
+    for (;;) {
+        const auto before = client.counters().requests;
+        co_await client.sync("/");  // earlier replies and events come before its reply
+        co_await client.sync("/");  // meanwhile their handlers run
+        if (client.counters().requests == before + 2) co_return;
+    }
+}
+
+asio::awaitable<void> until_children(client::Handle client, std::string path, std::size_t count) {
+    co_await eventually([&] { return client.exists(path); },
+                        [&](const auto& stat) { return stat && std::cmp_equal(stat->num_children, count); });
+}
+
+asio::awaitable<void> break_connections(std::vector<client::Handle> clients, const Tasks& tasks, const int& turns,
+                                        Millis pause_min) {
+    auto pause = pause_min;
+    for (std::size_t i = 0; tasks.running() > 0; ++i) {
+        const auto before = turns;
+        clients[i % clients.size()].drop_connection();
+        co_await sleep_for(pause);
+        pause = std::max(pause_min, turns == before ? pause * 5 / 4 : pause / 2);
+    }
+}
+
 bool run_out(asio::io_context& context, Millis limit) {
+    const auto began = Clock::now();
     context.run_for(limit);
+    timings::record_since("recipes: a case and its background work end", began, 30s);
     return context.stopped();
 }
 

@@ -15,6 +15,8 @@
 
 #include "client/client.hpp"
 #include "tests/catch.hpp"
+#include "tests/timings.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/as_tuple.hpp>
@@ -32,6 +34,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::recipes::tests {
 
@@ -40,9 +43,10 @@ using namespace std::chrono_literals;
 using client::Client;
 using Clock = std::chrono::steady_clock;
 using client::Millis;
+using waiting::kOutOfReach;
+using waiting::kTimeMax;
 
 inline constexpr auto as_value = asio::as_tuple(asio::use_awaitable);
-inline constexpr Millis kTimeMax{30'000};  // of one run()
 
 /// What ZABD_CONNECT says; fails the test without it.
 std::string servers();
@@ -59,7 +63,7 @@ public:
     /// A client with a session, made on the awaiting coroutine's executor.
     [[nodiscard]] asio::awaitable<Client> connect(client::Options options = {}) const;
     /// Ends the session of `client` as if the server had expired it: another client takes it over and closes it.
-    /// Returns when `client` has heard of it.
+    /// Returns when `client` has a new session.
     [[nodiscard]] asio::awaitable<void> expire(Client& client) const;
 
 private:
@@ -96,6 +100,16 @@ private:
 
 asio::awaitable<void> sleep_for(Millis time);
 
+/// Until the client's recipes have handled all earlier changes and make no more requests.
+asio::awaitable<void> until_idle(client::Handle client);
+
+asio::awaitable<void> until_children(client::Handle client, std::string path, std::size_t count);
+
+/// Breaks the clients' connections in turn until the tasks have ended. The pause grows while `turns` stands still, so
+/// that a slow machine makes progress too.
+asio::awaitable<void> break_connections(std::vector<client::Handle> clients, const Tasks& tasks, const int& turns,
+                                        Millis pause_min);
+
 /// Whether there is a value; it does not live on.
 template <class Result>
 asio::awaitable<bool> got(asio::awaitable<std::optional<Result>> work) {
@@ -114,14 +128,29 @@ asio::awaitable<boost::system::error_code> failure_of(asio::awaitable<Result> wo
     co_return boost::system::error_code();
 }
 
-/// Asks the predicate again and again until it holds; fails the test after ten seconds.
+/// Asks the predicate again and again until it holds; fails the test after kTimeMax.
 template <class Predicate>
 asio::awaitable<void> eventually(Predicate predicate) {
-    const auto deadline = Clock::now() + 10s;
+    const auto deadline = Clock::now() + kTimeMax;
     while (!predicate()) {
-        if (Clock::now() > deadline) FAIL("did not come true in ten seconds");
+        if (Clock::now() > deadline) FAIL("did not come true in time");
         co_await sleep_for(2ms);
     }
+}
+
+/// Awaits `ask()` again and again until `holds` is true of the answer. The deadline is that of run().
+template <class Ask, class Predicate>
+asio::awaitable<void> eventually(Ask ask, Predicate holds) {
+    for (;;) {
+        const auto answer = co_await ask();
+        if (holds(answer)) co_return;
+        co_await sleep_for(2ms);
+    }
+}
+
+template <class Ask>
+asio::awaitable<void> until_size(std::size_t size, Ask ask) {
+    return eventually(ask, [size](const auto& answer) { return answer.size() == size; });
 }
 
 /// Runs the io_context until it has nothing left to do; false after `limit`.

@@ -206,7 +206,7 @@ public:
     void give_way() {
         for (const auto& path : client_.ephemerals()) remove_tree(path);
         for (const auto* path : {"/sweep/semaphore/leases", "/sweep/barrier"})
-            if (const auto stat = client_.exists(path); stat && stat->num_children == 0) remove_tree(path);
+            client_.run(failure_of(client_.async().remove(path)));  // unless it has children
         client_.ensure_path("/sweep/group/rival");
         QueueProducer producer(client_.async(), "/sweep/queue");
         client_.run(producer.put("x"));
@@ -276,6 +276,7 @@ public:
         asio::co_spawn(client_.get_executor(), use.work(client_), asio::bind_cancellation_slot(signal_.slot(), ended));
         for (std::uint64_t waits = 0; !outcome_ && client_.counters().requests + waits < point;) {
             if (context_.run_one_for(kIdle) != 0) continue;
+            if (client_.counters().answers < client_.counters().requests) continue;  // the server is slow
             if (client_.counters().requests + ++waits < point) rival_.give_way();
         }
         while (handlers_more-- > 0 && !outcome_) context_.poll_one();
@@ -315,13 +316,7 @@ public:
 private:
     static constexpr Millis kIdle{10};
 
-    void run_until(const std::function<bool()>& holds) {
-        const auto deadline = Clock::now() + kTimeMax;
-        while (!holds()) {
-            if (Clock::now() >= deadline) FAIL("it does not end");
-            context_.run_one_for(kIdle);
-        }
-    }
+    void run_until(const std::function<bool()>& holds) { REQUIRE(waiting::run_until(context_, holds)); }
 
     Rival& rival_;
     std::optional<std::exception_ptr> outcome_;

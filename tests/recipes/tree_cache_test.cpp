@@ -235,7 +235,7 @@ TEST_CASE("a closed tree cache tells those who wait", "[tree_cache]") {
                 error = failure.code();
             }
         });
-        co_await sleep_for(10ms);
+        co_await until_idle(client);
         cache.close();
         co_await tasks.join();
         CHECK(error == Errc::kClosed);

@@ -24,13 +24,13 @@ asio::awaitable<void> fail_at_once() {
 
 TEST_CASE("a limit tells whether work without a result has ended", "[within]") {
     run([&]() -> asio::awaitable<void> {
-        const bool in_time = co_await within(client::Millis(10'000), sleep(client::Millis(1)));
+        const bool in_time = co_await within(kOutOfReach, sleep(client::Millis(1)));
         CHECK(in_time);
-        const bool too_late = co_await within(client::Millis(1), sleep(client::Millis(10'000)));
+        const bool too_late = co_await within(client::Millis(1), sleep(kOutOfReach));
         CHECK_FALSE(too_late);
         bool thrown = false;
         try {
-            co_await within(client::Millis(10'000), fail_at_once());
+            co_await within(kOutOfReach, fail_at_once());
         } catch (const std::runtime_error&) {
             thrown = true;
         }

@@ -3,6 +3,7 @@
 
 #include "admin/http/connection.hpp"
 #include "tests/catch.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -37,19 +38,11 @@ Response text(std::string body) {
 class Loopback {
 public:
     explicit Loopback(admin::http::Handler handler, Options options = {})
-        : server(io, with_log(std::move(options)), std::move(handler)) {
+        : server(io, completed(std::move(options)), std::move(handler)) {
         REQUIRE(server.listen("127.0.0.1", 0));
     }
 
-    [[nodiscard]] bool until(const std::function<bool()>& holds) {
-        const auto deadline = std::chrono::steady_clock::now() + 10s;
-        while (!holds()) {
-            if (std::chrono::steady_clock::now() > deadline) return false;
-            io.restart();
-            io.run_one_for(20ms);
-        }
-        return true;
-    }
+    [[nodiscard]] bool until(const std::function<bool()>& holds) { return waiting::run_until(io, holds); }
 
     tcp::socket connect(const std::string& bytes = "") {
         tcp::socket client{clients};
@@ -85,9 +78,9 @@ public:
     Server server;
 
 private:
-    Options with_log(Options options) {
+    Options completed(Options options) {
         options.on_failure = [this](std::string_view why) { failures.emplace_back(why); };
-        return options;
+        return waiting::without_default(std::move(options), &Options::request_timeout, &Options::write_timeout);
     }
 };
 
@@ -259,16 +252,17 @@ TEST_CASE("who takes too long is cut off", "[net][http]") {
         CHECK(received.empty());
     }
     SECTION("with reading the answer") {
-        bool done = false;
-        Loopback loopback{[](Request) -> asio::awaitable<Response> { co_return text(std::string(64 << 20, 'x')); },
+        options.request_timeout = waiting::kOutOfReach;
+        options.connections_max = 1;
+        Loopback loopback{[](Request request) -> asio::awaitable<Response> {
+                              co_return text(std::string(request.path == "/a" ? 64 << 20 : 0, 'x'));
+                          },
                           options};
         auto client = loopback.connect(kGet);
-        std::string received;
-        loopback.io.restart();
-        loopback.io.run_for(600ms);
-        done = loopback.until([&] { return !Loopback::read_some(client, received); });
-        CHECK(done);
-        CHECK(received.size() < 64 << 20);
+        REQUIRE(loopback.until([&] {  // its place is free again
+            return status_line(loopback.ask("GET /b HTTP/1.1\r\nHost: a\r\n\r\n")) == "HTTP/1.1 200 OK";
+        }));
+        CHECK(loopback.rest(client).size() < 64 << 20);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include "admin/body.hpp"
 #include "tests/catch.hpp"
+#include "tests/timings.hpp"
 
 #include <chrono>
 #include <string>
@@ -60,12 +61,12 @@ TEST_CASE("what is no pattern is refused", "[admin][search]") {
     CHECK_THROWS_AS(SearchPattern("[z-a]", Match::kGlob), BadRequest);
 }
 
-TEST_CASE("a pattern that backtracks elsewhere takes no time here", "[admin][search]") {
+TEST_CASE("a pattern that backtracks elsewhere takes no time here", "[admin][search][timed]") {
     const SearchPattern pattern("^(a+)+$|(a|aa)+$|(.*a){20}$", Match::kRegex);
     const auto text = std::string(100'000, 'a') + "b";
     const auto began = std::chrono::steady_clock::now();
     CHECK_FALSE(pattern.matches(text));
-    CHECK(std::chrono::steady_clock::now() - began < std::chrono::seconds(10));
+    timings::record_since("admin: a pattern that backtracks elsewhere", began, std::chrono::seconds(10));
 }
 
 }  // namespace

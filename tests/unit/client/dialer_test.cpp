@@ -1,6 +1,7 @@
 #include "client/dialer.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -14,7 +15,7 @@ TEST_CASE("a dial ends with a channel that is up, or with a report unless the cl
     boost::asio::ip::tcp::acceptor port(io, boost::asio::ip::tcp::v4());
     port.bind({boost::asio::ip::address_v4::loopback(), 0});
     const Host host{"127.0.0.1", port.local_endpoint().port()};
-    const Options options;
+    const Options options{.connect_timeout = waiting::kOutOfReach};
     Protocol protocol(options);
     const HostRotation rotation({host}, options, 1);
     ConnectionReport report(options, rotation);

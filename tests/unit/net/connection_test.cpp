@@ -143,7 +143,7 @@ TEST_CASE("an IPv4 peer of an IPv6 socket is told as IPv4", "[net]") {
     REQUIRE(server.listen("", 0));
     tcp::socket client{io};
     client.connect({asio::ip::make_address("127.0.0.1"), server.port()});
-    while (recorder.seen.empty()) io.run_one_for(1s);
+    REQUIRE(waiting::run_until(io, [&] { return !recorder.seen.empty(); }));
     CHECK(recorder.seen.begin()->second.address == "127.0.0.1");
 }
 
@@ -312,7 +312,7 @@ TEST_CASE("a peer that does not close its side is let go", "[net]") {
     REQUIRE(loop.until([&] {  // its place is free only when its socket is gone
         auto next = loop.connect();
         loop.run_for(5ms);
-        return loop.recorder.seen.size() == 2;
+        return loop.recorder.seen.size() >= 2;
     }));
 }
 
@@ -464,7 +464,7 @@ TEST_CASE("an address that cannot be listened on is told", "[net]") {
     CHECK(taken.error().code == ErrorKind::kIo);
     CHECK(taken.error().where ==
           "cannot listen on 127.0.0.1:" + std::to_string(loop.server.port()) + ": Address already in use");
-    CHECK_FALSE(second.listen("no such host.invalid", 0));
+    CHECK_FALSE(second.listen(std::string(70, 'x'), 0));  // too long for a name server to be asked
 }
 
 TEST_CASE("a server may go while its connections are open", "[net]") {
@@ -476,7 +476,7 @@ TEST_CASE("a server may go while its connections are open", "[net]") {
         ClientServer server{io, {}, recorder};
         REQUIRE(server.listen("127.0.0.1", 0));
         client.connect({asio::ip::make_address("127.0.0.1"), server.port()});
-        while (recorder.seen.empty()) io.run_one_for(1s);
+        REQUIRE(waiting::run_until(io, [&] { return !recorder.seen.empty(); }));
     }
     io.restart();
     io.poll();

@@ -1,21 +1,20 @@
 #include "net/listener.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include <chrono>
-#include <functional>
 #include <vector>
 
 using namespace zabd;
 using namespace zabd::net;
-using namespace std::chrono_literals;
 namespace asio = boost::asio;
 using asio::ip::tcp;
+using waiting::run_until;
 
 namespace {
 
@@ -38,15 +37,6 @@ public:
 private:
     rlimit before_{};
 };
-
-bool run_until(asio::io_context& io, const std::function<bool()>& holds) {
-    const auto deadline = std::chrono::steady_clock::now() + 10s;
-    while (!holds() && std::chrono::steady_clock::now() < deadline) {
-        io.restart();
-        io.run_one_for(20ms);
-    }
-    return holds();
-}
 
 }  // namespace
 

@@ -3,6 +3,7 @@
 
 #include "net/connection.hpp"
 #include "tests/catch.hpp"
+#include "tests/waiting.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -91,23 +92,20 @@ public:
     std::function<void()> at_turn_end;
 };
 
+inline ServerOptions patient(const ServerOptions& options) {
+    return waiting::without_default(options, &ServerOptions::first_frame_timeout, &ServerOptions::frame_timeout,
+                                    &ServerOptions::write_grace, &ServerOptions::close_timeout,
+                                    &ServerOptions::linger_timeout);
+}
+
 class Loopback {
 public:
-    explicit Loopback(const ServerOptions& options = {}) : server(io, options, recorder) {
+    explicit Loopback(const ServerOptions& options = {}) : server(io, patient(options), recorder) {
         REQUIRE(server.listen("127.0.0.1", 0));
         port = server.port();
     }
 
-    /// Runs the loop until `holds`, for at most ten seconds.
-    [[nodiscard]] bool until(const std::function<bool()>& holds) {
-        const auto deadline = std::chrono::steady_clock::now() + 10s;
-        while (!holds()) {
-            if (std::chrono::steady_clock::now() > deadline) return false;
-            io.restart();
-            io.run_one_for(20ms);
-        }
-        return true;
-    }
+    [[nodiscard]] bool until(const std::function<bool()>& holds) { return waiting::run_until(io, holds); }
     void run_for(std::chrono::milliseconds time) {
         io.restart();
         io.run_for(time);

@@ -1,4 +1,5 @@
 #include "tests/catch.hpp"
+#include "tests/timings.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
 #include "wire/quorum.hpp"
 
@@ -65,7 +66,7 @@ TEST_CASE_METHOD(FollowerWithObserverPort, "no voter and no zabd server is passe
     CHECK(mesh.heard[2].warnings.at(0).kind == PeerWarning::Kind::kNotAServer);
 }
 
-TEST_CASE("without a leader of its own, a server takes observers like any learner", "[net][peers]") {
+TEST_CASE("without a leader of its own, a server takes observers like any learner", "[net][peers][timed]") {
     PeerMesh mesh;
     const auto port = free_port();
     mesh.configure_observer_port(port);
@@ -75,8 +76,15 @@ TEST_CASE("without a leader of its own, a server takes observers like any learne
     CHECK(mesh.heard[2].warnings.front().kind == PeerWarning::Kind::kCannotListen);
     CHECK(mesh[2].obstacle().empty());
     taken.reset();
-    mesh.run_for(PeerLinksOptions{}.redial_max + 100ms);
-    const auto observer = mesh.connect(port);
+    const auto began = timings::Clock::now();
+    tcp::socket observer{mesh.io};
+    REQUIRE(mesh.until([&] {
+        boost::system::error_code refused;
+        observer.close();
+        observer.connect({asio::ip::address_v4::loopback(), port}, refused);
+        return !refused;
+    }));
+    timings::record_since("net: a freed observer port is opened", began, PeerLinksOptions{}.redial_max + 100ms);
     CHECK(mesh.until([&] { return mesh.heard[2].link(false) != LinkId::kNone; }));
 }
 

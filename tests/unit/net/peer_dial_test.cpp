@@ -5,14 +5,15 @@
 
 using namespace zabd;
 using namespace zabd::net;
+using waiting::kOutOfReach;
 
 namespace {
 
 struct Dial {
-    Dial(PeerMesh& mesh, const std::string& host, std::uint16_t port, std::chrono::milliseconds timeout = 5s,
+    Dial(PeerMesh& mesh, const std::string& host, std::uint16_t port, std::chrono::milliseconds timeout = kOutOfReach,
          KnownAddresses known_addresses = {})
         : Dial(mesh, {{host, port}}, timeout, std::move(known_addresses)) {}
-    Dial(PeerMesh& mesh, const std::vector<wire::Endpoint>& targets, std::chrono::milliseconds timeout = 5s,
+    Dial(PeerMesh& mesh, const std::vector<wire::Endpoint>& targets, std::chrono::milliseconds timeout = kOutOfReach,
          KnownAddresses known_addresses = {})
         : known(std::move(known_addresses)),
           dial(std::make_unique<PeerDial>(mesh.io, known, targets, timeout, tls, [this](const DialOutcome& done) {
@@ -50,7 +51,7 @@ TEST_CASE("what a name means is looked up anew, and remembered", "[net][peers]")
     PeerMesh mesh;
     const auto port = free_port();
     auto acceptor = mesh.listen(port);
-    Dial dial(mesh, "localhost", port, 5s, {.resolved = {{"localhost", {"127.0.0.9"}}}});
+    Dial dial(mesh, "localhost", port, kOutOfReach, {.resolved = {{"localhost", {"127.0.0.9"}}}});
     auto accepted = mesh.accept(acceptor);
     CHECK(std::ranges::count(dial.known.resolved["localhost"], "127.0.0.1") > 0);
     CHECK(std::ranges::count(dial.known.resolved["localhost"], "127.0.0.9") == 0);
@@ -66,7 +67,7 @@ TEST_CASE("a name that cannot be resolved means what it meant before, if anythin
     CHECK(without.outcome->socket.descriptor < 0);
     CHECK_FALSE(without.outcome->refused);
     CHECK_THAT(without.outcome->error, Catch::Matchers::StartsWith("the name " + name + " does not resolve: "));
-    Dial dial(mesh, name, port, 5s, {.resolved = {{name, {"127.0.0.9", "127.0.0.1"}}}});
+    Dial dial(mesh, name, port, kOutOfReach, {.resolved = {{name, {"127.0.0.9", "127.0.0.1"}}}});
     auto accepted = mesh.accept(acceptor);
     REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
     CHECK(dial.outcome->socket.descriptor >= 0);
@@ -78,7 +79,7 @@ TEST_CASE("a server that has moved is found where it dialled us from", "[net][pe
     const auto port = free_port();
     auto acceptor = mesh.listen(port);
     SECTION("its name is not there yet") {
-        Dial dial(mesh, name, port, 5s, {.resolved = {}, .dialled_from = {{name, "127.0.0.1"}}});
+        Dial dial(mesh, name, port, kOutOfReach, {.resolved = {}, .dialled_from = {{name, "127.0.0.1"}}});
         auto accepted = mesh.accept(acceptor);
         REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
         CHECK(dial.outcome->socket.address == "127.0.0.1");
@@ -90,7 +91,8 @@ TEST_CASE("a server that has moved is found where it dialled us from", "[net][pe
         tcp::socket first{mesh.io}, second{mesh.io};
         first.connect(old.local_endpoint());
         second.async_connect(old.local_endpoint(), [](const auto&) {});
-        Dial dial(mesh, name, port, 5s, {.resolved = {{name, {"127.0.0.9"}}}, .dialled_from = {{name, "127.0.0.1"}}});
+        Dial dial(mesh, name, port, kOutOfReach,
+                  {.resolved = {{name, {"127.0.0.9"}}}, .dialled_from = {{name, "127.0.0.1"}}});
         auto accepted = mesh.accept(acceptor);
         REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
         CHECK(dial.outcome->socket.address == "127.0.0.1");
@@ -128,9 +130,9 @@ TEST_CASE("a server that does not answer costs the timeout and no more", "[net][
     acceptor.bind({asio::ip::make_address("127.0.0.1"), port});
     acceptor.listen(0);  // what comes beyond the first one is not answered
     std::vector<std::unique_ptr<Dial>> dials;
+    const auto began = std::chrono::steady_clock::now();
     for (int i = 0; i < 4; ++i) dials.push_back(std::make_unique<Dial>(mesh, "127.0.0.1", port, 100ms));
     const auto& last = dials.back()->outcome;
-    const auto began = std::chrono::steady_clock::now();
     REQUIRE(mesh.until([&] { return last.has_value(); }));
     CHECK(last->socket.descriptor < 0);
     CHECK_FALSE(last->refused);

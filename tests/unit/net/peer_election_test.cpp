@@ -1,4 +1,5 @@
 #include "tests/catch.hpp"
+#include "tests/timings.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
 #include "wire/election_packets.hpp"
 
@@ -43,9 +44,9 @@ TEST_CASE("three servers find each other and every message arrives", "[net][peer
             });
         }));
     }
-    mesh.run_for(20ms);
     for (const int one : {1, 2, 3}) {
-        for (const int other : {1, 2, 3}) CHECK((one == other || mesh.heard[one].is_up(other)));
+        for (const int other : {1, 2, 3})
+            CHECK(mesh.until([&] { return one == other || mesh.heard[one].is_up(other); }));
     }
 }
 
@@ -211,11 +212,9 @@ TEST_CASE("a connection that has just been made is not given up for one that was
     mesh[2].send_election(ServerId{1}, "vote");
     auto first = mesh.accept(port);
     REQUIRE(mesh.until([&] { return mesh.heard[2].is_up(1); }));
-    {
-        auto one = mesh.connect(mesh.election_port(2));
-        PeerMesh::write(one, hello_of(1));
-    }
-    mesh.run_for(30ms);
+    auto one = mesh.connect(mesh.election_port(2));
+    PeerMesh::write(one, hello_of(1));
+    REQUIRE(mesh.is_closed(one));
     PeerMesh::write(first, framed("still here"));
     REQUIRE(mesh.until([&] { return mesh.heard[2].frames == Frames{{1, "still here"}}; }));
     CHECK(mesh.heard[2].times({1, true}) == 1);
@@ -232,12 +231,14 @@ TEST_CASE("a refused attempt is told, and made again until somebody is there", "
     CHECK(mesh.heard[2].is_up(1));
 }
 
-TEST_CASE("attempts become rarer", "[net][peers]") {
+TEST_CASE("attempts become rarer", "[net][peers][timed]") {
     PeerMesh mesh{{.redial_min = 20ms, .redial_max = 10s}};
+    const auto began = timings::Clock::now();
     mesh.start(2).send_election(ServerId{1}, "vote");
-    mesh.run_for(200ms);  // at 0, 20, 60, 140
-    CHECK(mesh.heard[2].times({1, false}) >= 2);
-    CHECK(mesh.heard[2].times({1, false}) <= 4);
+    REQUIRE(mesh.until([&] { return mesh.heard[2].times({1, false}) >= 2; }));
+    timings::record_since("net: a refused peer is dialled again", began, 200ms);
+    REQUIRE(mesh.until([&] { return mesh.heard[2].times({1, false}) >= 5; }));
+    CHECK(timings::Clock::now() - began >= 300ms);  // at 0, 20, 60, 140, 300
 }
 
 TEST_CASE("a connection that broke is made again only when there is something to say", "[net][peers]") {

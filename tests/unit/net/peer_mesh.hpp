@@ -85,10 +85,16 @@ public:
     std::function<void(LinkId)> at_bytes;
 };
 
+inline PeerLinksOptions patient(const PeerLinksOptions& options) {
+    return waiting::without_default(options, &PeerLinksOptions::election_dial_timeout,
+                                    &PeerLinksOptions::leader_dial_timeout, &PeerLinksOptions::hello_timeout,
+                                    &PeerLinksOptions::callback_timeout);
+}
+
 /// Servers 1, 2 and 3 are configured; those that are started run. The others' ports are for the test.
 class PeerMesh {
 public:
-    explicit PeerMesh(const PeerLinksOptions& mesh_options = {}) : options_(mesh_options) {
+    explicit PeerMesh(const PeerLinksOptions& mesh_options = {}) : options_(patient(mesh_options)) {
         for (int server = 1; server <= 3; ++server) {
             options_.peers.push_back({.server = static_cast<ServerId>(server),
                                       .quorum = {{"127.0.0.1", free_port()}},
@@ -117,16 +123,7 @@ public:
     [[nodiscard]] std::uint16_t election_port(int server) const { return address(server).election.front().port; }
     [[nodiscard]] std::uint16_t quorum_port(int server) const { return address(server).quorum.front().port; }
 
-    /// Runs the loop until `holds`, for at most ten seconds.
-    [[nodiscard]] bool until(const std::function<bool()>& holds) {
-        const auto deadline = std::chrono::steady_clock::now() + 10s;
-        while (!holds()) {
-            if (std::chrono::steady_clock::now() > deadline) return false;
-            io.restart();
-            io.run_one_for(20ms);
-        }
-        return true;
-    }
+    [[nodiscard]] bool until(const std::function<bool()>& holds) { return waiting::run_until(io, holds); }
     void run_for(std::chrono::milliseconds time) {
         io.restart();
         io.run_for(time);

@@ -103,8 +103,8 @@ TEST_CASE("nothing is told of a link that was closed while its bytes came", "[ne
 
 TEST_CASE("a leader that is not there is dialled a few times", "[net][peers]") {
     PeerMesh mesh{{.leader_retry_pause = 5ms, .leader_attempts = 5}};
-    mesh.start(1).dial_leader(ServerId{2});
     const auto began = std::chrono::steady_clock::now();
+    mesh.start(1).dial_leader(ServerId{2});
     REQUIRE(mesh.until([&] { return mesh.heard[1].unreachable == 1; }));
     CHECK(std::chrono::steady_clock::now() - began >= 4 * 5ms);
     mesh.run_for(20ms);
@@ -127,7 +127,7 @@ TEST_CASE("a new attempt takes the place of the old one", "[net][peers]") {
     mesh.start(1).dial_leader(ServerId{2});
     mesh.run_for(GENERATE(0ms, 5ms));
     mesh[1].dial_leader(ServerId{3});
-    REQUIRE(mesh.until([&] { return !mesh.heard[1].opened.empty(); }));
+    REQUIRE(mesh.until([&] { return !mesh.heard[1].opened.empty() && !mesh.heard[3].opened.empty(); }));
     mesh.run_for(50ms);
     CHECK(mesh.heard[1].opened.size() == 1);
     CHECK(mesh.heard[3].opened.size() == 1);
@@ -179,7 +179,7 @@ TEST_CASE("what was sent can be written before the turn ends", "[net][peers]") {
     pollfd readable{.fd = peer.socket->native_handle(), .events = POLLIN, .revents = 0};
     CHECK(::poll(&readable, 1, 0) == 0);
     peer.links.flush();
-    CHECK(::poll(&readable, 1, 10'000) == 1);  // without a run of the loop
+    CHECK(::poll(&readable, 1, static_cast<int>(waiting::kTimeMax.count())) == 1);  // without a run of the loop
 }
 
 TEST_CASE("a stream goes behind what was sent and ahead of what is sent later", "[net][peers]") {
@@ -212,9 +212,8 @@ TEST_CASE("no more of a stream is asked for than the peer takes", "[net][peers]"
     std::size_t before = 1;
     REQUIRE(peer.mesh.until([&] {
         peer.mesh.run_for(20ms);
-        return std::exchange(before, source.given) == source.given;
+        return source.given > 0 && std::exchange(before, source.given) == source.given;
     }));
-    CHECK(source.given > 0);
     CHECK(source.given < kMore);
     CHECK(peer.heard().congested.empty());
     (void)peer.mesh.read(*peer.socket, source.given);

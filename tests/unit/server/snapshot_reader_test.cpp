@@ -33,13 +33,15 @@ private:
     std::atomic<int>& given_;
 };
 
-/// A disk that hangs until it is let go.
+/// A disk that sets `hangs` in a read, and hangs until that is cleared.
 class Hanging final : public storage::SnapshotSource {
 public:
     explicit Hanging(std::atomic<bool>& hangs) : hangs_(hangs) {}
     [[nodiscard]] Zxid zxid() const override { return Zxid{1}; }
     Result<bool> next(std::string& out, std::size_t) override {
         out = "late";
+        hangs_ = true;
+        hangs_.notify_all();
         hangs_.wait(true);
         return true;
     }
@@ -92,8 +94,9 @@ TEST_CASE("so much is read ahead and no more, and who pulls is told of more", "[
 }
 
 TEST_CASE("a reader is stopped without waiting for its disk", "[server][snapshot_reader]") {
-    std::atomic<bool> hangs = true;
+    std::atomic<bool> hangs = false;
     SnapshotReader reader(std::make_unique<Hanging>(hangs), [] {});
+    hangs.wait(false);
     reader.stop();  // returns
     CHECK_FALSE(reader.finished());
     hangs = false;

@@ -2,11 +2,12 @@
 
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
+#include "tests/waiting.hpp"
 
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <spdlog/spdlog.h>
 
-#include <chrono>
 #include <fstream>
 #include <optional>
 #include <variant>
@@ -14,7 +15,6 @@
 
 using namespace zabd;
 using namespace zabd::server;
-using namespace std::chrono_literals;
 
 namespace {
 
@@ -58,12 +58,8 @@ public:
     template <class Condition>
     void run_until(const Condition& holds) {
         if (shell.wants_flush()) shell.flush(false);
-        const auto deadline = std::chrono::steady_clock::now() + 20s;
-        while (!holds()) {
-            io_.restart();
-            io_.run_one_for(100ms);
-            REQUIRE(std::chrono::steady_clock::now() < deadline);
-        }
+        const auto busy = boost::asio::make_work_guard(io_);  // so that the loop sleeps while the disk works
+        REQUIRE(waiting::run_until(io_, holds));
     }
     void stop() {
         if (std::exchange(stopped_, true)) return;

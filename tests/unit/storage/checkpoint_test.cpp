@@ -359,7 +359,7 @@ public:
     }
     bool await(const std::function<bool(const CheckpointProgress&)>& condition) {
         std::unique_lock lock(mutex_);
-        return changed_.wait_for(lock, 30s, [&] { return condition(progress_); });
+        return changed_.wait_for(lock, 60s, [&] { return condition(progress_); });
     }
 
 private:
@@ -413,7 +413,7 @@ TEST_CASE("S-14: a server on a full disk can stop, and loses nothing that was in
 TEST_CASE("S-25: a commit that fails stops the server, and the batch before it is still there",
           "[storage][checkpoint]") {
     const TemporaryDirectory directory;
-    const CheckpointOptions options{.directory = directory.path()};
+    const CheckpointOptions options{.directory = directory.path(), .triggers = {.quiet = 1h}};
     write_all(options, {images_at(1, {node(1, "", {})})});
     const auto ending = run_forked([&] {
         auto loaded = load(options);

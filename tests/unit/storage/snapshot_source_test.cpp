@@ -221,9 +221,10 @@ TEST_CASE("S-20: a snapshot of which nothing is taken lets go of its pages, and 
     stored.commit(tree_of(3000, 1));
     const auto source = stored.snapshot();
     std::string bytes;
+    const auto before_read = steady_now();
     REQUIRE(source->next(bytes, 1000));
     CHECK(stored.store->oldest_reader_lag().value() == 0);
-    stored.store->end_idle_snapshots(steady_now() + SnapshotSource::kIdleMax - Millis(1000));
+    stored.store->end_idle_snapshots(before_read + SnapshotSource::kIdleMax - Millis(1000));
     REQUIRE(source->next(bytes, 1000));
     stored.store->end_idle_snapshots(steady_now() + SnapshotSource::kIdleMax);
     CHECK(stored.store->oldest_reader_lag().value() == std::nullopt);
