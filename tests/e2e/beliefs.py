@@ -62,6 +62,12 @@ def has_ended(lease: Lease, views: Sequence[View]) -> bool:
     return _seen_ended(lease, views) < math.inf
 
 
+def paused_seconds(member: int, views: Sequence[View]) -> float:
+    """The sum of the member's pauses, between its first answer and its last."""
+    answers = sorted(view.answered for view in views if view.member == member)
+    return sum(later - earlier for earlier, later in itertools.pairwise(answers) if later - earlier > PAUSE_MAX)
+
+
 def _seen_ended(lease: Lease, views: Sequence[View]) -> float:
     """When the first client knew that the session had ended; infinity if none did."""
     return min((view.answered for view in views if view.asked >= lease.listed and lease.session not in view.sessions),

@@ -11,8 +11,10 @@ from typing import Any
 
 import harness
 import wire
-from histories import Load
+from ensemble import LONG_HOLD
+from histories import LONG_TIMEOUT_MS, Load
 from mixed import SUPER_AUTH, ZABD, MixedEnsemble
+from waiting import SECONDS
 from wire import Err, Op
 from writers import Writer
 
@@ -40,7 +42,8 @@ def as_super(server: harness.Server) -> wire.RawConnection:
 
 class ChangingEnsemble(MixedEnsemble):
     def __init__(self, directory: pathlib.Path, kinds: dict[int, str], **cfg: Any) -> None:
-        super().__init__(directory, kinds, **{"reconfigEnabled": "true", "standaloneEnabled": "false", **cfg})
+        settings: dict[str, Any] = {"reconfigEnabled": "true", "standaloneEnabled": "false", **LONG_HOLD, **cfg}
+        super().__init__(directory, kinds, **settings)
 
     def newcomer(self, number: int, kind: str = ZABD, starts: bool = True, **cfg: Any) -> str:
         """Sets up a server on new ports, with the members and itself as an observer in zoo.cfg. Returns its line."""
@@ -82,14 +85,16 @@ class ChangingEnsemble(MixedEnsemble):
     def zabctl(self, *words: object, code: int = 0, at: str = "") -> str:
         """What it prints, as the super user `at` this address, or at one of the servers that serve."""
         hosts = at or self.hosts(*(number for number, mode in self.modes().items() if mode))
-        command = [os.environ["ZABCTL_BINARY"], "--server", hosts, "--auth", f"digest:{SUPER_AUTH.decode()}"]
-        done = subprocess.run([*command, *map(str, words)], capture_output=True, text=True, timeout=120)
+        command = [os.environ["ZABCTL_BINARY"], "--server", hosts, "--auth", f"digest:{SUPER_AUTH.decode()}",
+                   "--timeout", f"{SECONDS}s", "--session-timeout", f"{SECONDS}s"]
+        done = subprocess.run([*command, *map(str, words)], capture_output=True, text=True, timeout=2 * SECONDS)
         assert done.returncode == code, f"{done.stdout}{done.stderr}\n{self.logs()}"
         return done.stdout + done.stderr
 
     def grow_and_shrink(self, lines: dict[int, str], seed: int, writes_at: int) -> tuple[Load, Writer]:
         """Adds the lines and removes servers 1 and 2. Returns the clients that have worked meanwhile."""
-        with Load({number: [server] for number, server in self.members.items()}, seed) as load:
+        clients = {number: [server] for number, server in self.members.items()}
+        with Load(clients, seed, timeout_ms=LONG_TIMEOUT_MS) as load:
             writer = Writer("writer", [self[writes_at]])
             for words in [*(("add", line) for line in lines.values()), ("remove", 1), ("remove", 2)]:
                 load.await_answers()

@@ -9,11 +9,13 @@ Members are called by their numbers, 1 to N, observers last. Each is a harness.S
 that run and are not paused are `awake`. Every wait has a deadline and fails with the end of each member's log.
 """
 
+import contextlib
 import os
 import pathlib
 import re
 import shutil
 import signal
+from typing import Any
 
 import harness
 import wire
@@ -21,16 +23,23 @@ from waiting import SECONDS, eventually
 from wire import Op
 
 LOG_TAIL = 2000
-# A stall of the machine must not part the members. Tests of failure detection add one of the other two.
+# A stall of the machine must not part the members. Tests of failure detection add one of the next two.
 TIMES = {"tickTime": 200, "initLimit": 50, "syncLimit": 100, "zabd.silenceMs": 10000, "maxSessionTimeout": 60000}
 FAST_DETECTION = {"syncLimit": 10, "zabd.silenceMs": None}
-DEFAULT_TIMES = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "zabd.silenceMs": None}     # most users' zoo.cfg
+# As in most users' zoo.cfg.
+DEFAULT_TIMES: dict[str, Any] = {"tickTime": 2000, "initLimit": 10, "syncLimit": 5, "zabd.silenceMs": None}
+# Members give up a split election after 1.5 times the silence. A quick restart of the leader beside ZooKeeper causes one.
+DEFAULT_SILENCE: dict[str, Any] = {"zabd.silenceMs": None}
+MEDIUM_SILENCE = {"zabd.silenceMs": 3500}       # still longer than a stall
+LONG_HOLD = {"zabd.holdMs": 1000 * SECONDS}     # connections outlast a slow election
 WORDS = {"4lw.commands.whitelist": "*"}
 
 
 class Ensemble:
     """`cfg` and `config` are keys of every member's zoo.cfg, as in harness.zabd(). `kinds` gives single members another
     kind than the rest: {3: "zookeeper"}."""
+
+    latest = None       # the ensemble that was made last, to explain a test's failure
 
     def __init__(self, directory, kind="zabd", voters=3, observers=0, kinds=None, config=None, **cfg):
         self.kind = kind
@@ -42,6 +51,7 @@ class Ensemble:
         self._directory = pathlib.Path(directory)
         self._settings = {**TIMES, **WORDS, **cfg, **(config or {})}
         self._configure()
+        Ensemble.latest = self
 
     def __getitem__(self, number):
         return self.members[number]
@@ -177,6 +187,12 @@ class Ensemble:
         """The end of each member's log."""
         return "\n".join(f"--- {n}:\n{member.log_text()[-LOG_TAIL:]}" for n, member in self.members.items())
 
+    def epochs_ended_by_disk(self, *numbers):
+        """The epochs that these members, by default all, stopped leading because their own write took over a second.
+        A stall of the machine can cause that, and no setting prevents it."""
+        ending = r"leading epoch=(\d+).*\n(?:(?!.*looking: ).*\n)*.*looking: our disk has not finished a write"
+        return {int(epoch) for n in numbers or self.members for epoch in re.findall(ending, self[n].log_text())}
+
     def hosts(self, *numbers):
         """A connect string, of all members by default."""
         return ",".join(self[n].address for n in numbers or self.members)
@@ -194,14 +210,31 @@ class Ensemble:
 
     def await_all_in(self, timeout=SECONDS):
         """Waits until all that are awake serve, one as leader; its number."""
+        return self.await_roles(timeout)[0]
+
+    def await_roles(self, timeout=SECONDS):
+        """As await_all_in(); the leader and the list of its followers."""
         def all_in():
             modes = self.modes()
             leaders = [n for n, mode in modes.items() if mode == "leader"]
-            return not {None, "read-only"} & set(modes.values()) and len(leaders) == 1 and leaders
-        return self.eventually(all_in, "not all serve", timeout)[0]
+            followers = [n for n, mode in modes.items() if mode == "follower"]
+            return not {None, "read-only"} & set(modes.values()) and len(leaders) == 1 and (leaders[0], followers)
+        return self.eventually(all_in, "not all serve", timeout)
+
+    def await_follower_count(self, count):
+        """Waits until a leader has links to exactly so many followers."""
+        self.eventually(lambda: self.figures(self.await_leader()).get("zk_synced_followers") == str(count),
+                        f"no leader has {count} followers")
 
     def await_mode(self, number, mode, timeout=SECONDS):
         self.eventually(lambda: self.mode(number) == mode, f"{number} is not {mode}", timeout)
+
+    def await_following(self, number):
+        """Waits until the member follows. It may lead instead only if a stall has ended an epoch."""
+        def follows():
+            mode = self.mode(number)
+            return mode == "follower" or mode == "leader" and self.epochs_ended_by_disk()
+        self.eventually(follows, f"{number} does not follow")
 
     def await_converged(self, timeout=SECONDS, node_by_node=True):
         """Waits until all that are awake stand at the same transaction; then they hold the same, as their digests tell, and
@@ -215,13 +248,24 @@ class Ensemble:
         self.eventually(self._same_digest, "members differ in digest", timeout)
         if not node_by_node:
             return
-        trees = {n: self.tree(n) for n in self.awake()}
+        trees = {n: self.between_elections(self.tree, n) for n in self.awake()}
         for other in others:
             assert trees[other] == trees[first], f"{other} has another tree than {first}"
 
     def eventually(self, condition, what, timeout=SECONDS):
         """The first true value of condition()."""
         return eventually(condition, lambda: f"{what}: {self.modes()}\n{self.logs()}", timeout)
+
+    def between_elections(self, ask, *arguments):
+        """ask(*arguments), which makes its own connection. With the default zabd.silenceMs a stall causes an election,
+        which may close that connection, so this waits for an answer. In other ensembles a closed one is a failure."""
+        if self._settings["zabd.silenceMs"] is not None:
+            return ask(*arguments)
+
+        def answered():
+            with contextlib.suppress(wire.ConnectionClosed):
+                return [ask(*arguments)]
+        return self.eventually(answered, "every connection is closed")[0]
 
     # --- inside ---
 

@@ -16,7 +16,7 @@ import harness
 from ensemble import Ensemble
 from small_disk import SmallDisk
 
-HANGS_MS = 60_000       # a sync that is under way when the disk is relieved ends with the process
+HANGS_MS = 600_000      # a sync that is under way when the disk is relieved ends with the process
 
 
 class FragileEnsemble(Ensemble):

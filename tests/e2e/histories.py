@@ -26,13 +26,14 @@ import session_order
 import wire
 from linear import BAD_VERSION, EXISTS, NO_NODE, UNKNOWN, Call
 from roaming import Lost, Session
+from waiting import SECONDS, eventually
 from wire import Err, Op
 
 KEYS = [f"/k{i}" for i in range(6)]
 PAUSE_SECONDS = 0.01        # between calls: the order of calls that overlap is what makes a judge's work long
 RETRY_SECONDS = 0.02
-JOIN_SECONDS = 60
-TIMEOUT_MS = 10000
+TIMEOUT_MS = 10000                  # for clients that have to leave a silent server
+LONG_TIMEOUT_MS = 1000 * SECONDS    # for clients that have to keep their connections or sessions
 
 ANSWERS = {Err.NODE_EXISTS: EXISTS, Err.NO_NODE: NO_NODE, Err.BAD_VERSION: BAD_VERSION}
 
@@ -151,12 +152,12 @@ def result_of(op, reply):
 
 class Load:
     """Clients by name, each with the servers (harness.Server) that it may use. `timeouts_ms` gives single clients
-    another session timeout than TIMEOUT_MS."""
+    another session timeout than `timeout_ms`."""
 
-    def __init__(self, clients, seed, synced=True, timeouts_ms=None):
+    def __init__(self, clients, seed, synced=True, timeouts_ms=None, timeout_ms=TIMEOUT_MS):
         rng = random.Random(seed)
         self.clients = {name: Client(name, servers, random.Random(rng.random()), synced,
-                                     (timeouts_ms or {}).get(name, TIMEOUT_MS))
+                                     (timeouts_ms or {}).get(name, timeout_ms))
                         for name, servers in clients.items()}
         self._ended = False
 
@@ -174,7 +175,7 @@ class Load:
     def close(self):
         for client in self.clients.values():
             client.stop()
-        deadline = time.monotonic() + JOIN_SECONDS
+        deadline = time.monotonic() + SECONDS
         for client in self.clients.values():
             client.join(deadline - time.monotonic())
         self._ended = True
@@ -182,14 +183,13 @@ class Load:
     def __getitem__(self, name):
         return self.clients[name]
 
-    def await_answers(self, *names, count=20, timeout=60):
+    def await_answers(self, *names, count=20, timeout=SECONDS):
         """Waits until each of them (default: all) has so many more answers to what it asks from now on."""
-        since, deadline = time.monotonic(), time.monotonic() + timeout
+        since = time.monotonic()
         for client in [self.clients[name] for name in names] or self.clients.values():
-            while len(client.answered(since)) < count:
-                assert client.failure is None, f"{client.name}: {client.failure!r}"
-                assert time.monotonic() < deadline, f"{client.name} is not answered for {timeout} s"
-                time.sleep(0.01)
+            eventually(lambda: len(client.answered(since)) >= count or client.failure,
+                       lambda: f"{client.name} is not answered", timeout)
+            assert client.failure is None, f"{client.name}: {client.failure!r}"
 
     def judge(self, *more):
         """Fails with what no order explains; `more` are further calls, such as those of read_all()."""
@@ -208,7 +208,7 @@ def playing(make_ensemble, seed, rovers=False):
     member, and with `rovers` two that go about. All of them are closed in the end."""
     played = []
 
-    def start(voters, synced=True, **settings):
+    def start(voters, synced=True, timeout_ms=LONG_TIMEOUT_MS, **settings):
         ensemble = make_ensemble(voters=voters, **settings)
         played.append(ensemble)
         ensemble.start()
@@ -216,7 +216,7 @@ def playing(make_ensemble, seed, rovers=False):
         clients = {n: [member] for n, member in ensemble.members.items()}
         if rovers:
             clients.update(rover1=members, rover2=members[::-1])
-        load = Load(clients, seed, synced)
+        load = Load(clients, seed, synced, timeout_ms=timeout_ms)
         played.append(load)
         load.start()
         load.await_answers()
@@ -235,7 +235,8 @@ def finish(ensemble, load):
     load.await_answers()
     load.close()
     ensemble.await_converged()
-    load.judge(*(call for n in ensemble.awake() for call in read_all(f"in the end, {n}", ensemble[n])))
+    load.judge(*(call for n in ensemble.awake()
+                 for call in ensemble.between_elections(read_all, f"in the end, {n}", ensemble[n])))
 
 
 def read_all(name, server):

@@ -12,14 +12,13 @@ import random
 import threading
 
 import wire
+from waiting import SECONDS
 from wire import Err, Mode, Op
 
 NAMES = "abcd"
 TTL_MS = 3600000
 PAUSE_SECONDS = 0.02
 RETRY_SECONDS = 0.05
-ANSWER_SECONDS = 30
-JOIN_SECONDS = 90
 ACCESS = ([(31, "world", "anyone")], [(31, "world", "anyone"), (1, "digest", "a:b")], [(31, "ip", "127.0.0.0/8")],
           [(31, "auth", "")], [(0, "none", "")])
 REFUSED = (Err.SYSTEM_ERROR, Err.RUNTIME_INCONSISTENCY, Err.MARSHALLING)
@@ -49,7 +48,7 @@ class Jumbler(threading.Thread):
 
     def _use(self, server):
         try:
-            with wire.RawConnection(server.host, server.port, ANSWER_SECONDS) as link:
+            with wire.RawConnection(server.host, server.port) as link:
                 if self._enter(link):
                     self._write(link)
         except (OSError, wire.ConnectionClosed):
@@ -71,7 +70,7 @@ class Jumbler(threading.Thread):
             self._ask(link, *self._request())
             self._stopping.wait(PAUSE_SECONDS * self._rng.random())
         if self._stopping.is_set() or self._rng.random() < 0.3:
-            link.result(Op.CLOSE_SESSION)
+            assert link.call(Op.CLOSE_SESSION).err in (Err.OK, Err.SESSION_EXPIRED)
             self._session = None
         elif self._rng.random() < 0.2:
             self._session = None        # it will expire
@@ -135,7 +134,7 @@ class Jumble:
         for client in self._clients:
             client.stop()
         for client in self._clients:
-            client.join(JOIN_SECONDS)
+            client.join(2 * SECONDS)
 
     def check(self):
         """After the end: nothing was answered that no server may answer."""

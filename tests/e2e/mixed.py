@@ -16,6 +16,7 @@ import pytest
 import wire
 from ensemble import Ensemble
 from test_ensemble_sessions import exists_on
+from waiting import SECONDS
 from wire import Op
 
 ZABD = "zabd"
@@ -34,11 +35,23 @@ OWN_NODES = ("/zookeeper/config",)
 READ_AT_ONCE = 50
 SYNC_NOTE = {ZABD: re.compile(r"server=\d+ .*: sending (DIFF|TRUNC|SNAP)\b"),
              ZOOKEEPER: re.compile(r"Sending (DIFF|TRUNC|snapshot)\b")}
+LOG_THREAD_DIED = re.compile(r"from thread : SyncThread:\d+\njava\.lang\.NullPointerException.*\n.*SendAckRequestProcessor")
+
+
+class ZooKeeperLostItsLogThread:
+    """True if a member of the latest ensemble has logged ZOOKEEPER-4409, which 3.8.0 has and 3.9.3 has not.
+
+    A follower loses its leader during a sync of its log. The ACK then fails, and ends the thread that writes the log. The
+    transactions in that thread's queue may be applied already, and the member lacks them after its next start. It may
+    pass that state on as a leader, so no later result of the test says anything about zabd."""
+
+    def __bool__(self):
+        members = Ensemble.latest.members.values() if Ensemble.latest else ()
+        return any(LOG_THREAD_DIED.search(member.log_text()) for member in members)
+
 
 needs_java = pytest.mark.full
-# A member that runs ZooKeeper 3.8.0 can fail a test by itself: when its leader goes, it may drop transactions from its log
-# that it has applied, and lack them after its next start (docs/migration.md). Tests of zabd alone get no second try.
-second_try = pytest.mark.flaky(reruns=1)
+second_try = pytest.mark.flaky(reruns=1, condition=ZooKeeperLostItsLogThread())     # evaluated after the test
 
 
 def other_than(kind):
@@ -97,10 +110,11 @@ class MixedEnsemble(Ensemble):
             return all(self.figures(n).get("zk_ephemerals_count") == "0" for n in self.awake())
         self.eventually(none, "ephemerals stay")
 
-    def await_converged(self, timeout=60, node_by_node=True):
+    def await_converged(self, timeout=SECONDS, node_by_node=True):
         """As in Ensemble, with ACLs."""
         self.await_all_in(timeout)
-        self._write_something()     # where an epoch begins without a transaction, ZooKeeper's leaders name a zxid of it
+        # Where an epoch begins without a transaction, ZooKeeper's leaders name a zxid of it.
+        self.between_elections(self._write_something)
         super().await_converged(timeout, node_by_node=False)
         if node_by_node:
             first, *others = self.awake()
@@ -113,7 +127,7 @@ class MixedEnsemble(Ensemble):
         """`ask(number)`, once more if a ZooKeeper server fails to answer: under load it sometimes leaves one of many
         pipelined reads without an answer, or closes the connection. Of zabd that is a fault."""
         try:
-            return ask(number)
+            return self.between_elections(ask, number)
         except (wire.ConnectionClosed, TimeoutError) as error:
             log = "".join(self[number].log_text().splitlines(keepends=True)[-20:])
             assert self.kind_of(number) == ZOOKEEPER, f"server {number} did not answer ({error}); its log ends with\n{log}"
@@ -124,7 +138,7 @@ class MixedEnsemble(Ensemble):
         return self._answer_of(number, lambda n: exists_on(self, n, path))
 
     def _write_something(self):
-        with wire.open_session(self[self.leader()]) as connection:
+        with wire.open_session(self[self.await_all_in()]) as connection:
             connection.result(Op.CLOSE_SESSION)
 
     def digests(self, number):
@@ -137,10 +151,13 @@ class MixedEnsemble(Ensemble):
         After a snapshot that was made while transactions went on ZooKeeper's count some where trees are equal."""
         return {n: int(self.figures(n)["zk_digest_mismatches_count"]) for n in self.awake()}
 
-    def latest_sync(self):
-        """DIFF, TRUNC or SNAP: with what the one that leads met the learner that came last, as its log tells."""
-        leader = self.await_leader()
-        return SYNC_NOTE[self.kind_of(leader)].findall(self[leader].log_text())[-1].replace("snapshot", "SNAP")
+    def await_sync(self, how):
+        """Waits until the leader's log says that it sent this to its latest learner: DIFF, TRUNC or SNAP."""
+        def logged():
+            leader = self.await_leader()
+            sent = SYNC_NOTE[self.kind_of(leader)].findall(self[leader].log_text())
+            return sent and sent[-1].replace("snapshot", "SNAP") == how
+        self.eventually(logged, f"the latest learner got no {how}")
 
 
 def differences(one, other):

@@ -8,6 +8,7 @@ All members run in this thread's network namespace, on addresses of its loopback
 
 import contextlib
 import pathlib
+from typing import Any
 
 import pytest
 
@@ -26,7 +27,7 @@ def own_network() -> contextlib.AbstractContextManager[None]:
 class TwoNetworks(ChangingEnsemble):
     FIRST, SECOND = "127.0.1", "127.0.2"
 
-    def __init__(self, directory: pathlib.Path, kinds: dict[int, str], config: dict[str, str] | None = None) -> None:
+    def __init__(self, directory: pathlib.Path, kinds: dict[int, str], config: dict[str, Any] | None = None) -> None:
         super().__init__(directory, kinds, config={"multiAddress.enabled": "true", **(config or {})})
         ip("rule", "add", "priority", 100, "lookup", "local")       # so that other rules can come first
         ip("rule", "del", "priority", 0)

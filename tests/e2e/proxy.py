@@ -18,9 +18,10 @@ import socket
 import struct
 import threading
 
+from waiting import SECONDS
+
 HOST = "127.0.0.1"
 CHUNK = 1 << 16
-CALL_SECONDS = 20
 RETRY_SECONDS = 0.05
 
 
@@ -125,7 +126,7 @@ class Mesh:
     # --- inside: all of it in the loop's thread ---
 
     def _run(self, coroutine):
-        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(CALL_SECONDS)
+        return asyncio.run_coroutine_threadsafe(coroutine, self._loop).result(SECONDS)
 
     def _change(self, apply):
         async def change():

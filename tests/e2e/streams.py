@@ -5,9 +5,8 @@ import threading
 import time
 
 import wire
+from waiting import SECONDS, eventually
 from wire import Err, Op
-
-ANSWER_SECONDS = 20
 
 
 class Stream(threading.Thread):
@@ -17,21 +16,21 @@ class Stream(threading.Thread):
     acked    (when, zxid) of each that was acknowledged, in their order
     """
 
-    def __init__(self, name, server, window=16, timeout_ms=20000):
+    def __init__(self, name, server, window=16, timeout_ms=1000 * SECONDS):
         super().__init__(name=name, daemon=True)
         self.home = f"/{name}"
         self.acked = []
         self._window = window
         self._failure = None
         self._stopping = threading.Event()
-        self._connection = wire.open_session(server, ANSWER_SECONDS, timeout_ms=timeout_ms)
+        self._connection = wire.open_session(server, timeout_ms=timeout_ms)
         self._connection.result(Op.CREATE, wire.create(self.home))
         self.start()
 
     def stop(self):
         """Waits for the answers that are due, ends the session, and tells how it went."""
         self.abandon()
-        self.join(3 * ANSWER_SECONDS)
+        self.join(2 * SECONDS)
         assert not self.is_alive(), f"{self.name} still waits for an answer"
         self.check()
 
@@ -45,13 +44,12 @@ class Stream(threading.Thread):
     def last(self):
         return len(self.acked)
 
-    def wait_for_progress(self, count=20, timeout=60):
+    def wait_for_progress(self, count=20, timeout=SECONDS):
         """Waits until so many more writes have been acknowledged."""
-        wanted, deadline = self.last() + count, time.monotonic() + timeout
-        while self.last() < wanted:
-            self.check()
-            assert time.monotonic() < deadline, f"{self.name} stands at {self.last()}, not at {wanted}, after {timeout} s"
-            time.sleep(0.01)
+        wanted = self.last() + count
+        eventually(lambda: self.last() >= wanted or self._failure,
+                   lambda: f"{self.name} stands at {self.last()}, not at {wanted}", timeout)
+        self.check()
 
     def gap_max(self):
         """The longest time between two acknowledgements."""

@@ -8,7 +8,8 @@ import pytest
 import wire
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
-from backups import archiving, await_archived, create, eventually, restored_tree, session, zabctl, zabd
+from backups import archiving, await_archived, create, restored_tree, session, zabctl, zabd
+from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
@@ -25,13 +26,17 @@ class Clock:
         self._file.with_suffix(".new").rename(self._file)
 
 
+def now_ms():
+    return int(time.time() * 1000)
+
+
 def write(server, archive, data):
     """Returns a moment at which /app has the data."""
     with session(server) as link:
         link.result(wire.Op.SET_DATA, wire.set_data("/app", data))
     await_archived(server, archive)
-    moment = int(time.time() * 1000) + 1
-    time.sleep(0.005)
+    moment = now_ms() + 1
+    eventually(lambda: now_ms() > moment)
     return moment
 
 
@@ -69,17 +74,17 @@ def test_a_step_of_a_members_clock_moves_no_moment(role, offset, tmp_path):
 @pytest.mark.parametrize("offset", ["+2h", "-2h"])
 def test_a_wrong_time_next_to_the_moment_makes_it_a_question(offset, tmp_path):
     archive = tmp_path / "archive"
-    server = admin_server(tmp_path / "server", archiving(archive, logIntervalMs=10_000))
+    server = admin_server(tmp_path / "server", archiving(archive, logIntervalMs=600_000))
     clock = Clock(server)
     with server, session(server) as link:
-        await_archived(server, archive)
+        eventually(lambda: any(archive.glob("*.base")))
         link.result(wire.Op.CREATE, wire.create("/app"))
-        before = int(time.time() * 1000) + 1
+        before = now_ms() + 1
         clock.set(offset)
         link.result(wire.Op.SET_DATA, wire.set_data("/app", b"meanwhile"))
         clock.set("+0")
-        after = int(time.time() * 1000)
-        time.sleep(0.01)
+        after = now_ms()
+        eventually(lambda: now_ms() > max(before, after))
         link.result(wire.Op.CREATE, wire.create("/later"))
         moment = after if offset == "+2h" else before
         assert "is not certain" in zabctl(server, "at", moment, "get", "/app", code=2).stderr

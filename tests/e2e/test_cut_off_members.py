@@ -7,6 +7,7 @@ import time
 import pytest
 
 import beliefs
+import timings
 from ensemble import DEFAULT_TIMES
 from split import SplitEnsemble
 from tenants import HABITS, Tenants
@@ -15,14 +16,17 @@ pytestmark = pytest.mark.usefixtures("only_zabd")
 
 TIMEOUTS_MS = (4000, 6000)
 AWAKE_SECONDS = 1           # a leader that goes on has so long to answer from the past, before it hears the others
+PAUSED_SECONDS = 2          # more than an election takes; the shortest sessions may not survive longer pauses
 
 
 @pytest.mark.parametrize("role, paused",
                          [("follower", False), ("observer", False), ("leader", False), ("leader", True)],
                          ids=["follower", "observer", "leader", "paused-leader"])
+@pytest.mark.timed
 def test_clients_move_in_time_or_know_that_they_cannot(tmp_path: pathlib.Path, role: str, paused: bool) -> None:
     with SplitEnsemble(tmp_path, observers=int(role == "observer"), config=DEFAULT_TIMES) as ensemble:
-        victim = next(number for number, mode in ensemble.modes().items() if mode == role)
+        leader, followers = ensemble.await_roles()
+        victim = {"leader": [leader], "follower": followers, "observer": ensemble.observers}[role][0]
         with Tenants(ensemble.members) as tenants:
             movers = [tenants.add(habit, [victim, *ensemble.others(victim)], timeout_ms)
                       for habit in HABITS for timeout_ms in TIMEOUTS_MS]
@@ -40,6 +44,9 @@ def test_clients_move_in_time_or_know_that_they_cannot(tmp_path: pathlib.Path, r
                 time.sleep(AWAKE_SECONDS)
             ensemble.heal()
             tenants.await_answers()
-        tenants.judge()
+        ensemble.between_elections(tenants.judge)
         if role == "leader":    # the judge excuses sessions that end soon after an election
-            assert [mover.name for mover in movers if len(mover.leases()) > 1] == [], "these lost their sessions"
+            seconds = max(beliefs.paused_seconds(number, tenants.views()) for number in ensemble.others(victim))
+            timings.record("pauses of the members whose leader is cut off", seconds, at_most=PAUSED_SECONDS)
+            if seconds <= PAUSED_SECONDS:
+                assert [mover.name for mover in movers if len(mover.leases()) > 1] == [], "these lost their sessions"

@@ -1,12 +1,11 @@
 """Members whose disks fail them: what is damaged is put aside, and healed by the leader. And: a member cut off from its
 quorum lets clients read, if it may."""
 
-import time
-
 import pytest
 
 import wire
 from ensemble import Ensemble
+from waiting import throughout
 from wire import Op
 from writers import Writer, lost
 
@@ -28,7 +27,7 @@ def make_ensemble(only_zabd, tmp_path):
 
 def written(ensemble):
     """A finished Writer: some history that every member has."""
-    writer = Writer("before", [ensemble[ensemble.leader()]])
+    writer = Writer("before", [ensemble[ensemble.await_leader()]])
     writer.wait_for_progress(50)
     writer.stop()
     ensemble.await_converged()
@@ -63,7 +62,7 @@ def damage_checkpoint(member):
 def test_damage_is_put_aside_and_healed(make_ensemble, part, damage):
     ensemble = make_ensemble()
     writer = written(ensemble)
-    number = ensemble.leader() if part == "leader" else ensemble.followers()[0]
+    number = ensemble.await_leader() if part == "leader" else ensemble.followers()[0]
     member = ensemble[number]
     assert ensemble.stop(number) == 0  # which writes the checkpoint
     damage(member)
@@ -91,10 +90,7 @@ def test_members_that_lost_their_history_are_no_quorum(make_ensemble):
     ensemble.launch(*ensemble.members)
     for number in damaged:
         ensemble[number].await_in_log("Moved log and checkpoint to")
-    until = time.monotonic() + 3
-    while time.monotonic() < until:
-        assert set(ensemble.modes().values()) == {None}
-        time.sleep(0.1)
+    throughout(3, lambda: set(ensemble.modes().values()) == {None}, ensemble.logs)
 
 
 def test_who_is_connected_when_a_member_becomes_read_only_comes_again(make_ensemble):
@@ -102,12 +98,12 @@ def test_who_is_connected_when_a_member_becomes_read_only_comes_again(make_ensem
     written(ensemble)
     alone, *others = ensemble.members
     link = wire.RawConnection(ensemble[alone].host, ensemble[alone].port)
-    session = link.connect(timeout_ms=20000, read_only=True)
+    session = link.connect(read_only=True)
     assert not session.read_only
     ensemble.kill(*others)
     with pytest.raises(wire.ConnectionClosed):
         link.receive()
-    again = {"session_id": session.session_id, "password": session.password, "timeout_ms": 20000, "read_only": True}
+    again = {"session_id": session.session_id, "password": session.password, "read_only": True}
     with wire.RawConnection(ensemble[alone].host, ensemble[alone].port) as link:
         assert link.connect(**again).read_only
         ensemble.launch(*others)
@@ -127,14 +123,14 @@ def test_a_member_cut_off_from_its_quorum_is_read_only(make_ensemble):
     ensemble.eventually(lambda: ensemble[alone].word("isro") == "ro", "not read-only")
     assert ensemble.mode(alone) == "read-only"
     with wire.RawConnection(ensemble[alone].host, ensemble[alone].port) as link:
-        response = link.connect(timeout_ms=5000, read_only=True)
+        response = link.connect(read_only=True)
         assert response.timeout_ms > 0 and response.read_only
         assert "1" in link.result(Op.GET_CHILDREN, wire.get_children("/before"))
         assert link.call(Op.CREATE, wire.create("/x")).err == NOT_READ_ONLY
         assert link.call(Op.SYNC, wire.sync("/")).err == NOT_READ_ONLY
     with wire.RawConnection(ensemble[alone].host, ensemble[alone].port) as link:
         with pytest.raises(wire.ConnectionClosed):
-            link.connect(timeout_ms=5000)
+            link.connect()
     ensemble.launch(*others)
     ensemble.await_all_in()
     assert ensemble[alone].word("isro") == "rw"

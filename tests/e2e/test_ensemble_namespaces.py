@@ -10,6 +10,7 @@ import pytest
 
 import namespaces
 import wire
+from ensemble import FAST_DETECTION
 from histories import finish, playing
 from namespaces import NamespaceEnsemble
 from wire import Op
@@ -20,30 +21,31 @@ def play(only_zabd, tmp_path, seed):
     """Starts an ensemble of so many voters and its clients, one for each member: (ensemble, load)."""
     if not namespaces.available():
         pytest.skip("no network namespaces here: needs root and ip")
-    make_ensemble = functools.partial(NamespaceEnsemble, tmp_path / "ensemble")
+    make_ensemble = functools.partial(NamespaceEnsemble, tmp_path / "ensemble", config=FAST_DETECTION)
     with namespaces.namespace(), playing(make_ensemble, seed) as start:
         yield start
 
 
 def test_an_old_leader_on_the_small_side_of_a_partition_acknowledges_nothing(play):
     ensemble, load = play(5)
-    leader, companion = ensemble.leader(), ensemble.followers()[0]
+    leader, (companion, *_) = ensemble.await_roles()
     small, large = [leader, companion], ensemble.others(leader, companion)
-    with wire.open_session(ensemble[leader], timeout_ms=20000) as connection:
+    with ensemble.between_elections(wire.open_session, ensemble[leader]) as connection:
         ensemble.partition(small, large)
         parted = time.monotonic()
         connection.send(Op.CREATE, wire.create("/lost"))
         assert connection.closed_by_server(), "answered by a leader without a quorum"
     load.await_answers(*large)
     assert [call for n in small for call in load[n].answered(parted)] == []
+    ensemble.await_follower_count(len(large) - 1)
     ensemble.heal()
     finish(ensemble, load)
-    assert "/lost" not in ensemble.tree(leader)
+    assert "/lost" not in ensemble.between_elections(ensemble.tree, leader)
 
 
 def test_a_follower_is_cut_off_and_comes_back(play):
     ensemble, load = play(3)
-    follower = ensemble.followers()[0]
+    _, (follower, *_) = ensemble.await_roles()
     ensemble.isolate(follower)
     cut_off = time.monotonic()
     load.await_answers(*ensemble.others(follower))
@@ -55,7 +57,7 @@ def test_a_follower_is_cut_off_and_comes_back(play):
 
 def test_one_that_sees_both_sides_keeps_the_ensemble_going(play):
     ensemble, load = play(5)
-    bridge = ensemble.followers()[0]
+    _, (bridge, *_) = ensemble.await_roles()
     a, b, c, d = ensemble.others(bridge)
     ensemble.partition([a, b], [c, d])
     ensemble.await_leader()

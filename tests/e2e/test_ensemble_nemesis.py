@@ -199,11 +199,12 @@ def play_some_rounds(directory, rounds, rng, fault_seconds, **members):
                 nemesis.play()
             tenants.await_answers()
             tenants.close()
-            tenants.judge()
+            ensemble.between_elections(tenants.judge)
             finish(ensemble, load)
 
 
 @pytest.mark.parametrize("voters, observers", [(3, 0), (5, 0), (3, 2)])
+@pytest.mark.timed
 def test_what_clients_saw_is_linearizable_whatever_is_done(only_zabd, request, tmp_path, seed, voters, observers):
     rng = random.Random(seed)
     asked = request.config.getoption("--rounds")

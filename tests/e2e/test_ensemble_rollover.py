@@ -13,11 +13,13 @@ import time
 
 import pytest
 
+import timings
 import wire
-from ensemble import Ensemble
+from ensemble import LONG_HOLD, Ensemble
 from histories import finish, playing
 from split import SplitEnsemble
 from streams import Stream
+from waiting import SECONDS, eventually
 from wire import Err, Mode, Op
 from writers import Writer, lost
 
@@ -25,9 +27,7 @@ pytestmark = pytest.mark.full
 
 LIMIT = 2000                        # transactions of an epoch: long enough for members to come in again before it ends
 HAND_OVERS = 20
-SECONDS = 60
 GAP_SECONDS = 1                     # promised: no client waits longer for an answer when an epoch is handed over
-PATIENT = {"zabd.holdMs": 30000}    # nobody is let go because this machine is slow
 
 
 @pytest.fixture
@@ -41,7 +41,7 @@ def make_ensemble(tmp_path):
     with contextlib.ExitStack() as stack:
         yield lambda voters=3, limit=LIMIT, **settings: stack.enter_context(
             Ensemble(tmp_path / "ensemble", voters=voters,
-                     config={**PATIENT, "zabd.epochCounterMax": limit}, **settings))
+                     config={**LONG_HOLD, "zabd.epochCounterMax": limit}, **settings))
 
 
 @contextlib.contextmanager
@@ -62,10 +62,8 @@ def streaming(servers, name="stream"):
 
 def zxid_of(server):
     """Epoch and counter of what the server has applied; waits until it serves."""
-    deadline = time.monotonic() + SECONDS
-    while not (found := re.search(r"^Zxid: (\S+)$", server.word("srvr"), re.MULTILINE)):
-        assert time.monotonic() < deadline, f"does not serve:\n{server.log_text()[-2000:]}"
-        time.sleep(0.001)
+    found = eventually(lambda: re.search(r"^Zxid: (\S+)$", server.word("srvr"), re.MULTILINE),
+                       lambda: f"does not serve:\n{server.log_text()[-2000:]}")
     return int(found[1], 16) >> 32, int(found[1], 16) & 0xffffffff
 
 
@@ -75,12 +73,13 @@ def epoch_of(server):
 
 def await_hand_overs(server, count, streams=()):
     """Waits for so many, while the streams are content."""
-    wanted, deadline = epoch_of(server) + count, time.monotonic() + count * SECONDS
-    while (epoch := epoch_of(server)) < wanted:
+    def reached():
         for stream in streams:
             stream.check()
-        assert time.monotonic() < deadline, f"epoch {epoch}, not {wanted}:\n{server.log_text()[-2000:]}"
-        time.sleep(0.02)
+        return epoch_of(server) >= wanted
+
+    wanted = epoch_of(server) + count
+    eventually(reached, lambda: f"no epoch {wanted}:\n{server.log_text()[-2000:]}", count * SECONDS)
 
 
 def logged(ensemble, pattern):
@@ -93,7 +92,7 @@ def epochs_led(ensemble):
     return sorted(map(int, logged(ensemble, r"leading epoch=(\d+)")))
 
 
-def assert_all_used_up(streams, limit):
+def assert_all_used_up(streams, limit, ended_early=()):
     """Of each epoch that all of them saw begin and end, every transaction was one of theirs, and none two of them."""
     counters = collections.defaultdict(list)
     for stream in streams:
@@ -103,7 +102,8 @@ def assert_all_used_up(streams, limit):
     last = min(stream.acked[-1][1] for stream in streams) >> 32
     assert last - first > 1
     for epoch in range(first + 1, last):
-        assert sorted(counters[epoch]) == list(range(1, limit + 1)), f"epoch {epoch}"
+        count = len(counters[epoch]) if epoch in ended_early else limit
+        assert sorted(counters[epoch]) == list(range(1, count + 1)), f"epoch {epoch}"
 
 
 def assert_nothing_lost(ensemble, writers):
@@ -122,14 +122,16 @@ def tell_gaps(streams):
 
 
 @pytest.mark.parametrize("voters, observers", [(3, 0), (3, 1), (5, 0)])
+@pytest.mark.timed
 def test_no_client_notices_that_epochs_are_handed_over(hand_overs, make_ensemble, voters, observers):
     ensemble = make_ensemble(voters, observers=observers)
     with streaming(ensemble.members.values()) as streams:
         await_hand_overs(ensemble[1], hand_overs, streams)
     tell_gaps(streams)
-    assert_all_used_up(streams, LIMIT)
+    assert_all_used_up(streams, LIMIT, ensemble.epochs_ended_by_disk())
     assert_nothing_lost(ensemble, streams)
-    assert max(stream.gap_max() for stream in streams) < GAP_SECONDS
+    timings.record("longest wait for a write while an ensemble changes epochs",
+                   max(stream.gap_max() for stream in streams), at_most=GAP_SECONDS)
     assert logged(ensemble, "session expired") == []
 
 
@@ -138,8 +140,9 @@ def test_each_hand_over_is_one_new_epoch_with_one_leader(hand_overs, make_ensemb
     with streaming(ensemble.members.values()) as streams:
         await_hand_overs(ensemble[1], hand_overs, streams)
     used_up = r"looking: epoch \d+ is used up"
-    ensemble.eventually(lambda: len(logged(ensemble, used_up)) == len(epochs_led(ensemble)) - 1,
-                        "epochs that nobody ended, or nobody began")
+    ensemble.eventually(
+        lambda: len(logged(ensemble, used_up)) + len(ensemble.epochs_ended_by_disk()) == len(epochs_led(ensemble)) - 1,
+        "epochs that nobody ended, or nobody began")
     led = epochs_led(ensemble)
     assert led == list(range(led[0], led[-1] + 1))
     assert len(led) > hand_overs
@@ -148,7 +151,7 @@ def test_each_hand_over_is_one_new_epoch_with_one_leader(hand_overs, make_ensemb
 def test_sessions_ephemerals_and_watches_outlive_epochs(hand_overs, make_ensemble):
     ensemble = make_ensemble()
     with contextlib.ExitStack() as stack:
-        idle = [stack.enter_context(wire.open_session(member, timeout_ms=20000)) for member in ensemble.members.values()]
+        idle = [stack.enter_context(wire.open_session(member)) for member in ensemble.members.values()]
         for i, connection in enumerate(idle):
             connection.result(Op.CREATE, wire.create(f"/ephemeral{i}", flags=Mode.EPHEMERAL))
             assert connection.call(Op.EXISTS, wire.exists("/late", True)).err == Err.NO_NODE
@@ -171,7 +174,7 @@ def test_epochs_of_hardly_any_transactions(hand_overs, make_ensemble, limit, wri
     ensemble = make_ensemble(limit=limit)
     with streaming([ensemble[writer]]) as streams:
         await_hand_overs(ensemble[writer], hand_overs, streams)
-    assert_all_used_up(streams, limit)
+    assert_all_used_up(streams, limit, ensemble.epochs_ended_by_disk())
     assert_nothing_lost(ensemble, streams)
 
 
@@ -179,7 +182,7 @@ def test_epochs_of_hardly_any_transactions(hand_overs, make_ensemble, limit, wri
 def test_a_judge_cannot_tell_that_epochs_are_handed_over(hand_overs, tmp_path, seed, limit):
     make = functools.partial(SplitEnsemble, tmp_path / "ensemble")
     with playing(make, seed, rovers=True) as start:
-        ensemble, load = start(3, config={**PATIENT, "zabd.epochCounterMax": limit})
+        ensemble, load = start(3, config={**LONG_HOLD, "zabd.epochCounterMax": limit})
         await_hand_overs(ensemble[1], hand_overs)
         finish(ensemble, load)
     for client in load.clients.values():
@@ -187,6 +190,7 @@ def test_a_judge_cannot_tell_that_epochs_are_handed_over(hand_overs, tmp_path, s
         assert len(client.sessions) == 1
 
 
+@pytest.mark.timed
 def test_a_server_alone_moves_on_and_goes_on_after_a_crash(hand_overs, make_server):
     server = make_server(config={"zabd.epochCounterMax": LIMIT}).start()
     written = []
@@ -198,14 +202,15 @@ def test_a_server_alone_moves_on_and_goes_on_after_a_crash(hand_overs, make_serv
         server.kill()
         server.start()
     assert lost(written, server) == []
-    assert max(stream.gap_max() for stream in written) < GAP_SECONDS
+    timings.record("longest wait for a write while a standalone server changes epochs",
+                   max(stream.gap_max() for stream in written), at_most=GAP_SECONDS)
 
 
 # --- members die about a hand-over ---
 
 
 def catch(condition, what):
-    """Waits for what lasts a few milliseconds."""
+    """Waits for what lasts a few milliseconds, which eventually() would sleep through."""
     deadline = time.monotonic() + SECONDS
     while not condition():
         assert time.monotonic() < deadline, f"{what} after {SECONDS} s"

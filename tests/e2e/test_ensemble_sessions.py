@@ -1,21 +1,23 @@
 """Sessions belong to the ensemble, not to a server: they outlive members, move between them, and end on all of them."""
 
+import contextlib
 import time
 
 import pytest
 
 import wire
-from ensemble import Ensemble
+from ensemble import LONG_HOLD, Ensemble
+from waiting import SECONDS, eventually
 from wire import Err, EventType, Mode, Op, WatchMode
 
-LIVES_MS = 10000
+LIVES_MS = 1000 * SECONDS
 DIES_MS = 1000
-PINGED_MS = 3000
+PINGED_MS = 8000        # a member closes the connection after a stall of half as long
 
 
 @pytest.fixture
 def three(server_kind, tmp_path):
-    with Ensemble(tmp_path / "ensemble", server_kind, voters=3) as ensemble:
+    with Ensemble(tmp_path / "ensemble", server_kind, voters=3, config=LONG_HOLD) as ensemble:
         yield ensemble
 
 
@@ -60,6 +62,20 @@ class Session:
         return self.call(Op.EXISTS, wire.exists(path)).ephemeral_owner == self.id
 
 
+def short_lived_owner(member, path, timeout_ms):
+    """A silent session that has created an ephemeral, and a time before it began. A stall may end a session before its
+    create, so this waits for one that gets so far."""
+    def created():
+        began = time.monotonic()
+        with contextlib.suppress(wire.ConnectionClosed):
+            session = Session(member, timeout_ms)
+            error = session.link.call(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL)).err
+            assert error in (Err.OK, Err.SESSION_EXPIRED, Err.NODE_EXISTS)
+            return error == Err.OK and (session, began)
+        assert time.monotonic() - began >= timeout_ms / 1000 / 4, "disconnected without a stall"
+    return eventually(created)
+
+
 def exists_on(ensemble, number, path):
     with wire.open_session(ensemble[number]) as link:
         link.result(Op.SYNC, wire.sync(path))
@@ -99,9 +115,7 @@ def test_an_ephemeral_is_gone_everywhere_when_its_session_closes(three):
 @pytest.mark.parametrize("where", ["leader", "follower"])
 def test_a_silent_session_ends_everywhere(three, where):
     number = three.leader() if where == "leader" else three.followers()[0]
-    since = time.monotonic()
-    session = Session(three[number], DIES_MS)
-    session.call(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
+    session, since = short_lived_owner(three[number], "/e", DIES_MS)
     wait_until_gone(three, "/e", three.members)
     assert time.monotonic() - since >= DIES_MS / 1000 * 0.95, "it ended before its time"
     for member in three.members.values():
@@ -110,12 +124,18 @@ def test_a_silent_session_ends_everywhere(three, where):
 
 
 def test_a_session_that_only_pings_a_follower_stays(three):
-    session = Session(three[three.followers()[0]], PINGED_MS)
+    """It outlives a younger, silent session with the same timeout."""
+    follower = three[three.followers()[0]]
+    reader, session = Session(follower), Session(follower, PINGED_MS)
     session.call(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
-    until = time.monotonic() + 2 * PINGED_MS / 1000
-    while time.monotonic() < until:
+    Session(follower, PINGED_MS).call(Op.CREATE, wire.create("/silent", flags=Mode.EPHEMERAL))
+
+    def outlived():
         session.link.call(Op.PING, xid=wire.XID_PING)
-        time.sleep(0.25)
+        return reader.link.call(Op.EXISTS, wire.exists("/silent")).err == Err.NO_NODE
+
+    three.eventually(outlived, "the silent session stays")
+    session.call(Op.SYNC, wire.sync("/e"))
     assert session.owns("/e")
 
 
@@ -197,11 +217,11 @@ def test_a_session_of_the_leader_finds_another_member(three):
 
 def test_sessions_get_their_full_time_from_a_new_leader(three):
     leader = three.leader()
-    session = Session(three[leader], 2 * DIES_MS)
-    session.call(Op.CREATE, wire.create("/e", flags=Mode.EPHEMERAL))
+    _, since = short_lived_owner(three[leader], "/e", 2 * DIES_MS)
     three.kill(leader)
     new = three.await_leader()
-    assert exists_on(three, new, "/e"), "the session ended though nobody could have heard it"
+    wait_until_gone(three, "/e", [new])
+    assert time.monotonic() - since >= 2 * DIES_MS / 1000 * 0.95, "the session ended though nobody could have heard it"
     wait_until_gone(three, "/e", three.awake())
     three.launch(leader)
     three.await_converged()

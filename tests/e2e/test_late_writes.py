@@ -5,7 +5,6 @@ The client's old connection stays open in these tests, as when the client's clos
 
 import contextlib
 import pathlib
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -14,7 +13,7 @@ import locks
 import tenants
 import wire
 from changing import ChangingEnsemble
-from ensemble import DEFAULT_TIMES, Ensemble
+from ensemble import DEFAULT_TIMES, LONG_HOLD, Ensemble
 from mixed import ZABD, ZOOKEEPER, needs_java
 from split import SplitEnsemble
 from test_ensemble_sessions import Session
@@ -22,13 +21,10 @@ from wire import Err, Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
-TIMEOUT_MS = 20000
-FORWARD_SECONDS = 0.2       # for the member to read a write; if it is slower, the test only shows less
-
 
 @pytest.fixture
 def ensemble(tmp_path: pathlib.Path) -> Iterator[SplitEnsemble]:
-    with SplitEnsemble(tmp_path, config=DEFAULT_TIMES) as running:
+    with SplitEnsemble(tmp_path, config=LONG_HOLD) as running:
         yield running
 
 
@@ -40,6 +36,12 @@ def move(ensemble: Ensemble, session: Session, number: int) -> wire.RawConnectio
     return old
 
 
+def await_read(ensemble: Ensemble, number: int) -> None:
+    """Waits until the member has read the write, unless it is paused or has stopped serving."""
+    if number in ensemble.awake():
+        ensemble.eventually(lambda: ensemble.figures(number).get("zk_outstanding_requests") != "0", "no write waits")
+
+
 def await_fate(old: wire.RawConnection) -> None:
     """Waits until the member has answered the stuck write or closed its connection."""
     with old, contextlib.suppress(wire.ConnectionClosed):
@@ -49,11 +51,11 @@ def await_fate(old: wire.RawConnection) -> None:
 def overtake(ensemble: Ensemble, stuck: int, other: int, strike: Callable[[int], None],
              relieve: Callable[[], None]) -> None:
     """`set /x old` stays on one member while the session sets `new` through another. `new` must stay."""
-    session = Session(ensemble[stuck], TIMEOUT_MS)
+    session = Session(ensemble[stuck])
     session.call(Op.CREATE, wire.create("/x", b"first"))
     strike(stuck)
     session.link.send(Op.SET_DATA, wire.set_data("/x", b"old"))
-    time.sleep(FORWARD_SECONDS)
+    await_read(ensemble, stuck)
     old = move(ensemble, session, other)
     session.call(Op.SET_DATA, wire.set_data("/x", b"new"))
     relieve()
@@ -88,9 +90,10 @@ def test_the_member_joins_its_leader_again(ensemble: SplitEnsemble, target: str)
              lambda: reconnect(ensemble, stuck))
 
 
-def test_the_member_is_a_former_leader(ensemble: SplitEnsemble) -> None:
-    stuck = ensemble.leader()
-    overtake(ensemble, stuck, ensemble.followers()[0], ensemble.isolate, lambda: reconnect(ensemble, stuck))
+def test_the_member_is_a_former_leader(tmp_path: pathlib.Path) -> None:
+    with SplitEnsemble(tmp_path, config={**DEFAULT_TIMES, **LONG_HOLD}) as ensemble:
+        stuck, (other, _) = ensemble.await_roles()
+        overtake(ensemble, stuck, other, ensemble.isolate, lambda: reconnect(ensemble, stuck))
 
 
 def test_the_leader_changes_meanwhile(ensemble: SplitEnsemble) -> None:
@@ -116,7 +119,7 @@ def test_the_leader_is_taken_over_meanwhile(ensemble: SplitEnsemble) -> None:
 def test_the_member_is_taken_over_meanwhile(ensemble: SplitEnsemble) -> None:
     """The write's last byte is late. A write that is in flight would prevent the take-over."""
     stuck, other = ensemble.followers()
-    session = Session(ensemble[stuck], TIMEOUT_MS)
+    session = Session(ensemble[stuck])
     session.call(Op.CREATE, wire.create("/x", b"first"))
     write = wire.frame(wire.header(2, Op.SET_DATA) + wire.set_data("/x", b"old"))
     session.link.send_bytes(write[:-1])
@@ -130,7 +133,7 @@ def test_the_member_is_taken_over_meanwhile(ensemble: SplitEnsemble) -> None:
 
 
 def test_the_leader_is_removed_meanwhile(tmp_path: pathlib.Path) -> None:
-    with ChangingEnsemble(tmp_path, dict.fromkeys(range(1, 5), ZABD), config=DEFAULT_TIMES) as ensemble:
+    with ChangingEnsemble(tmp_path, dict.fromkeys(range(1, 5), ZABD)) as ensemble:
         leader, (stuck, other, _) = ensemble.leader(), ensemble.followers()
 
         def relieve() -> None:
@@ -143,7 +146,7 @@ def test_the_leader_is_removed_meanwhile(tmp_path: pathlib.Path) -> None:
 
 def test_a_former_holder_of_a_lock_does_not_write_after_the_next(ensemble: SplitEnsemble) -> None:
     stuck, other = ensemble.followers()
-    first, second = Session(ensemble[stuck], TIMEOUT_MS), Session(ensemble[other], TIMEOUT_MS)
+    first, second = Session(ensemble[stuck]), Session(ensemble[other])
 
     def acquire(session: Session) -> bytes:
         """Returns a write with the holder's token."""
@@ -154,7 +157,7 @@ def test_a_former_holder_of_a_lock_does_not_write_after_the_next(ensemble: Split
     write = acquire(first)
     ensemble.isolate(stuck)
     first.link.send(Op.CREATE, write)
-    time.sleep(FORWARD_SECONDS)
+    await_read(ensemble, stuck)
     old = move(ensemble, first, other)
     first.call(Op.DELETE, wire.delete(tenants.LOCK))
     second.call(Op.CREATE, acquire(second))
@@ -166,7 +169,7 @@ def test_a_former_holder_of_a_lock_does_not_write_after_the_next(ensemble: Split
 @needs_java
 @pytest.mark.parametrize("leads", [ZOOKEEPER, ZABD])
 def test_the_client_moves_to_a_zookeeper_follower(tmp_path: pathlib.Path, leads: str) -> None:
-    with contextlib.closing(SplitEnsemble(tmp_path, kinds={2: ZOOKEEPER, 3: leads}, config=DEFAULT_TIMES)) as ensemble:
+    with contextlib.closing(SplitEnsemble(tmp_path, kinds={2: ZOOKEEPER, 3: leads}, config=LONG_HOLD)) as ensemble:
         ensemble.launch(2, 3)
         assert ensemble.await_leader() == 3
         ensemble.launch(1)

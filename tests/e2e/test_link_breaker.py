@@ -7,20 +7,21 @@ import contextlib
 import pathlib
 
 import wire
-from ensemble import DEFAULT_TIMES, Ensemble
+from ensemble import Ensemble
 from mixed import ZABD, ZOOKEEPER, needs_java
 from roaming import Lost, Session
+from waiting import SECONDS
 from wire import Err, Mode, Op
 
 pytestmark = needs_java
 
 LARGE_BYTES = 3_000_000
-TIMEOUT_MS = 30000
+TIMEOUT_MS = 1000 * SECONDS
 DEPARTURES_MAX = 3
 
 
 def test_it_is_not_sent_again_without_end(only_zabd: None, tmp_path: pathlib.Path) -> None:
-    ensemble = Ensemble(tmp_path, ZOOKEEPER, kinds={1: ZABD}, config=DEFAULT_TIMES, maxSessionTimeout=TIMEOUT_MS)
+    ensemble = Ensemble(tmp_path, ZOOKEEPER, kinds={1: ZABD})
     member = ensemble[1]
     member.add_environment(SERVER_JVMFLAGS=f"-Djute.maxbuffer={4 << 20}")
     bystander = Session([member], TIMEOUT_MS)
@@ -47,7 +48,7 @@ def test_it_is_not_sent_again_without_end(only_zabd: None, tmp_path: pathlib.Pat
         before = departures()
         with wire.open_session(member, timeout_ms=TIMEOUT_MS) as link:
             link.send(Op.CREATE, wire.create("/large", bytes(LARGE_BYTES)))
-            ensemble.eventually(lambda: link.readable(0.1) or departures() - before > DEPARTURES_MAX, "no answer")
+            ensemble.eventually(lambda: link.readable(0) or departures() - before > DEPARTURES_MAX, "no answer")
             assert departures() - before <= DEPARTURES_MAX, "the member leaves its leader again and again"
             assert link.closed_by_server(), "answered, although the member cannot know the outcome"
         ensemble.eventually(bystander_writes, "another client of the member cannot write")

@@ -11,14 +11,19 @@ from kazoo.client import KazooClient, KazooState
 
 import harness
 import mixed
+import wire
+from ensemble import MEDIUM_SILENCE
 from histories import Load
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from secured import JAAS, digest_section, written
+from waiting import SECONDS, eventually
 
 pytestmark = [mixed.needs_java, mixed.second_try]
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "scripts" / "migrate"
 SCRIPT_SECONDS = 180
+TIMES = {"initLimit": 100, **MEDIUM_SILENCE}            # a split election ends before the sessions do
+KAZOO_RETRY = {"max_tries": -1, "max_delay": 0.2}       # by default it gives up a call, and pauses ever longer
 TO = {ZABD: "to-zabd", ZOOKEEPER: "to-zookeeper"}
 
 
@@ -56,7 +61,7 @@ class Operator(threading.Thread):
 def ensemble(server_kind, tmp_path):
     if server_kind != ZABD:
         pytest.skip("one of the servers is always zabd")
-    with MixedEnsemble(tmp_path / "ensemble", {n: ZOOKEEPER for n in (1, 2, 3)}, initLimit=100) as ensemble:
+    with MixedEnsemble(tmp_path / "ensemble", {n: ZOOKEEPER for n in (1, 2, 3)}, config=TIMES) as ensemble:
         yield ensemble
 
 
@@ -89,9 +94,9 @@ class KazooUser:
 
     def __init__(self, ensemble):
         self.states = []
-        self.client = KazooClient(",".join(member.address for member in ensemble.members.values()), timeout=10)
+        self.client = KazooClient(ensemble.hosts(), timeout=10, connection_retry=KAZOO_RETRY, command_retry=KAZOO_RETRY)
         self.client.add_listener(self.states.append)
-        self.client.start(timeout=60)
+        self.client.start(timeout=SECONDS)
         self.client.create("/counted")
         self.client.create("/mine", ephemeral=True)
         self.session = self.client.client_id[0]
@@ -106,8 +111,9 @@ class KazooUser:
             self.counted += 1
 
     def judge(self):
+        eventually(lambda: self.counted > 100)
         self._over.set()
-        self._thread.join(60)
+        self._thread.join(SECONDS)
         assert not self._thread.is_alive()
         assert KazooState.LOST not in self.states
         assert self.client.client_id[0] == self.session
@@ -124,6 +130,7 @@ class CuratorUser:
     JARS = ("curator-recipes", "curator-framework", "curator-client", "zookeeper", "slf4j-nop")
 
     def __init__(self, ensemble):
+        self._ensemble = ensemble
         hosts = ",".join(member.address for member in ensemble.members.values())
         jars = ":".join(f"/usr/share/java/{jar}.jar" for jar in self.JARS)
         command = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-cp", jars, self.SOURCE, hosts]
@@ -131,7 +138,9 @@ class CuratorUser:
         assert self._process.stdout.readline() == "started\n"
 
     def judge(self):
-        told, _ = self._process.communicate("\n", timeout=60)
+        with wire.open_session(self._ensemble[1]) as link:
+            eventually(lambda: link.result(wire.Op.EXISTS, wire.exists("/curator")).num_children > 100)
+        told, _ = self._process.communicate("\n", timeout=SECONDS)
         seen = re.fullmatch(r"lost=false same-session=true acknowledged=(\d+) kept=(\d+)\n", told)
         assert seen, told
         assert int(seen[1]) == int(seen[2]) > 100, told
@@ -167,12 +176,12 @@ def test_sessions_of_zabd_alone_survive_the_way_to_zookeeper(server_kind, tmp_pa
     """Their clients have passwords that ZooKeeper does not accept, until they have reconnected to a zabd server."""
     if server_kind != ZABD:
         pytest.skip("the ensemble is zabd at first")
-    with MixedEnsemble(tmp_path / "ensemble", {n: ZABD for n in (1, 2, 3)}, initLimit=100) as ensemble:
+    with MixedEnsemble(tmp_path / "ensemble", {n: ZABD for n in (1, 2, 3)}, config=TIMES) as ensemble:
         ensemble.await_all_in()
-        idle = KazooClient(",".join(member.address for member in ensemble.members.values()), timeout=15)
+        idle = KazooClient(ensemble.hosts(), timeout=15, connection_retry=KAZOO_RETRY)
         states = []
         idle.add_listener(states.append)
-        idle.start()
+        idle.start(SECONDS)
         idle.create("/idle", ephemeral=True)
         user = KazooUser(ensemble)
         operator = Operator(ensemble, tmp_path)

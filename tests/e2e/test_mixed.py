@@ -8,7 +8,7 @@ import pytest
 import mixed
 import wire
 from mixed import KINDS, ZABD, ZOOKEEPER, MixedEnsemble
-from test_ensemble_sessions import Session
+from test_ensemble_sessions import PINGED_MS, Session
 from wire import Err, EventType, Mode, Op, WatchMode
 
 pytestmark = mixed.needs_java
@@ -24,9 +24,7 @@ def ensemble(request, server_kind, tmp_path_factory):
     if server_kind != ZABD:
         pytest.skip("one of the servers is always zabd")
     kinds = {**mixed.led_by(request.param), 4: ZABD, 5: ZOOKEEPER}
-    # Nothing fails here, so no member needs to miss another soon: a busy machine must not part them.
-    with MixedEnsemble(tmp_path_factory.mktemp("ensemble"), kinds, observers=2, syncLimit=100,
-                       maxSessionTimeout=IDLE_MS) as started:
+    with MixedEnsemble(tmp_path_factory.mktemp("ensemble"), kinds, observers=2, maxSessionTimeout=IDLE_MS) as started:
         started.make_lead(3)
         yield started
 
@@ -240,24 +238,25 @@ def test_silent_sessions_end_everywhere_and_others_stay(ensemble, home):
         for session in pinging.values():
             session.link.call(Op.PING, xid=wire.XID_PING)
 
-    def stays(number, path):
+    def stays(link, path):
         ping()
-        return ensemble.has(number, path)
+        return link.call(Op.EXISTS, wire.exists(path)).err == Err.OK
 
     for name, sessions in (("pinging", pinging), ("silent", silent)):
         for number, member in ensemble.members.items():
             path = f"{home}/{name}{number}"
-            sessions[path] = Session(member, 4000)
+            sessions[path] = Session(member, PINGED_MS)
             sessions[path].call(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL))
             ping()
-    ensemble.eventually(lambda: not any(stays(n, path) for n in ensemble.members for path in silent),
-                        "silent sessions stay")
+    with wire.open_session(ensemble[3]) as link:
+        ensemble.eventually(lambda: not any(stays(link, path) for path in silent), "silent sessions stay")
     while pinging:
         ping()
         path, session = pinging.popitem()
         assert session.owns(path)
         session.call(Op.CLOSE_SESSION)
-    for session in silent.values():
+    for path, session in silent.items():
+        assert not any(ensemble.has(n, path) for n in ensemble.members)
         assert all(session.refused_by(member) for member in ensemble.members.values())
 
 

@@ -10,7 +10,8 @@ import pytest
 
 import mixed
 import wire
-from histories import Load, finish
+from ensemble import FAST_DETECTION
+from histories import LONG_TIMEOUT_MS, Load, finish
 from mixed import KINDS, ZABD, ZOOKEEPER, MixedEnsemble
 from test_ensemble_sessions import Session
 from wire import Op
@@ -47,7 +48,8 @@ def load_on(seed):
 
     def start(ensemble, *numbers):
         servers = [ensemble[n] for n in numbers]
-        loads.append(Load({**{n: [ensemble[n]] for n in numbers}, "rover1": servers, "rover2": servers[::-1]}, seed))
+        loads.append(Load({**{n: [ensemble[n]] for n in numbers}, "rover1": servers, "rover2": servers[::-1]}, seed,
+                          timeout_ms=LONG_TIMEOUT_MS))
         loads[-1].start()
         loads[-1].await_answers()
         return loads[-1]
@@ -80,7 +82,7 @@ def test_the_leader_dies_and_one_of_the_other_kind_takes_over(make, load_on, lea
     assert ensemble.await_leader() in (1, 2)
     load.await_answers()
     ensemble.launch(3)
-    ensemble.await_mode(3, "follower")
+    ensemble.await_following(3)
     finish(ensemble, load)
     assert [len(load[n].sessions) for n in (1, 2)] == [1, 1], "clients of those that lived lost their sessions"
 
@@ -88,7 +90,7 @@ def test_the_leader_dies_and_one_of_the_other_kind_takes_over(make, load_on, lea
 def test_clients_of_zabd_keep_their_sessions_but_not_their_connections_when_a_zookeeper_leader_dies(make):
     """ZooKeeper does not log where sessions attach, so the member cannot prove that it still has them."""
     ensemble = make({1: ZOOKEEPER, 2: ZABD, 3: ZOOKEEPER})
-    session = Session(ensemble[2], timeout_ms=20000)
+    session = Session(ensemble[2])
     ensemble.kill(3)
     assert session.link.closed_by_server()
     assert ensemble.await_leader(other_than=3) in (1, 2)
@@ -99,13 +101,12 @@ def test_clients_of_zabd_keep_their_sessions_but_not_their_connections_when_a_zo
 @leaders
 def test_the_leader_stands_still_and_goes_on_after_its_time(make, load_on, leads):
     """With clients on a leader of zabd's; one of ZooKeeper's answers a sync from the past when it goes on."""
-    ensemble = make(mixed.led_by(leads))
+    ensemble = make(mixed.led_by(leads), config=FAST_DETECTION)
     load = load_on(ensemble, 1, 2, *([3] if leads == ZABD else []))
     ensemble.pause(3)
     assert ensemble.await_leader(other_than=3) in (1, 2)
     load.await_answers(1, 2)
     ensemble.resume(3)
-    ensemble.await_mode(3, "follower")
     finish(ensemble, load)
 
 
@@ -138,13 +139,13 @@ def test_leaders_die_again_and_again_until_both_kinds_have_led(make, load_on, le
 
 @leaders
 def test_a_follower_that_was_away_for_a_while_gets_a_diff(make, load_on, leads):
-    ensemble = make(mixed.led_by(leads))
+    ensemble = make(mixed.led_by(leads), commitLogCount=100000)     # ZooKeeper keeps enough for a slow start
     load = load_on(ensemble, 2, 3)
     ensemble.kill(1)
     load.await_answers(count=50)
     ensemble.launch(1)
-    ensemble.await_mode(1, "follower")
-    assert ensemble.latest_sync() == "DIFF"
+    ensemble.await_following(1)
+    ensemble.await_sync("DIFF")
     finish(ensemble, load)
 
 
@@ -156,7 +157,7 @@ def test_a_follower_that_lost_everything_is_given_all(make, load_on, leads):
     ensemble.wipe(1)
     load.await_answers(count=50)
     ensemble.launch(1)
-    ensemble.await_mode(1, "follower")
+    ensemble.await_following(1)
     finish(ensemble, load)
 
 
@@ -171,8 +172,8 @@ def test_a_follower_that_was_away_too_long_for_the_log_gets_a_snapshot(make, loa
     write_many(ensemble, 3, "/large", *LARGE)
     write_many(ensemble, 3, "/many", *MANY)
     ensemble.launch(1)
-    ensemble.await_mode(1, "follower")
-    ensemble.eventually(lambda: ensemble.latest_sync() == "SNAP", "no snapshot was sent")
+    ensemble.await_following(1)
+    ensemble.await_sync("SNAP")
     finish(ensemble, load)
 
 
@@ -222,9 +223,9 @@ def test_what_a_dead_leader_told_nobody_is_cut_off(make, leads, moved_on):
     if moved_on:
         write_many(ensemble, 1, "/since", 10, 1)
     ensemble.launch(3)
-    ensemble.await_mode(3, "follower")
+    ensemble.await_following(3)
     # ZooKeeper cuts nothing across epochs.
-    assert ensemble.latest_sync() == ("SNAP" if moved_on and leads == ZABD else "TRUNC")
+    ensemble.await_sync("SNAP" if moved_on and leads == ZABD else "TRUNC")
     ensemble.await_converged()
     assert not any(ensemble.has(n, "/tail0") for n in ensemble.members)
     assert all(ensemble.has(n, "/kept") for n in ensemble.members)
@@ -237,7 +238,7 @@ def test_what_a_leader_told_nobody_counts_if_it_leads_again(make, leads):
     ensemble.launch(1, 3)
     assert ensemble.await_leader() == 3
     ensemble.launch(2)
-    ensemble.await_mode(2, "follower")
+    ensemble.await_following(2)
     assert all(ensemble.has(n, f"/tail{i}") for n in ensemble.members for i in range(5))
     ensemble.await_converged()
 

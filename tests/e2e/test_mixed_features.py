@@ -13,8 +13,6 @@ from wire import Err, Mode, Op
 
 pytestmark = [pytest.mark.full, pytest.mark.usefixtures("only_zabd")]
 
-PATIENT = {"syncLimit": 100}        # a busy machine must not part the members
-
 
 def pair(leader):
     """Of two servers the one with the higher number leads, and both are needed."""
@@ -29,7 +27,7 @@ def error_of_create(server, path, **request):
 @pytest.mark.parametrize("leader", KINDS)
 def test_local_sessions_write_and_become_global(tmp_path, leader):
     local = {"localSessionsEnabled": "true", "localSessionsUpgradingEnabled": "true"}
-    with MixedEnsemble(tmp_path, pair(leader), config=local, **PATIENT) as ensemble:
+    with MixedEnsemble(tmp_path, pair(leader), config=local) as ensemble:
         for number in ensemble.members:
             other = ensemble[ensemble.others(number)[0]]
             with wire.RawConnection(harness.HOST, ensemble[number].port) as connection:
@@ -45,7 +43,7 @@ def test_local_sessions_write_and_become_global(tmp_path, leader):
 
 
 def test_without_upgrades_both_refuse_ephemerals_alike(tmp_path):
-    with MixedEnsemble(tmp_path, pair(ZABD), localSessionsEnabled="true", **PATIENT) as ensemble:
+    with MixedEnsemble(tmp_path, pair(ZABD), localSessionsEnabled="true") as ensemble:
         for number, member in ensemble.members.items():
             assert error_of_create(member, "/own", flags=Mode.EPHEMERAL) == Err.EPHEMERAL_ON_LOCAL_SESSION
             assert error_of_create(member, f"/plain{number}") == Err.OK
@@ -75,7 +73,7 @@ def test_an_observer_learns_through_zabd_voters_whoever_leads(tmp_path):
 
 @pytest.mark.parametrize("leader", KINDS)
 def test_a_write_that_zookeeper_cannot_take_is_refused_until_it_has_gone(tmp_path, leader):
-    ensemble = MixedEnsemble(tmp_path, pair(leader), **PATIENT)
+    ensemble = MixedEnsemble(tmp_path, pair(leader))
     ours, theirs = ensemble.of_kind(ZABD)[0], ensemble.of_kind(ZOOKEEPER)[0]
     ensemble[ours].write_config(**{"jute.maxbuffer": 16 << 20})
     large = b"x" * (10 << 20)
@@ -94,7 +92,7 @@ def test_a_write_that_zookeeper_cannot_take_is_refused_until_it_has_gone(tmp_pat
 
 def test_create2_in_a_multi_has_its_stat_if_all_members_know_it(tmp_path):
     knows = harness.zookeeper_version == "3.9"
-    config = {"zabd.zookeeperCreate2": str(knows).lower(), **PATIENT}
+    config = {"zabd.zookeeperCreate2": str(knows).lower()}
     with MixedEnsemble(tmp_path, pair(ZABD), config=config) as ensemble:
         with wire.open_session(ensemble[1]) as connection:
             results = connection.result(Op.MULTI, wire.multi([(Op.CREATE2, wire.create(p)) for p in ("/a", "/b")]))

@@ -63,7 +63,7 @@ class Churn(threading.Thread):
 
     def run(self):
         try:
-            with wire.open_session(self._server, ANSWER_SECONDS, timeout_ms=20000) as link:
+            with wire.open_session(self._server, ANSWER_SECONDS) as link:
                 while not self._stopping.is_set():
                     requests = [request for _ in range(30) for request in self._some()]
                     for op, body in requests:
@@ -96,7 +96,7 @@ def node(number):
 @leaders
 def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, seed, leads):
     with led_by(tmp_path, server_kind, leads, config=SHORT_LOG) as ensemble:
-        with wire.open_session(ensemble[3], timeout_ms=20000) as link:
+        with wire.open_session(ensemble[3]) as link:
             link.result(Op.CREATE, wire.create("/big"))
             create_all(link, [wire.create(node(i), b"x" * NODE_SIZE) for i in range(NODES)])
             link.result(Op.CLOSE_SESSION)
@@ -105,8 +105,8 @@ def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, 
             ensemble.kill(1)
             ensemble.wipe(1)
             ensemble.launch(1)
-            ensemble.await_mode(1, "follower")
-            ensemble.eventually(lambda: ensemble.latest_sync() == "SNAP", "no snapshot was sent")
+            ensemble.await_following(1)
+            ensemble.await_sync("SNAP")
         for churn in churns:
             churn.stop()
         ensemble.await_converged()
@@ -115,7 +115,7 @@ def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, 
 @leaders
 def test_a_session_ends_everywhere_however_many_ephemerals_it_has(server_kind, tmp_path, leads):
     with led_by(tmp_path, server_kind, leads) as ensemble:
-        with wire.open_session(ensemble[3], timeout_ms=20000) as link:
+        with wire.open_session(ensemble[3]) as link:
             link.result(Op.CREATE, wire.create(HOME))
             create_all(link, [wire.create(f"{HOME}/e{i}", flags=Mode.EPHEMERAL) for i in range(EPHEMERALS)])
             link.result(Op.CLOSE_SESSION)

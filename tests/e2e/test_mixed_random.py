@@ -9,7 +9,7 @@ import time
 import pytest
 
 import mixed
-from ensemble import TIMES
+from ensemble import FAST_DETECTION, TIMES
 from fault_lengths import FaultLengths
 from histories import TIMEOUT_MS, Load, finish
 from jumble import Jumble
@@ -35,7 +35,7 @@ class Fate:
         self._deeds = [self.kill_some, self.kill_the_leader, self.kill_the_leader, self.kill_all, self.pause_one,
                        self.pause_the_leader, self.replace_one, self.replace_one, self.empty_one,
                        self.cut_off_a_learner, self.cut_off_a_learner, self.half_open]
-        self._lengths = FaultLengths(rng, TIMES, [TIMEOUT_MS], FAULT_SECONDS)
+        self._lengths = FaultLengths(rng, {**TIMES, **FAST_DETECTION}, [TIMEOUT_MS], FAULT_SECONDS)
 
     def play(self, load):
         deed = self._rng.choice(self._deeds)
@@ -129,7 +129,8 @@ def some_kinds(rng, count):
 
 
 def play_some_rounds(directory, rounds, rng, voters, observers):
-    with SplitMixedEnsemble(directory, some_kinds(rng, voters + observers), observers) as ensemble:
+    kinds = some_kinds(rng, voters + observers)
+    with SplitMixedEnsemble(directory, kinds, observers, config=FAST_DETECTION) as ensemble:
         members = list(ensemble.members.values())
         doors = {number: ensemble.door(number) for number in ensemble.members}
         servers = list(doors.values())

@@ -2,7 +2,6 @@
 
 import itertools
 import pathlib
-import time
 from collections.abc import Callable, Iterator
 
 import pytest
@@ -10,6 +9,7 @@ import pytest
 import harness
 import wire
 from ensemble import Ensemble
+from waiting import throughout
 from wire import Op
 
 
@@ -48,9 +48,9 @@ def test_two_of_three_are_enough_in_every_order(make_ensemble: Make, first: int,
     ensemble = make_ensemble(voters=3)
     third = 6 - first - second
     ensemble.launch(first)
-    time.sleep(0.5)
+    ensemble[first].await_in_log("listens on")
     ensemble.launch(second)
-    ensemble.await_leader(timeout=20)
+    ensemble.await_leader()
     ensemble.eventually(lambda: any(f"without server={third}" in ensemble[n].log_text() for n in (first, second)),
                         "no log names the absent member")
     create(ensemble[first], "/a", b"early")
@@ -69,7 +69,7 @@ def test_all_three_together_do_not_wait(make_ensemble: Make) -> None:
 def test_one_participant_with_observers_leads(make_ensemble: Make) -> None:
     ensemble = make_ensemble(voters=1, observers=2, standaloneEnabled="false")
     ensemble.launch(1)
-    ensemble.await_mode(1, "leader", timeout=10)
+    ensemble.await_mode(1, "leader")
     create(ensemble[1], "/a")
     ensemble.launch(2, 3)
     ensemble.await_converged()
@@ -92,16 +92,16 @@ def test_a_member_with_a_history_that_comes_late_keeps_it_and_stays_out(make_ens
     ensemble.wipe(1)
     ensemble.wipe(2)
     ensemble.launch(1, 2)
-    ensemble.await_leader(timeout=20)
+    ensemble.await_leader()
     create(ensemble[1], "/new")
 
     ensemble.launch(3)
     ensemble[3].await_in_log(r"history of another ensemble")
     ensemble.kill(2)  # without a quorum it is not taken in either
-    time.sleep(3)
-    assert ensemble.mode(1) is None and ensemble.mode(3) is None
+    ensemble.await_mode(1, None)
+    throughout(3, lambda: ensemble.modes() == {1: None, 3: None}, ensemble.logs)
     ensemble.launch(2)
-    ensemble.await_leader(timeout=20)
+    ensemble.await_leader()
     assert ensemble.mode(3) is None
     assert read(ensemble[1], "/new") == b""
 
@@ -109,7 +109,9 @@ def test_a_member_with_a_history_that_comes_late_keeps_it_and_stays_out(make_ens
     ensemble.kill_all()
     ensemble.wipe(1)
     ensemble.wipe(2)
-    ensemble.launch(1, 2, 3)
+    ensemble.launch(3)
+    ensemble.eventually(lambda: harness.listens(ensemble[3].pid, ensemble[3].port), "3 does not start")
+    ensemble.launch(1, 2)
     ensemble.await_converged()
     assert read(ensemble[1], "/old19") == b""
 
@@ -123,7 +125,7 @@ def test_db_autocreate_off_waits_for_the_file_initialize(make_ensemble: Make) ->
     for number in (1, 2):
         (ensemble[number].data_dir / "initialize").touch()
     ensemble.launch(1, 2)
-    ensemble.await_leader(timeout=20)
+    ensemble.await_leader()
     assert not any((ensemble[number].data_dir / "initialize").exists() for number in (1, 2))
     create(ensemble[1], "/a")
     ensemble.launch(3)  # it has none, and gets its data from the others

@@ -2,20 +2,22 @@
 exception."""
 
 import pathlib
-import time
 
 import pytest
 
+import timings
 import wire
 from admin_ensemble import AdminEnsemble
 from bad_disks import DISK_FAULTS, BadDiskEnsemble
 from ensemble import TIMES
 from tenants import Tenants
+from waiting import SECONDS
 from wire import Op
 
-SYNC_LIMIT_SECONDS = TIMES["syncLimit"] * TIMES["tickTime"] / 1000
-SLACK_SECONDS = 6           # for a loaded machine
-TIMEOUT_MS = 20000          # so long that clients move because the member closes their connections
+LIMITS = {"syncLimit": 20, "initLimit": 1000}       # longer than a stall, and longer than any wait of the test
+SYNC_LIMIT_SECONDS = LIMITS["syncLimit"] * TIMES["tickTime"] / 1000
+SLACK_SECONDS = 6
+TIMEOUT_MS = 1000 * SECONDS     # so long that clients move because the member closes their connections
 
 
 class WatchedEnsemble(BadDiskEnsemble, AdminEnsemble):
@@ -25,9 +27,10 @@ class WatchedEnsemble(BadDiskEnsemble, AdminEnsemble):
 
 @pytest.mark.parametrize("fault", DISK_FAULTS)
 @pytest.mark.parametrize("role", ["observer", "follower"])
+@pytest.mark.timed
 def test_it_stops_serving_until_its_disk_is_back(only_zabd: None, tmp_path: pathlib.Path, role: str,
                                                  fault: str) -> None:
-    with WatchedEnsemble(tmp_path, observers=1) as ensemble:
+    with WatchedEnsemble(tmp_path, observers=1, config=LIMITS) as ensemble:
         victim = next(number for number, mode in ensemble.modes().items() if mode == role)
         others = ensemble.others(victim)
         with Tenants(ensemble.members) as tenants, wire.open_session(ensemble[victim], timeout_ms=TIMEOUT_MS) as link:
@@ -35,12 +38,11 @@ def test_it_stops_serving_until_its_disk_is_back(only_zabd: None, tmp_path: path
             movers = [tenants.add(habit, [victim, *others], TIMEOUT_MS) for habit in ("reads", "writes")]
             tenants.await_answers()
             ensemble.spoil_disk(victim, fault)
-            spoiled = time.monotonic()
-            ensemble.eventually(lambda: ensemble.mode(victim) is None and not ensemble.ready(victim),
-                                f"the {role} still serves or is ready", SYNC_LIMIT_SECONDS + SLACK_SECONDS)
-            print(f"stopped serving after {time.monotonic() - spoiled:.2f} s")
+            with timings.measure(f"{role} with a {fault} disk stops serving", SYNC_LIMIT_SECONDS + SLACK_SECONDS):
+                ensemble.eventually(lambda: ensemble.mode(victim) is None and not ensemble.ready(victim),
+                                    f"the {role} still serves or is ready")
             assert link.closed_by_server()
-            zxid = ensemble.zxid(others[0])
+            zxid = ensemble.eventually(lambda: ensemble.zxid(others[0]), "the others do not serve")
             ensemble.eventually(lambda: all(mover.session.zxid > zxid for mover in movers), "its clients do not move")
             ensemble.mend_disks()
             ensemble.await_mode(victim, role)

@@ -1,4 +1,4 @@
-"""The judges of sessions, locks and liveness, on hand-made histories that are known to be right or wrong."""
+"""The judges of sessions and locks, on hand-made histories that are known to be right or wrong."""
 
 import dataclasses
 import math
@@ -10,7 +10,6 @@ import pytest
 
 import beliefs
 import linear
-import liveness
 import locks
 import session_order
 from beliefs import Lease, View
@@ -120,6 +119,11 @@ def test_what_a_client_may_believe(name: str) -> None:
     assert all(str(objection) in problem for problem in problems)
 
 
+def test_only_pauses_count_as_time_without_service() -> None:
+    seen = views(1) + views(2, pause=(5, 7))
+    assert [beliefs.paused_seconds(member, seen) for member in (1, 2)] == [0, 2]
+
+
 # --- locks ---
 
 LOCKS: dict[str, tuple[list[Hold], list[int], str | None]] = {
@@ -138,22 +142,6 @@ def test_a_lock_has_one_holder(name: str) -> None:
     problems = locks.check(holds, writes)
     assert len(problems) == (1 if objection else 0)
     assert all(str(objection) in problem for problem in problems)
-
-
-# --- liveness ---
-
-
-@pytest.mark.parametrize("serves_at, late", [({1: 0, 2: 3}, []), ({1: 19, 2: 3}, [1]), ({1: 0, 2: math.inf}, [2])])
-def test_members_that_serve_late_or_never_are_named(serves_at: dict[int, float], late: list[int]) -> None:
-    now = 0.0
-
-    def probe(number: int) -> bool:
-        nonlocal now
-        now += 0.25
-        return now >= serves_at[number]
-
-    problems = liveness.check(liveness.measure(serves_at, probe, lambda: now))
-    assert [problem.split()[0] for problem in problems] == [f"server={number}" for number in late]
 
 
 # --- the faults ---

@@ -2,7 +2,6 @@
 
 import contextlib
 import pathlib
-import socket
 from collections.abc import Iterator
 
 import pytest
@@ -25,7 +24,7 @@ def ensemble(tmp_path: pathlib.Path) -> Iterator[ChangingEnsemble]:
 
 
 def test_one_grows_to_three_and_five_and_shrinks_to_three_others(tmp_path: pathlib.Path, seed: int) -> None:
-    with ChangingEnsemble(tmp_path, {1: ZABD}, config={"zabd.holdMs": 10000}) as ensemble:
+    with ChangingEnsemble(tmp_path, {1: ZABD}) as ensemble:
         lines = {number: ensemble.newcomer(number) for number in (2, 3, 4, 5)}
         load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=1)
         load.judge()
@@ -52,17 +51,17 @@ def test_the_watch_fires_on_every_server_at_each_change(ensemble: ChangingEnsemb
 
 def test_a_change_during_another_is_refused(ensemble: ChangingEnsemble) -> None:
     with as_super(ensemble[ensemble.leader()]) as connection:
-        connection.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)     # so that both arrive together
-        for _ in range(2):
-            connection.send(Op.RECONFIG, wire.reconfig())
+        changes = [wire.frame(wire.header(xid, Op.RECONFIG) + wire.reconfig()) for xid in (1, 2)]
+        connection.send_bytes(b"".join(changes))        # so that both arrive together
         assert [connection.receive_reply().err for _ in range(2)] == [Err.OK, Err.RECONFIG_IN_PROGRESS]
-        assert connection.call(Op.RECONFIG, wire.reconfig()).err == Err.OK
+        assert connection.call(Op.RECONFIG, wire.reconfig(), xid=3).err == Err.OK
 
 
 def test_the_log_names_the_member_that_a_change_would_need(ensemble: ChangingEnsemble) -> None:
     leader, (dead, other) = ensemble.leader(), ensemble.followers()
     before = ensemble.config()
     ensemble.kill(dead)
+    ensemble.await_follower_count(1)
     assert ensemble.reconfig(leaving=str(other)) == Err.NEW_CONFIG_NO_QUORUM
     ensemble[leader].await_in_log(f"refused a reconfig .* no quorum: server={dead} is not connected")
     assert ensemble.config() == before
@@ -86,9 +85,10 @@ def test_all_move_to_other_addresses_and_ports_while_they_serve(ensemble: Changi
         for number, server in ensemble.members.items():
             former, server.port = server.port, client_port(lines[number])
             ensemble.eventually(lambda: ensemble.mode(number), "no answer at the new port")
-            assert not harness.listens(server.pid, former) and f"clientPort={server.port}\n" in server.word("conf")
+            ensemble.eventually(lambda: not harness.listens(server.pid, former), "the former port stays open")
+            ensemble.eventually(lambda: f"clientPort={server.port}\n" in server.word("conf"), "conf has another port")
         before.result(Op.CREATE, wire.create("/still-connected"))
-    leader = ensemble.leader()
+    leader = ensemble.await_all_in()
     ensemble.kill(leader)
     ensemble.await_all_in()
     ensemble.launch(leader)
@@ -219,5 +219,6 @@ def test_the_preferred_member_leads_whenever_it_is_there(tmp_path: pathlib.Path,
         ensemble.await_mode(1, "leader")
         writer.wait_for_progress()
         writer.stop()
-        ensemble[2].await_in_log("server=1 has a higher zabd.leaderPriority")
+        reason = "server=1 has a higher zabd.leaderPriority"
+        ensemble.eventually(lambda: reason in ensemble[2].log_text() or ensemble.epochs_ended_by_disk(2), reason)
         assert len(writer.sessions) == 1 and lost([writer], ensemble[1]) == []

@@ -16,7 +16,7 @@ pytestmark = needs_java
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_both_answer_alike(tmp_path: pathlib.Path, kind: str) -> None:
-    with ChangingEnsemble(tmp_path, {1: kind, 2: kind}, standaloneEnabled="true", syncLimit=100) as ensemble:
+    with ChangingEnsemble(tmp_path, {1: kind, 2: kind}, standaloneEnabled="true") as ensemble:
         lines, observer = list(ensemble.lines().values()), new_line(3, "observer")
         cases = [
             (wire.reconfig(joining="nonsense", config_id=7), Err.BAD_VERSION),
@@ -45,7 +45,7 @@ def test_both_answer_alike(tmp_path: pathlib.Path, kind: str) -> None:
 @pytest.mark.parametrize("zookeeper", [1, 5], ids=["it-leads-and-leaves", "it-joins-and-takes-over"])
 def test_one_three_five_three_with_a_zookeeper_member(tmp_path: pathlib.Path, seed: int, zookeeper: int) -> None:
     kinds = {number: ZOOKEEPER if number == zookeeper else ZABD for number in range(1, 6)}
-    with ChangingEnsemble(tmp_path, {1: kinds[1]}, config={"zabd.holdMs": 10000}) as ensemble:
+    with ChangingEnsemble(tmp_path, {1: kinds[1]}) as ensemble:
         lines = {number: ensemble.newcomer(number, kinds[number]) for number in (2, 3, 4, 5)}
         load, writer = ensemble.grow_and_shrink(lines, seed, writes_at=3)
         load.judge()
@@ -76,7 +76,7 @@ def test_each_kind_hands_over_to_the_other_and_observes_it(tmp_path: pathlib.Pat
 @second_try
 def test_the_script_migrates_an_ensemble_with_dynamic_files(tmp_path: pathlib.Path) -> None:
     with ChangingEnsemble(tmp_path / "ensemble", {1: ZOOKEEPER, 2: ZOOKEEPER, 3: ZOOKEEPER}) as ensemble:
-        operator, writer = Operator(ensemble, tmp_path), Writer("writer", list(ensemble.members.values()), 20000)
+        operator, writer = Operator(ensemble, tmp_path), Writer("writer", list(ensemble.members.values()))
         for kind in (ZABD, ZOOKEEPER):
             assert ensemble.reconfig() == Err.OK
             ensemble.await_files(1, 2, 3)

@@ -5,9 +5,10 @@ import re
 
 import harness
 from admin import OPERATOR, WithAdmin
-from backups import create, eventually, flip, zabd
+from backups import create, flip, zabd
 from changing import ChangingEnsemble, new_line
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble, needs_java
+from waiting import eventually
 from wire import Err
 
 SNAPSHOT = pathlib.Path(__file__).parents[1] / "vectors/zookeeper-3.8.snapshot.31"

@@ -7,7 +7,7 @@ import pathlib
 import pytest
 
 import mixed
-from ensemble import Ensemble
+from ensemble import DEFAULT_SILENCE, Ensemble
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from realm import Realm
 from secured import JAAS, digest_section, written
@@ -47,7 +47,8 @@ def test_beside_zookeeper(leader: str, kerberos: bool, realm: Realm, tmp_path: p
 
 @pytest.mark.parametrize("first", [ZABD, pytest.param(ZOOKEEPER, marks=[mixed.needs_java, mixed.second_try])])
 def test_turned_on_in_a_running_ensemble(first: str, tmp_path: pathlib.Path) -> None:
-    with Ensemble(tmp_path / "ensemble", kinds={1: first}, config=passwords(tmp_path)) as ensemble:
+    config = {**passwords(tmp_path), **DEFAULT_SILENCE}
+    with Ensemble(tmp_path / "ensemble", kinds={1: first}, config=config) as ensemble:
         writer = Writer("load", list(ensemble.members.values()))
         for step in STEPS:
             for number in ensemble.members:
@@ -55,7 +56,7 @@ def test_turned_on_in_a_running_ensemble(first: str, tmp_path: pathlib.Path) -> 
                 ensemble.await_all_in()
                 writer.wait_for_progress()
         writer.stop()
-        assert lost([writer], ensemble[2]) == []
+        assert ensemble.between_elections(lost, [writer], ensemble[2]) == []
         assert len(writer.sessions) == 1
 
 

@@ -6,7 +6,7 @@ import harness
 import releases
 import wire
 from changing import ChangingEnsemble, new_line
-from ensemble import Ensemble
+from ensemble import FAST_DETECTION, Ensemble
 from mixed import ZABD
 from networks import NamedEnsemble, TwoNetworks, own_network
 from wire import Err, Mode, Op
@@ -18,7 +18,7 @@ THREE = dict.fromkeys((1, 2, 3), ZABD)
 
 
 def test_either_of_two_networks_may_fail(tmp_path):
-    with own_network(), TwoNetworks(tmp_path, THREE) as ensemble:
+    with own_network(), TwoNetworks(tmp_path, THREE, FAST_DETECTION) as ensemble:
         writer = Writer("writer", list(ensemble.members.values()))
         for network in (TwoNetworks.FIRST, TwoNetworks.SECOND):
             ensemble.cut(network)
@@ -104,7 +104,7 @@ def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path)
         connection.result(Op.CREATE, wire.create("/own", flags=Mode.EPHEMERAL))
         server.use_program(harness.zabd_binary())
         server.replace()
-        assert ensemble.mode(1) == "leader"
+        ensemble.await_mode(1, "leader")
         with wire.open_session(server, session_id=session.session_id, password=session.password) as back:
             back.result(Op.SET_DATA, wire.set_data("/own", b"kept"))
         assert server.stop() == 0

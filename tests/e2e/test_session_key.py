@@ -9,6 +9,7 @@ from kazoo.client import KazooClient
 from admin_ensemble import AdminEnsemble
 from ensemble import Ensemble
 from secured import Certificates
+from waiting import SECONDS
 
 RENEW = "/api/v1/renew-session-key"
 
@@ -24,8 +25,10 @@ def test_sessions_outlive_a_renewal(tmp_path: pathlib.Path) -> None:
         leader = ensemble.await_all_in()
         follower = ensemble.followers()[0]
         assert "not the leader" in ensemble.admin(follower).http("POST", RENEW).text
-        client = KazooClient(ensemble.hosts(), timeout=20)
-        client.start()
+        retry = {"max_tries": -1, "max_delay": 1}
+        client = KazooClient(ensemble.hosts(), timeout=SECONDS, connection_retry=retry,
+                             command_retry={**retry, "deadline": SECONDS})
+        client.start(SECONDS)
         try:
             (session, password), former = client.client_id, stored_key(ensemble, leader)
             client.create("/alive", ephemeral=True)
@@ -57,7 +60,8 @@ def test_the_key_stays_off_plain_links(certificates: Certificates, tmp_path: pat
         ensemble[4].write_config(sslQuorum="false")
         ensemble.launch(4)
         leader = ensemble.await_all_in()
-        assert stored_key(ensemble, 4) == former != stored_key(ensemble, leader)
+        ensemble.eventually(lambda: stored_key(ensemble, leader) != former, "the leader has not stored the key")
+        assert stored_key(ensemble, 4) == former
         ensemble.stop(4)
         ensemble.wipe(4)
         ensemble.launch(4)

@@ -1,6 +1,7 @@
 """Z-82: Elections that a fault of the network has disturbed end soon after it, and not after initLimit.
 
-All settings are the defaults. All members have the same history, so the highest number wins an election.
+initLimit and syncLimit are longer than any wait of a test; the other settings are the defaults. All members have the
+same history, so the highest number wins an election.
 """
 
 import pathlib
@@ -13,14 +14,17 @@ import liveness
 from ensemble import DEFAULT_TIMES
 from split import SplitEnsemble
 
+pytestmark = pytest.mark.timed
+
+TIMES = {**DEFAULT_TIMES, "initLimit": 100, "syncLimit": 100}
 FAULT_SECONDS = 2.5         # for members to decide and to give up; if they are slower, a test only shows less
 
 
 @pytest.fixture
 def ensemble(only_zabd: None, tmp_path: pathlib.Path, request: pytest.FixtureRequest) -> Iterator[SplitEnsemble]:
     """Members, three by default, that have a history and do not run."""
-    with SplitEnsemble(tmp_path, voters=getattr(request, "param", 3), config=DEFAULT_TIMES) as made:
-        made.tree(1)
+    with SplitEnsemble(tmp_path, voters=getattr(request, "param", 3), config=TIMES) as made:
+        made.between_elections(made.tree, 1)
         made.await_converged(node_by_node=False)
         made.kill_all()
         yield made

@@ -13,9 +13,10 @@ import harness
 import mixed
 import wire
 from certificates import Authority
-from ensemble import Ensemble
+from ensemble import DEFAULT_SILENCE, Ensemble
 from mixed import ZABD, ZOOKEEPER, MixedEnsemble
 from secured import Certificates, context
+from waiting import SECONDS
 from wire import Op
 from writers import Writer, lost
 
@@ -39,7 +40,8 @@ def stores(authority: Authority, name: str, host: str = "127.0.0.1") -> dict[str
 @pytest.fixture
 def two_kinds(only_zabd: None, authority: Authority, tmp_path: pathlib.Path) -> Iterator[MixedEnsemble]:
     kinds = {1: ZOOKEEPER, 2: ZABD, 3: ZABD}
-    with MixedEnsemble(tmp_path / "ensemble", kinds, config={**stores(authority, "both"), **PLAIN}) as ensemble:
+    config = {**stores(authority, "both"), **PLAIN, **DEFAULT_SILENCE}
+    with MixedEnsemble(tmp_path / "ensemble", kinds, config=config) as ensemble:
         yield ensemble
 
 
@@ -59,7 +61,7 @@ def test_from_plain_to_tls_and_back_in_a_running_ensemble(two_kinds: MixedEnsemb
             assert all(speaks_tls(two_kinds, number) for number in two_kinds.members)
     writer.stop()
     for number in two_kinds.of_kind(ZABD):      # ZooKeeper's own log often gets a gap here: see mixed.second_try
-        assert lost([writer], two_kinds[number]) == []
+        assert two_kinds.between_elections(lost, [writer], two_kinds[number]) == []
     assert len(writer.sessions) == 1
 
 
@@ -118,6 +120,6 @@ def test_silent_connections_do_not_keep_members_out(certificates: Certificates, 
         ensemble.launch(1)
         ensemble[1].await_in_log("listens on")
         address = ("127.0.0.1", election_port(ensemble, 1))
-        *_, last = (stack.enter_context(socket.create_connection(address, timeout=20)) for _ in range(100))
+        *_, last = (stack.enter_context(socket.create_connection(address, timeout=SECONDS)) for _ in range(100))
         with context(certificates, certificates.server).wrap_socket(last, server_hostname="127.0.0.1") as member:
             assert member.getpeercert()

@@ -5,10 +5,10 @@ import threading
 import time
 
 import wire
+from waiting import SECONDS, eventually
 from wire import Err, Op
 
 RETRY_SECONDS = 0.01
-ANSWER_SECONDS = 20
 
 
 class Writer(threading.Thread):
@@ -19,7 +19,7 @@ class Writer(threading.Thread):
     sessions   ids of the sessions it had; more than one: a session was lost
     """
 
-    def __init__(self, name, servers, timeout_ms=10000):
+    def __init__(self, name, servers, timeout_ms=1000 * SECONDS):
         super().__init__(name=name, daemon=True)
         self.home = f"/{name}"
         self.acked = []
@@ -37,7 +37,7 @@ class Writer(threading.Thread):
 
     def stop(self):
         self.abandon()
-        self.join(3 * ANSWER_SECONDS)
+        self.join(2 * SECONDS)
         assert not self.is_alive(), f"{self.name} still waits for an answer"
         if self.failure:
             raise self.failure
@@ -45,13 +45,12 @@ class Writer(threading.Thread):
     def last(self):
         return len(self.acked)
 
-    def wait_for_progress(self, count=20, timeout=60):
+    def wait_for_progress(self, count=20, timeout=SECONDS):
         """Waits until so many more writes have been acknowledged."""
-        wanted, deadline = self.last() + count, time.monotonic() + timeout
-        while self.last() < wanted:
-            assert self.failure is None, f"{self.name}: {self.failure!r}"
-            assert time.monotonic() < deadline, f"{self.name} stands at {self.last()}, not at {wanted}, after {timeout} s"
-            time.sleep(0.01)
+        wanted = self.last() + count
+        eventually(lambda: self.last() >= wanted or self.failure,
+                   lambda: f"{self.name} stands at {self.last()}, not at {wanted}", timeout)
+        assert self.failure is None, f"{self.name}: {self.failure!r}"
 
     def gap(self, since, until):
         """The longest time without an acknowledgement in [since, until], and beyond its ends to the next ones."""
@@ -85,7 +84,7 @@ class Writer(threading.Thread):
 
     def _connect(self, server):
         resumed = {"session_id": self._session.session_id, "password": self._session.password} if self._session else {}
-        connection = wire.RawConnection(server.host, server.port, ANSWER_SECONDS)
+        connection = wire.RawConnection(server.host, server.port)
         try:
             session = connection.connect(timeout_ms=self._timeout_ms, last_zxid=self._zxid, **resumed)
         except Exception:
