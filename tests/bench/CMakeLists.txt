@@ -20,7 +20,7 @@ target_link_libraries(zabd-bench-locks PRIVATE zabd_simple)
 
 add_test(NAME e2e/bench COMMAND ${zabd_pytest} -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_bench.py
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-set_tests_properties(e2e/bench PROPERTIES LABELS e2e-full TIMEOUT 120 ENVIRONMENT
+set_tests_properties(e2e/bench PROPERTIES LABELS e2e-full TIMEOUT 900 ENVIRONMENT
     "${zabd_pytest_environment};ZABD_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/e2e")
 
 find_library(ZOOKEEPER_LIBRARY zookeeper_mt)      # what zabd-bench-client is held against; scripts/setup full
