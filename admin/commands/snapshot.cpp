@@ -18,7 +18,7 @@ constexpr std::size_t kRestoreBytesMax = std::size_t{8} << 30;
 /// Lets one call through in each admin.rateLimiterIntervalInMS. Calls that fail do not count.
 class CommandGate {
 public:
-    CommandGate(std::string name, bool enabled, milliseconds interval)
+    CommandGate(std::string name, bool enabled, std::chrono::milliseconds interval)
         : name_(std::move(name)), enabled_(enabled), interval_(interval) {}
 
     [[nodiscard]] std::optional<http::Response> refusal(const Call& call) {
@@ -47,7 +47,7 @@ private:
 
     std::string name_;
     bool enabled_;
-    milliseconds interval_;
+    std::chrono::milliseconds interval_;
     std::optional<std::chrono::steady_clock::time_point> passed_;
 };
 

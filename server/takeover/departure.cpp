@@ -41,12 +41,12 @@ Departure::State Departure::advance(Zxid checkpointed, const std::string& object
 Departure::State Departure::refuse(const std::string& why) {
     spdlog::warn("this process goes on: {}", why);
     successor_.refuse(why);
-    if (!listening_.valid()) return State::kRefused;
+    if (!listening_.valid()) return State::kDeclined;
     server_.resume(std::move(listening_));
     if (config_.secure_port)
         if (auto opened = server_.listen_secure(config_.secure_address, *config_.secure_port); !opened)
             spdlog::error("{}", opened.error().where);
-    return State::kRefused;
+    return State::kDeclined;
 }
 
 Succession Departure::collect() && {

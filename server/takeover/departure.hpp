@@ -25,7 +25,7 @@ struct Succession {
 
 class Departure {
 public:
-    enum class State : std::uint8_t { kWaiting, kRefused, kQuiet };
+    enum class State : std::uint8_t { kWaiting, kDeclined, kQuiet };
 
     /// The references must outlive the object. The caller has asked for a checkpoint of all that is applied.
     Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server);

@@ -123,7 +123,7 @@ void TakeoverShell::advance_departure() {
         parts_.feed.give(core::HandingOver{!had_paused});
         parts_.feed.settle();
     }
-    if (state == Departure::State::kRefused) departure_.reset();
+    if (state == Departure::State::kDeclined) departure_.reset();
     if (state == Departure::State::kQuiet) end({});
 }
 

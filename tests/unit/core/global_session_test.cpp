@@ -11,6 +11,7 @@
 using namespace std::chrono_literals;
 using namespace zabd;
 using namespace zabd::core::test;
+using core::ServerState;
 using wire::CreateMode;
 using wire::ErrorCode;
 using wire::OpCode;

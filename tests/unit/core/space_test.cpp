@@ -5,6 +5,7 @@
 using namespace std::chrono_literals;
 using namespace zabd;
 using namespace zabd::core::test;
+using core::LogRoom;
 using wire::ErrorCode;
 using wire::OpCode;
 
