@@ -49,7 +49,7 @@ def report(records: str) -> bool:
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/bench timings", description=__doc__)
-    parser.add_argument("--tests", default="", metavar="REGEX", help="only tests whose path matches, such as test_limits")
+    parser.add_argument("--tests", default="", metavar="REGEX", help="only matching paths, such as test_limits")
     pattern = parser.parse_args().tests
     subprocess.run(["cmake", "--build", BUILD, "--target", "all", "tests/bench/all"], stdout=sys.stderr, check=True)
     with tempfile.NamedTemporaryFile("r") as records:
