@@ -5,7 +5,7 @@
 //           enough.
 // Members   A save that carries other members is pending until it and all saves before it are done. Later saves do not
 //           prolong that.
-// Effects   It has none. Time is an argument.
+// Effects   It has none. Time is an argument, in Replica::lived().
 #pragma once
 
 #include "base/time.hpp"

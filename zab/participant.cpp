@@ -46,7 +46,7 @@ struct Participant::Impl {
     void on(const RenewKey& renew, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogTruncated&, Outputs& out);
-    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(now); }
+    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.lived()); }
     void on(const LogShort& log, Outputs&) { replica.disk().on(log); }
     void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_disk(out); }
     void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
@@ -154,22 +154,22 @@ void Participant::Impl::on_disk(Outputs& out) {
 }
 
 void Participant::Impl::on(const LogDurable& durable, Outputs& out) {
-    replica.on(now, durable);
+    replica.on(durable);
     on_disk(out);
 }
 
 void Participant::Impl::on(const LogTruncated&, Outputs& out) {
-    replica.disk().finish_rewrite(now);
+    replica.disk().finish_rewrite(replica.lived());
     on_disk(out);
 }
 
 void Participant::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
-    replica.on(now, installed);
+    replica.on(installed);
     on_disk(out);
 }
 
 void Participant::Impl::on(const HardStateSaved&, Outputs& out) {
-    replica.disk().finish_save(now);
+    replica.disk().finish_save(replica.lived());
     on_disk(out);
 }
 
@@ -302,8 +302,8 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
 
 std::string Participant::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
-    if (leader) return leader->why_not_serving(now);
-    if (learner) return learner->why_not_serving(now);
+    if (leader) return leader->why_not_serving();
+    if (learner) return learner->why_not_serving();
     return voter.why_no_leader(now);
 }
 

@@ -25,21 +25,21 @@ void Replica::recover(const Logged& logged) {
     ++in_flight_;
 }
 
-Result<void> Replica::append(Instant now, LogRecord record, Outputs& out) {
+Result<void> Replica::append(LogRecord record, Outputs& out) {
     if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
     save_members(out);
-    if (settled()) disk_.note_progress(now);
+    if (settled()) disk_.note_progress(lived_);
     out.emplace_back(AppendToLog{record.zxid, record.txn});
     history_.append(std::move(record));
     ++in_flight_;
     return {};
 }
 
-void Replica::truncate(Instant now, Zxid up_to, Outputs& out) {
+void Replica::truncate(Zxid up_to, Outputs& out) {
     if (up_to == history_.last()) return;
     ZABD_ASSERT(up_to < history_.last());
     ZABD_ASSERT(up_to >= committed_);
-    if (settled()) disk_.note_progress(now);
+    if (settled()) disk_.note_progress(lived_);
     history_.truncate(up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
     durable_ = std::min(durable_, up_to);
@@ -51,9 +51,9 @@ void Replica::truncate(Instant now, Zxid up_to, Outputs& out) {
     save_members(out);
 }
 
-void Replica::install(Instant now, Zxid zxid, Outputs& out) {
+void Replica::install(Zxid zxid, Outputs& out) {
     ZABD_ASSERT(zxid.epoch() <= hard_state_.accepted_epoch);
-    if (settled()) disk_.note_progress(now);
+    if (settled()) disk_.note_progress(lived_);
     history_.reset(zxid);
     in_flight_ = 0;
     reading_ = 0;
@@ -69,7 +69,7 @@ void Replica::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.accepted_epoch >= hard_state_.accepted_epoch);
     ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
-    if (settled()) disk_.note_progress(now_);
+    if (settled()) disk_.note_progress(lived_);
     hard_state_ = state;
     disk_.begin_save();
     out.emplace_back(SaveHardState{state});
@@ -143,16 +143,16 @@ void Replica::deliver(const LogRecord& record, Outputs& out) {
     out.emplace_back(Deliver{record.zxid, record.txn});
 }
 
-void Replica::on(Instant now, const LogDurable& durable) {
+void Replica::on(const LogDurable& durable) {
     if (disk_.rewriting()) return;  // about the log before the truncation or installation
     ZABD_ASSERT(durable.up_to <= history_.last());
     if (durable.up_to <= durable_) return;
     durable_ = durable.up_to;
-    disk_.note_progress(now);
+    disk_.note_progress(lived_);
 }
 
-void Replica::on(Instant now, const SnapshotInstalled& installed) {
-    disk_.finish_rewrite(now);
+void Replica::on(const SnapshotInstalled& installed) {
+    disk_.finish_rewrite(lived_);
     durable_ = std::max(durable_, std::min(installed.zxid, history_.last()));
 }
 

@@ -41,7 +41,7 @@ public:
     [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
     [[nodiscard]] Millis ticks(int count) const { return options_.tick * count; }
     /// How long this process has been running, but for pauses: when it was stopped or starved itself, the others have
-    /// not been silent.
+    /// not been silent, and its disk has not been slow.
     [[nodiscard]] Instant lived() const { return lived_; }
     void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
@@ -55,8 +55,8 @@ public:
 
     /// No write to the disk is pending.
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
-    /// How long the disk has made no progress although writes are pending.
-    [[nodiscard]] Millis stalled(Instant now) const { return settled() ? Millis(0) : now - disk_.progress_at(); }
+    /// How long the disk has made no progress although writes are pending, in lived().
+    [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : lived_ - disk_.progress_at(); }
     /// We hold a fuzzy snapshot without all the records that make it consistent.
     [[nodiscard]] bool unfinished() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
@@ -66,10 +66,10 @@ public:
     /// Drops durable records, delivered or not, until the window is within its limit. The log still has them.
     void trim();
     /// Fails, and appends nothing, if the record is a reconfig with invalid members.
-    Result<void> append(Instant now, LogRecord record, Outputs& out);
-    void truncate(Instant now, Zxid up_to, Outputs& out);
+    Result<void> append(LogRecord record, Outputs& out);
+    void truncate(Zxid up_to, Outputs& out);
     /// Replaces the whole history by the snapshot that was received.
-    void install(Instant now, Zxid zxid, Outputs& out);
+    void install(Zxid zxid, Outputs& out);
     void save(const HardState& state, Outputs& out);
     /// Saves and reports the members, if they have changed.
     void save_members(Outputs& out);
@@ -90,8 +90,8 @@ public:
     /// Delivers all records that are committed and durable, unless deliveries are held.
     void deliver(Outputs& out);
 
-    void on(Instant now, const LogDurable& durable);
-    void on(Instant now, const SnapshotInstalled& installed);
+    void on(const LogDurable& durable);
+    void on(const SnapshotInstalled& installed);
     void on(const LogBegins& begins) { history_.begin_at(begins.after); }
     /// False: the records were read for somebody else.
     bool on(const LogRead& read, Outputs& out);

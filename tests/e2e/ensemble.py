@@ -187,12 +187,6 @@ class Ensemble:
         """The end of each member's log."""
         return "\n".join(f"--- {n}:\n{member.log_text()[-LOG_TAIL:]}" for n, member in self.members.items())
 
-    def epochs_ended_by_disk(self, *numbers):
-        """The epochs that these members, by default all, stopped leading because their own write took over a second.
-        A stall of the machine can cause that, and no setting prevents it."""
-        ending = r"leading epoch=(\d+).*\n(?:(?!.*looking: ).*\n)*.*looking: our disk has not finished a write"
-        return {int(epoch) for n in numbers or self.members for epoch in re.findall(ending, self[n].log_text())}
-
     def hosts(self, *numbers):
         """A connect string, of all members by default."""
         return ",".join(self[n].address for n in numbers or self.members)
@@ -228,13 +222,6 @@ class Ensemble:
 
     def await_mode(self, number, mode, timeout=SECONDS):
         self.eventually(lambda: self.mode(number) == mode, f"{number} is not {mode}", timeout)
-
-    def await_following(self, number):
-        """Waits until the member follows. It may lead instead only if a stall has ended an epoch."""
-        def follows():
-            mode = self.mode(number)
-            return mode == "follower" or mode == "leader" and self.epochs_ended_by_disk()
-        self.eventually(follows, f"{number} does not follow")
 
     def await_converged(self, timeout=SECONDS, node_by_node=True):
         """Waits until all that are awake stand at the same transaction; then they hold the same, as their digests tell, and

@@ -10,7 +10,7 @@ import pytest
 
 import harness
 import wire
-from ensemble import FAST_DETECTION, Ensemble
+from ensemble import MEDIUM_SILENCE, Ensemble
 from wire import Err, Mode, Op
 from writers import Writer, lost
 
@@ -77,7 +77,7 @@ def finish(ensemble, writers):
         writer.stop()
     ensemble.await_converged()
     for number in ensemble.awake():
-        assert ensemble.between_elections(lost, writers, ensemble[number]) == [], f"lost on {number}"
+        assert lost(writers, ensemble[number]) == [], f"lost on {number}"
 
 
 # --- without failures ---
@@ -161,7 +161,7 @@ def test_the_leader_dies_under_load(three, write_under):
     for writer in writers:
         writer.wait_for_progress()
     three.launch(leader)
-    three.await_following(leader)
+    three.await_mode(leader, "follower")
     finish(three, writers)
 
 
@@ -183,7 +183,7 @@ def test_a_follower_that_was_away_catches_up(three, write_under):
     for writer in writers:
         writer.wait_for_progress(100)
     three.launch(follower)
-    three.await_following(follower)
+    three.await_mode(follower, "follower")
     finish(three, writers)
 
 
@@ -195,7 +195,7 @@ def test_a_follower_that_lost_everything_is_given_all(three, write_under):
     for writer in writers:
         writer.wait_for_progress(100)
     three.launch(follower)
-    three.await_following(follower)
+    three.await_mode(follower, "follower")
     finish(three, writers)
 
 
@@ -253,24 +253,23 @@ def test_an_observer_is_no_part_of_a_quorum(make_ensemble, write_under):
 
 
 def test_a_leader_that_was_paused_steps_down(make_ensemble, write_under):
-    three = make_ensemble(voters=3, config=FAST_DETECTION)
+    three = make_ensemble(voters=3, syncLimit=20, config=MEDIUM_SILENCE)
     leader = three.await_leader()
-    behind = three.between_elections(wire.open_session, three[leader])
+    behind = wire.open_session(three[leader])
     three.pause(leader)
     # It waits in the leader's socket. When the others have gone on, it counts for all of them or for nobody.
     behind.send(Op.CREATE, wire.create("/late"))
     assert three.await_leader(other_than=leader) != leader
     writers = write_under(three, *others(three, leader))
     three.resume(leader)
-    three.await_all_in()
+    three.await_mode(leader, "follower")
     reply = None
     try:
         reply = behind.receive_reply()
     except (OSError, wire.ConnectionClosed):
         pass
     if reply is not None and reply.err == Err.OK:
-        nodes = three.between_elections(three.tree, others(three, leader)[0])
-        assert "/late" in nodes, "acknowledged by a leader that had lost its followers"
+        assert "/late" in three.tree(others(three, leader)[0]), "acknowledged by a leader that had lost its followers"
     finish(three, writers)
 
 
@@ -282,7 +281,7 @@ def test_a_follower_that_was_paused_catches_up(three, write_under):
     for writer in writers:
         writer.wait_for_progress(100)
     three.resume(follower)
-    three.await_following(follower)
+    three.await_mode(follower, "follower")
     finish(three, writers)
 
 

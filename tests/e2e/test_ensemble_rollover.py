@@ -92,7 +92,7 @@ def epochs_led(ensemble):
     return sorted(map(int, logged(ensemble, r"leading epoch=(\d+)")))
 
 
-def assert_all_used_up(streams, limit, ended_early=()):
+def assert_all_used_up(streams, limit):
     """Of each epoch that all of them saw begin and end, every transaction was one of theirs, and none two of them."""
     counters = collections.defaultdict(list)
     for stream in streams:
@@ -102,8 +102,7 @@ def assert_all_used_up(streams, limit, ended_early=()):
     last = min(stream.acked[-1][1] for stream in streams) >> 32
     assert last - first > 1
     for epoch in range(first + 1, last):
-        count = len(counters[epoch]) if epoch in ended_early else limit
-        assert sorted(counters[epoch]) == list(range(1, count + 1)), f"epoch {epoch}"
+        assert sorted(counters[epoch]) == list(range(1, limit + 1)), f"epoch {epoch}"
 
 
 def assert_nothing_lost(ensemble, writers):
@@ -128,7 +127,7 @@ def test_no_client_notices_that_epochs_are_handed_over(hand_overs, make_ensemble
     with streaming(ensemble.members.values()) as streams:
         await_hand_overs(ensemble[1], hand_overs, streams)
     tell_gaps(streams)
-    assert_all_used_up(streams, LIMIT, ensemble.epochs_ended_by_disk())
+    assert_all_used_up(streams, LIMIT)
     assert_nothing_lost(ensemble, streams)
     timings.record("longest wait for a write while an ensemble changes epochs",
                    max(stream.gap_max() for stream in streams), at_most=GAP_SECONDS)
@@ -140,9 +139,8 @@ def test_each_hand_over_is_one_new_epoch_with_one_leader(hand_overs, make_ensemb
     with streaming(ensemble.members.values()) as streams:
         await_hand_overs(ensemble[1], hand_overs, streams)
     used_up = r"looking: epoch \d+ is used up"
-    ensemble.eventually(
-        lambda: len(logged(ensemble, used_up)) + len(ensemble.epochs_ended_by_disk()) == len(epochs_led(ensemble)) - 1,
-        "epochs that nobody ended, or nobody began")
+    ensemble.eventually(lambda: len(logged(ensemble, used_up)) == len(epochs_led(ensemble)) - 1,
+                        "epochs that nobody ended, or nobody began")
     led = epochs_led(ensemble)
     assert led == list(range(led[0], led[-1] + 1))
     assert len(led) > hand_overs
@@ -174,7 +172,7 @@ def test_epochs_of_hardly_any_transactions(hand_overs, make_ensemble, limit, wri
     ensemble = make_ensemble(limit=limit)
     with streaming([ensemble[writer]]) as streams:
         await_hand_overs(ensemble[writer], hand_overs, streams)
-    assert_all_used_up(streams, limit, ensemble.epochs_ended_by_disk())
+    assert_all_used_up(streams, limit)
     assert_nothing_lost(ensemble, streams)
 
 

@@ -13,7 +13,7 @@ import time
 import pytest
 
 import wire
-from ensemble import FAST_DETECTION, LONG_HOLD
+from ensemble import FAST_DETECTION, LONG_HOLD, MEDIUM_SILENCE
 from histories import TIMEOUT_MS, finish, playing
 from small_disk import SmallDisk
 from split import SplitEnsemble
@@ -63,8 +63,12 @@ def write_hopelessly(connection, path):
 
 def assert_nobody_has(ensemble, name):
     """A node below the root whose name begins so."""
+    def children(number):
+        with wire.open_session(ensemble[number]) as link:
+            return link.result(Op.GET_CHILDREN, wire.get_children("/"))
+
     for number in ensemble.awake():
-        found = [path for path in ensemble.between_elections(ensemble.tree, number) if path.startswith(f"/{name}")]
+        found = [child for child in ensemble.between_elections(children, number) if child.startswith(name)]
         assert found == [], f"{number} has what was never committed"
 
 
@@ -131,12 +135,13 @@ def test_all_are_killed_at_once_and_once_more_while_they_rise(play, voters):
 
 @pytest.mark.parametrize("voters", [3, 5])
 def test_the_leader_is_stopped_and_goes_on_after_its_time(play, voters):
-    ensemble, load = play(voters, **DETECTING)
+    ensemble, load = play(voters, syncLimit=20, timeout_ms=TIMEOUT_MS, **MEDIUM_SILENCE)
     leader = ensemble.await_leader()
     ensemble.pause(leader)
     ensemble.await_leader(other_than=leader)
     load.await_answers(*ensemble.others(leader))
     ensemble.resume(leader)
+    ensemble.await_mode(leader, "follower")
     finish(ensemble, load)
 
 
@@ -186,7 +191,7 @@ def test_a_healed_minority_drops_what_was_never_committed(play):
     ensemble.launch(leader)
     await_without_leader(ensemble, leader)
     ensemble.heal()
-    ensemble.await_following(leader)
+    ensemble.await_mode(leader, "follower")
     ensemble.eventually(lambda: any("TRUNC" in ensemble[n].log_text() for n in others), "no TRUNC")
     assert_nobody_has(ensemble, "lost-")
     finish(ensemble, load)

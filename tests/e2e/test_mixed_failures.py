@@ -10,7 +10,7 @@ import pytest
 
 import mixed
 import wire
-from ensemble import FAST_DETECTION
+from ensemble import MEDIUM_SILENCE
 from histories import LONG_TIMEOUT_MS, Load, finish
 from mixed import KINDS, ZABD, ZOOKEEPER, MixedEnsemble
 from test_ensemble_sessions import Session
@@ -82,7 +82,7 @@ def test_the_leader_dies_and_one_of_the_other_kind_takes_over(make, load_on, lea
     assert ensemble.await_leader() in (1, 2)
     load.await_answers()
     ensemble.launch(3)
-    ensemble.await_following(3)
+    ensemble.await_mode(3, "follower")
     finish(ensemble, load)
     assert [len(load[n].sessions) for n in (1, 2)] == [1, 1], "clients of those that lived lost their sessions"
 
@@ -101,12 +101,13 @@ def test_clients_of_zabd_keep_their_sessions_but_not_their_connections_when_a_zo
 @leaders
 def test_the_leader_stands_still_and_goes_on_after_its_time(make, load_on, leads):
     """With clients on a leader of zabd's; one of ZooKeeper's answers a sync from the past when it goes on."""
-    ensemble = make(mixed.led_by(leads), config=FAST_DETECTION)
+    ensemble = make(mixed.led_by(leads), config={**MEDIUM_SILENCE, "syncLimit": 20})
     load = load_on(ensemble, 1, 2, *([3] if leads == ZABD else []))
     ensemble.pause(3)
     assert ensemble.await_leader(other_than=3) in (1, 2)
     load.await_answers(1, 2)
     ensemble.resume(3)
+    ensemble.await_mode(3, "follower")
     finish(ensemble, load)
 
 
@@ -144,7 +145,7 @@ def test_a_follower_that_was_away_for_a_while_gets_a_diff(make, load_on, leads):
     ensemble.kill(1)
     load.await_answers(count=50)
     ensemble.launch(1)
-    ensemble.await_following(1)
+    ensemble.await_mode(1, "follower")
     ensemble.await_sync("DIFF")
     finish(ensemble, load)
 
@@ -157,7 +158,7 @@ def test_a_follower_that_lost_everything_is_given_all(make, load_on, leads):
     ensemble.wipe(1)
     load.await_answers(count=50)
     ensemble.launch(1)
-    ensemble.await_following(1)
+    ensemble.await_mode(1, "follower")
     finish(ensemble, load)
 
 
@@ -172,7 +173,7 @@ def test_a_follower_that_was_away_too_long_for_the_log_gets_a_snapshot(make, loa
     write_many(ensemble, 3, "/large", *LARGE)
     write_many(ensemble, 3, "/many", *MANY)
     ensemble.launch(1)
-    ensemble.await_following(1)
+    ensemble.await_mode(1, "follower")
     ensemble.await_sync("SNAP")
     finish(ensemble, load)
 
@@ -223,7 +224,7 @@ def test_what_a_dead_leader_told_nobody_is_cut_off(make, leads, moved_on):
     if moved_on:
         write_many(ensemble, 1, "/since", 10, 1)
     ensemble.launch(3)
-    ensemble.await_following(3)
+    ensemble.await_mode(3, "follower")
     # ZooKeeper cuts nothing across epochs.
     ensemble.await_sync("SNAP" if moved_on and leads == ZABD else "TRUNC")
     ensemble.await_converged()
@@ -238,7 +239,7 @@ def test_what_a_leader_told_nobody_counts_if_it_leads_again(make, leads):
     ensemble.launch(1, 3)
     assert ensemble.await_leader() == 3
     ensemble.launch(2)
-    ensemble.await_following(2)
+    ensemble.await_mode(2, "follower")
     assert all(ensemble.has(n, f"/tail{i}") for n in ensemble.members for i in range(5))
     ensemble.await_converged()
 

@@ -105,7 +105,7 @@ def test_a_snapshot_is_taken_over_while_the_tree_changes(server_kind, tmp_path, 
             ensemble.kill(1)
             ensemble.wipe(1)
             ensemble.launch(1)
-            ensemble.await_following(1)
+            ensemble.await_mode(1, "follower")
             ensemble.await_sync("SNAP")
         for churn in churns:
             churn.stop()

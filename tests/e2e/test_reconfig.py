@@ -219,6 +219,5 @@ def test_the_preferred_member_leads_whenever_it_is_there(tmp_path: pathlib.Path,
         ensemble.await_mode(1, "leader")
         writer.wait_for_progress()
         writer.stop()
-        reason = "server=1 has a higher zabd.leaderPriority"
-        ensemble.eventually(lambda: reason in ensemble[2].log_text() or ensemble.epochs_ended_by_disk(2), reason)
+        ensemble[2].await_in_log("server=1 has a higher zabd.leaderPriority")
         assert len(writer.sessions) == 1 and lost([writer], ensemble[1]) == []

@@ -56,11 +56,10 @@ def test_the_others_go_on_without_such_a_leader(make_ensemble: Callable[..., Fra
     timings.record(f"longest wait for a write when the leader fails silently: {how}",
                    max(writer.gap(at, until) for writer in writers), at_most=GAP_SECONDS)
     ensemble.relieve(how, struck)
-    ensemble.await_all_in()
+    ensemble.await_mode(struck, "follower")
+    assert epoch_of(ensemble, struck) == epoch + 1      # one election, and no other when it came back
     for writer in writers:
         writer.stop()
     ensemble.await_converged()
-    if ensemble.epochs_ended_by_disk() <= {epoch}:      # one election, and no other when it came back
-        assert (ensemble.mode(struck), epoch_of(ensemble, struck)) == ("follower", epoch + 1)
     assert [len(writer.sessions) for writer in writers] == [1, 1]
     assert all(lost(writers, server) == [] for server in ensemble.members.values())

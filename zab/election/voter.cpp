@@ -125,7 +125,7 @@ bool Voter::no_history() const {
 std::string Voter::why_no_leader(Instant now) const {
     ZABD_ASSERT(!has_role());
     if (!looking() && !replica_.settled())
-        return "no leader yet: our disk has not finished a write for " + seconds_text(replica_.stalled(now)) +
+        return "no leader yet: our disk has not finished a write for " + seconds_text(replica_.stalled()) +
                ", and until then this server cannot vote.";
     return election_.why_no_leader(now);
 }

@@ -52,7 +52,7 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(submit.zxid == next_zxid());
     ZABD_ASSERT(epoch_.alone() || submit.zxid.epoch() == epoch_.number());
     slow_commits_.proposed(now, submit.zxid);
-    const auto appended = replica_.append(now, {submit.zxid, Bytes::copy_of(submit.txn)}, out);
+    const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());
     if (replica_.members().proposed()) follow_members(now);
     for (auto& [link, learner] : learners_) learner.send_records(now, out);

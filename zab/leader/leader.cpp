@@ -278,7 +278,7 @@ void Leader::check_quorum(Instant now) {
 }
 
 void Leader::check_disk(Instant now, Outputs& out) {
-    const auto stalled = replica_.stalled(now);
+    const auto stalled = replica_.stalled();
     const auto limit = replica_.ticks(replica_.options().sync_limit);
     if (stalled > limit || (stalled > kDiskPatience && learners_.go_on_without_us()))
         return fail("our disk has not finished a write for " + std::to_string(stalled.count()) + " ms");
@@ -288,10 +288,9 @@ void Leader::check_disk(Instant now, Outputs& out) {
         fail("the disks are full: beginning an epoch in which reconnects need no space");
 }
 
-std::string Leader::why_not_serving(Instant now) const {
-    if (!replica_.settled() && replica_.stalled(now) > kDiskPatience)
-        return "elected as leader, but our disk has not finished a write for " + seconds_text(replica_.stalled(now)) +
-               ".";
+std::string Leader::why_not_serving() const {
+    if (!replica_.settled() && replica_.stalled() > kDiskPatience)
+        return "elected as leader, but our disk has not finished a write for " + seconds_text(replica_.stalled()) + ".";
     if (epoch_.established()) return "leading, and still applying what was committed before.";
     return "elected as leader, but no quorum follows yet." + learners_.waiting_for();
 }

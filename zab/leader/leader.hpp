@@ -60,7 +60,7 @@ public:
     [[nodiscard]] const LeaderEpoch& epoch() const { return epoch_; }
     [[nodiscard]] const Learners& learners() const { return learners_; }
     /// Whole sentences.
-    [[nodiscard, gnu::cold]] std::string why_not_serving(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_not_serving() const;
     [[nodiscard]] bool accepts() const;
     [[nodiscard]] Zxid next_zxid() const { return broadcast_.next_zxid(); }
     [[nodiscard]] bool can_step_down() const { return !failure_ && hand_over_.possible(); }

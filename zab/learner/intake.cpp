@@ -30,18 +30,18 @@ bool Intake::is_observer() const { return replica_.members().joint().observers()
 
 // --- DIFF, TRUNC and SNAP --------------------------------------------------------------------------------------------
 
-void Intake::handle_sync_start(Instant now, const wire::QuorumPacket& packet, Outputs& out) {
+void Intake::handle_sync_start(const wire::QuorumPacket& packet, Outputs& out) {
     if (promise_.phase() != Promise::Phase::kGiven || phase_ != Phase::kWaiting)
         return link_.reject("DIFF, TRUNC or SNAP");
     ZABD_ASSERT(replica_.hard_state().accepted_epoch == promise_.epoch());
     phase_ = Phase::kSyncing;
-    if (packet.type == PacketType::kTrunc) truncate(now, packet.zxid, out);
+    if (packet.type == PacketType::kTrunc) truncate(packet.zxid, out);
     if (packet.type == PacketType::kSnap) receive_snapshot(packet, out);
     // What we have after DIFF, TRUNC or SNAP is committed once we get UPTODATE.
     acked_ = commit_seen_ = snapshot_ ? snapshot_->zxid : replica_.history().last();
 }
 
-void Intake::truncate(Instant now, Zxid up_to, Outputs& out) {
+void Intake::truncate(Zxid up_to, Outputs& out) {
     if (!replica_.history().holds(up_to))
         return link_.blame("sent TRUNC to " + hex(up_to) + ", which is not in our history");
     if (up_to < replica_.committed())
@@ -49,7 +49,7 @@ void Intake::truncate(Instant now, Zxid up_to, Outputs& out) {
                            " is committed: has this ensemble lost transactions?");
     out.emplace_back(Note{"cutting our log back from " + hex(replica_.history().last()) + " to " + hex(up_to) +
                           ": the leader " + server_name(link_.leader()) + " does not have the rest"});
-    replica_.truncate(now, up_to, out);
+    replica_.truncate(up_to, out);
     // Our checkpoint may be a fuzzy snapshot. The truncated records were not committed, so it does not contain them,
     // and is consistent without them.
     if (up_to < replica_.hard_state().fuzzy_until) save_fuzzy_until(up_to, out);
@@ -72,7 +72,7 @@ void Intake::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
     out.emplace_back(ReceiveSnapshot{link_.id(), packet.zxid, snapshot_->fuzzy});
 }
 
-void Intake::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
+void Intake::on(const SnapshotProgress& progress, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kReceiving);
     ZABD_ASSERT(snapshot_.has_value());
     snapshot_->bytes += progress.bytes;
@@ -82,7 +82,7 @@ void Intake::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
     // committed or not, and is consistent only with the records that follow up to NEWLEADER.
     if (snapshot_->fuzzy) save_fuzzy_until(kZxidUnknown, out);
-    replica_.install(now, snapshot_->zxid, out);
+    replica_.install(snapshot_->zxid, out);
 }
 
 void Intake::save_fuzzy_until(Zxid until, Outputs& out) {
@@ -94,7 +94,7 @@ void Intake::save_fuzzy_until(Zxid until, Outputs& out) {
 
 // --- records ---------------------------------------------------------------------------------------------------------
 
-void Intake::handle_proposal(Instant now, const wire::QuorumPacket& packet, Outputs& out) {
+void Intake::handle_proposal(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ < Phase::kSyncing) return link_.reject("PROPOSAL");
     const auto last = replica_.history().last();
     if (packet.zxid <= last) {
@@ -111,7 +111,7 @@ void Intake::handle_proposal(Instant now, const wire::QuorumPacket& packet, Outp
     if (packet.zxid.epoch() > promise_.epoch())
         return link_.blame("proposed " + hex(packet.zxid) + ", which is above its epoch " +
                            std::to_string(promise_.epoch()));
-    if (const auto appended = replica_.append(now, {packet.zxid, packet.data}, out); !appended)
+    if (const auto appended = replica_.append({packet.zxid, packet.data}, out); !appended)
         return link_.blame("proposed members that we cannot use: " + appended.error().where);
     if (promise_.zabd_leader() && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
 }
@@ -146,12 +146,12 @@ void Intake::commit(Outputs& out) {
         link_.fail("our role has changed");
 }
 
-void Intake::handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out) {
+void Intake::handle_activation(const wire::QuorumPacket& packet, Outputs& out) {
     wire::Decoder in(packet.data.view());
     const auto designated = server_id(in.get_long());
     if (in.failed() || !designated) return link_.reject("COMMITANDACTIVATE or INFORMANDACTIVATE");
     if (packet.type == PacketType::kInformAndActivate)
-        handle_proposal(now, {PacketType::kInform, packet.zxid, Bytes::copy_of(txn_in(packet))}, out);
+        handle_proposal({PacketType::kInform, packet.zxid, Bytes::copy_of(txn_in(packet))}, out);
     if (link_.failure()) return;
     if (designated != link_.leader()) designated_ = designated;
     handle_commit(packet.zxid, out);

@@ -48,18 +48,18 @@ public:
         : replica_(replica), link_(link), promise_(promise), observes_(is_observer()) {}
 
     /// DIFF, TRUNC or SNAP.
-    void handle_sync_start(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_sync_start(const wire::QuorumPacket& packet, Outputs& out);
     /// PROPOSAL or INFORM.
-    void handle_proposal(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_proposal(const wire::QuorumPacket& packet, Outputs& out);
     void handle_commit(Zxid zxid, Outputs& out);
     /// The commit of a reconfig, which names the leader of the new members.
-    void handle_activation(Instant now, const wire::QuorumPacket& packet, Outputs& out);
+    void handle_activation(const wire::QuorumPacket& packet, Outputs& out);
     /// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.
     [[gnu::cold]] void handle_members(const wire::QuorumPacket& packet, Outputs& out);
     void handle_newleader(const wire::QuorumPacket& packet, Outputs& out);
     void handle_up_to_date(Outputs& out);
     /// In kReceiving.
-    void on(Instant now, const SnapshotProgress& progress, Outputs& out);
+    void on(const SnapshotProgress& progress, Outputs& out);
     /// The log or the hard state made progress.
     void on_disk(Instant now, Outputs& out);
 
@@ -75,7 +75,7 @@ public:
     [[nodiscard]] std::optional<ServerId> designated() const { return designated_; }
 
 private:
-    [[gnu::cold]] void truncate(Instant now, Zxid up_to, Outputs& out);
+    [[gnu::cold]] void truncate(Zxid up_to, Outputs& out);
     [[gnu::cold]] void receive_snapshot(const wire::QuorumPacket& packet, Outputs& out);
     void handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out);
     void commit(Outputs& out);

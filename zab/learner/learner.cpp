@@ -64,15 +64,15 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         case PacketType::kLeaderInfo: return promise_.handle_leader_info(packet, intake_.up_to_date(), out);
         case PacketType::kDiff:
         case PacketType::kTrunc:
-        case PacketType::kSnap: return intake_.handle_sync_start(now, packet, out);
-        case PacketType::kProposal: return intake_.handle_proposal(now, packet, out);
+        case PacketType::kSnap: return intake_.handle_sync_start(packet, out);
+        case PacketType::kProposal: return intake_.handle_proposal(packet, out);
         case PacketType::kCommit: return intake_.handle_commit(packet.zxid, out);
         case PacketType::kInform:
-            intake_.handle_proposal(now, packet, out);
+            intake_.handle_proposal(packet, out);
             if (!failure()) intake_.handle_commit(packet.zxid, out);
             return;
         case PacketType::kCommitAndActivate:
-        case PacketType::kInformAndActivate: return intake_.handle_activation(now, packet, out);
+        case PacketType::kInformAndActivate: return intake_.handle_activation(packet, out);
         case PacketType::kMembers: return intake_.handle_members(packet, out);
         case PacketType::kNewLeader: return intake_.handle_newleader(packet, out);
         case PacketType::kUpToDate: return intake_.handle_up_to_date(out);
@@ -94,7 +94,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
 void Learner::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
     if (progress.link != link() || intake_.phase() != Intake::Phase::kReceiving) return;
     link_.hear(now);
-    intake_.on(now, progress, out);
+    intake_.on(progress, out);
 }
 
 void Learner::on_disk(Instant now, Outputs& out) {
@@ -118,7 +118,7 @@ void Learner::tick(Instant now, Outputs& out) {
     const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
     link_.send_alive(now, out);
     check_link();
-    check_disk(now, limit);
+    check_disk(limit);
     if (link_.silent_for(now) > limit)
         link_.fail("the leader " + server_name(leader()) + " has been silent for more than " +
                    std::to_string(limit.count()) + (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
@@ -137,12 +137,12 @@ void Learner::check_link() {
 }
 
 /// Reports of the log may be delayed for a checkpoint that gets nowhere, so what is delivered counts too.
-void Learner::check_disk(Instant now, Millis limit) {
+void Learner::check_disk(Millis limit) {
     const auto delivered = replica_.delivered();
     if (std::exchange(delivered_, delivered) != delivered || delivered == replica_.committed() ||
         !intake_.up_to_date() || replica_.deliveries_held())
         delivered_lived_ = replica_.lived();
-    if (replica_.stalled(now) > limit || replica_.lived() - delivered_lived_ > limit)
+    if (replica_.stalled() > limit || replica_.lived() - delivered_lived_ > limit)
         link_.fail(std::string(replica_.disk().full() ? "our disk is full, and" : "our disk") +
                    " has not finished a write for more than " + std::to_string(limit.count()) + " ms");
 }
@@ -166,12 +166,12 @@ Role Learner::role() const {
     return observes ? Role::kObserving : Role::kFollowing;
 }
 
-std::string Learner::why_not_serving(Instant now) const {
+std::string Learner::why_not_serving() const {
     using enum Intake::Phase;
     const auto whom = "the leader " + server_name(leader());
     const auto waits_for_disk = [&] {
-        return "following " + whom + ", but our disk has not finished a write for " +
-               seconds_text(replica_.stalled(now)) + ".";
+        return "following " + whom + ", but our disk has not finished a write for " + seconds_text(replica_.stalled()) +
+               ".";
     };
     if (dialling()) return "connecting to " + whom + ".";
     if (promise_.phase() == Promise::Phase::kSaving) return waits_for_disk();

@@ -54,7 +54,7 @@ public:
     /// Why we cannot follow this leader any more; nullopt while we can.
     [[nodiscard]] const std::optional<std::string>& failure() const { return link_.failure(); }
     /// Whole sentences.
-    [[nodiscard, gnu::cold]] std::string why_not_serving(Instant now) const;
+    [[nodiscard, gnu::cold]] std::string why_not_serving() const;
     /// By the committed members.
     [[nodiscard]] Role role() const;
     [[nodiscard]] ServerId leader() const { return link_.leader(); }
@@ -70,7 +70,7 @@ public:
 private:
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void check_link();
-    void check_disk(Instant now, Millis limit);
+    void check_disk(Millis limit);
 
     Replica& replica_;
     LeaderLink link_;

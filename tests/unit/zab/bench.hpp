@@ -39,7 +39,7 @@ struct Bench {
         return found;
     }
     void finish_saves() {
-        while (replica.disk().saving()) replica.disk().finish_save(now);
+        while (replica.disk().saving()) replica.disk().finish_save(replica.lived());
     }
     /// The process runs all that time.
     void wait(Millis time) {
@@ -95,7 +95,7 @@ struct LeaderBench : Bench {
         broadcast.commit(now, out);
     }
     void log(Zxid zxid) {
-        replica.on(now, LogDurable{zxid});
+        replica.on(LogDurable{zxid});
         broadcast.count_own_log(now);
         broadcast.commit(now, out);
     }

@@ -12,13 +12,13 @@ TEST_CASE("NEWLEADER is ACKed after history and epoch are durable, and UPTODATE 
     LearnerBench bench;
     Intake intake(bench.replica, bench.link, bench.promise);
     bench.promise_epoch(2);
-    intake.handle_sync_start(bench.now, {kDiff, kLacking}, bench.out);
-    intake.handle_proposal(bench.now, {kProposal, kLacking, Bytes::copy_of("txn")}, bench.out);
+    intake.handle_sync_start({kDiff, kLacking}, bench.out);
+    intake.handle_proposal({kProposal, kLacking, Bytes::copy_of("txn")}, bench.out);
     intake.handle_commit(kLacking, bench.out);
     intake.handle_newleader({kNewLeader, start_of(2)}, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 1);
 
-    bench.replica.on(bench.now, LogDurable{kLacking});
+    bench.replica.on(LogDurable{kLacking});
     intake.on_disk(bench.now, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 2);
     CHECK(bench.sent().empty());
@@ -36,7 +36,7 @@ TEST_CASE("no history is taken before the promise is given", "[zab][learner]") {
     LearnerBench bench;
     Intake intake(bench.replica, bench.link, bench.promise);
     bench.hear_of_epoch(2);
-    intake.handle_sync_start(bench.now, {wire::PacketType::kSnap, Zxid::of(1, 9)}, bench.out);
+    intake.handle_sync_start({wire::PacketType::kSnap, Zxid::of(1, 9)}, bench.out);
     CHECK(bench.count<ReceiveSnapshot>() == 0);
     CHECK(bench.link.failure() == "server=2 sent an unexpected or malformed DIFF, TRUNC or SNAP");
 }
