@@ -94,11 +94,14 @@ void PersistentEphemeral::Keeper::stop() {
 
 void PersistentEphemeral::Keeper::close_in_background() {
     if (stopping_) return;
+    const bool was_ours = session_ != SessionId::kNone && session_ == client_.session_id() && !failure_;
+    const bool is_ours = was_ours && present_;
     stop();
-    const bool ours = session_ != SessionId::kNone && session_ == client_.session_id() && !failure_;
-    // A create without a reply is no problem: the server handles a session's requests in order, so it deletes the node
-    // after it has created it.
-    if (ours || creating_) client_.remove(path_, {}, asio::detached);
+    if (is_ours) {
+        client_.remove(path_, {}, asio::detached);
+    } else if (was_ours || creating_) {  // another session may own the node
+        asio::co_spawn(pause_.get_executor(), remove(shared_from_this()), asio::detached);
+    }
 }
 
 asio::awaitable<void> PersistentEphemeral::Keeper::established() {

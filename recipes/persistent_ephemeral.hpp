@@ -18,7 +18,8 @@
 //           set_data() throw that error.
 // Lifetime  It works in the background on the client's executor. If it outlives the client, it stops with kClosed.
 //           close() deletes the node and waits until it is gone. The destructor sends the same request without waiting;
-//           if that request is lost with the connection, the node stays until the session ends.
+//           if that request is lost with the connection, the node stays until the session ends. Unless present(), it
+//           first finds out in the background whether this session owns the node.
 #pragma once
 
 #include "client/client.hpp"

@@ -68,6 +68,7 @@ TEST_CASE("a persistent ephemeral that is destroyed goes, made or not", "[persis
             if (made) co_await node.established();
             if (!made) co_await asio::post(asio::use_awaitable);  // the request is under way
         }
+        if (!made) co_await until_idle(client);
         for (int i = 0; i < 3; ++i) {
             co_await expect(client.exists(kKeptPath, {.linearizable = true}), std::nullopt);
             co_await until_idle(client);
@@ -144,6 +145,24 @@ TEST_CASE("what another session has may be waited for", "[persistent_ephemeral]"
         co_await node.established();
         co_await expect(own_data(client), "of now");
         co_await node.close();
+    });
+}
+
+TEST_CASE("a persistent ephemeral that is destroyed during its create spares another's node",
+          "[persistent_ephemeral]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto owner = co_await site.connect();
+        auto client = co_await site.connect();
+        co_await owner.ensure_path("/members");
+        co_await owner.create(kKeptPath, "kept", {.mode = CreateMode::kEphemeral});
+        {
+            const auto requests = client.counters().requests;
+            PersistentEphemeral node(client, kKeptPath, "", Leftover::kWait);
+            while (client.counters().requests == requests) co_await asio::post(asio::use_awaitable);
+        }
+        co_await until_idle(client);
+        co_await expect(own_data(owner), "kept");
     });
 }
 
