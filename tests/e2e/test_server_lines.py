@@ -30,7 +30,7 @@ def test_either_of_two_networks_may_fail(tmp_path):
             ensemble.await_all_in()
             ensemble.heal()
         writer.stop()
-        assert lost([writer], ensemble[1]) == []
+        assert ensemble.between_elections(lost, [writer], ensemble[1]) == []
         assert ensemble.lines()[1].startswith(f"server.1={TwoNetworks.FIRST}.1:")
 
 
@@ -89,6 +89,7 @@ def test_files_that_are_overruled_give_a_warning(tmp_path):
         ensemble[1].await_in_log("warning the server lines of zoo.cfg are overruled")
 
 
+@pytest.mark.full
 def test_a_standalone_server_of_0_2_0_hands_over_to_an_ensemble_of_one(tmp_path):
     """It needs no port for others, and its archive goes on."""
     archive = tmp_path / "archive"

@@ -1,4 +1,4 @@
-"""Take-overs as installations really have them: by command and by signal, from this release and from 0.2.0, with every
+"""Take-overs as installations really have them: by command and by signal, from this and earlier releases, with every
 port and feature that zabd has, with a configuration that changes, at the limit of open files, and as other users."""
 
 import contextlib
@@ -28,7 +28,8 @@ from writers import lost
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
 ways = pytest.mark.parametrize("way", WAYS)
-from_releases = pytest.mark.parametrize("release", ["this", pytest.param("0.2.0", marks=pytest.mark.full)])
+from_releases = pytest.mark.parametrize("release", [       # 0.1.0 has no take-over
+    "this", *(pytest.param(version, marks=pytest.mark.full) for version in releases.VERSIONS if version != "0.1.0")])
 SOMEBODY = ["setpriv", "--reuid=54321", "--regid=54322", "--groups=54323"]
 
 
@@ -114,7 +115,7 @@ def test_with_every_port_and_feature(only_zabd, kind, release, way, certificates
             writer.wait_for_progress()
             writer.stop()
         assert [len(writer.sessions) for writer in writers] == [1] * len(writers)
-        if release == "this" or kind == "standalone":
+        if release != "0.2.0" or kind == "standalone":
             assert [writer.connections for writer in writers] == connections
         assert lost(writers, servers[0]) == []
 
@@ -142,7 +143,7 @@ def test_the_old_member_goes_on_if_the_new_one_cannot_join(only_zabd, release, w
             server.await_in_log("the running server goes on: this process has not come to serve in 1000 ms")
             ensemble.await_all_in()
             assert server.address in listening(old.pid)
-            if release == "this":
+            if release != "0.2.0":
                 assert link.receive().path == "/meanwhile"
                 link.result(Op.CREATE, wire.create("/after"))
 
