@@ -54,8 +54,11 @@ def test_lintian_finds_no_error() -> None:
     assert found.returncode == 0, found.stdout + found.stderr
 
 
-def test_debug_symbols_are_in_a_package_of_their_own() -> None:
-    assert files_of(package("zabd"))["/usr/bin/zabctl"] < 8 * MEBIBYTE
+def test_debug_symbols_are_in_a_package_of_their_own(tmp_path: pathlib.Path) -> None:
+    subprocess.run(["dpkg-deb", "--extract", package("zabd"), tmp_path], check=True)
+    for program in "zabd", "zabctl":
+        sections = subprocess.check_output(["readelf", "--sections", "--wide", tmp_path / "usr/bin" / program], text=True)
+        assert ".gnu_debuglink" in sections and ".debug_info" not in sections
     assert any(size > MEBIBYTE for size in files_of(package("zabd-dbgsym")).values())
 
 
