@@ -11,9 +11,11 @@ endfunction()
 
 if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, which show little without processes
     list(APPEND zabd_pytest_environment ${zabd_sanitizer_environment})
-    set(names client recipes)
-    if(NOT zabd_sanitizes_briefly)
-        list(APPEND names zabctl zabctl_top take_over)
+    set(names client)
+    if(zabd_sanitizes_briefly)      # the same cases run on an ensemble
+        zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
+    else()
+        list(APPEND names recipes zabctl zabctl_top take_over)
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")
@@ -84,4 +86,4 @@ set_tests_properties(e2e/page PROPERTIES RUN_SERIAL ON COST 300)
 set_tests_properties(install e2e/mixed e2e/migrate-3.9 e2e/recipes e2e/kill9 e2e/damage PROPERTIES COST 200)
 set_tests_properties(e2e/differential e2e/examples e2e/recipes-full e2e/reconfig_mixed
     e2e/ensemble_textbook e2e/ensemble e2e/new_ensemble e2e/tls e2e/self_repair e2e/reconfig e2e/ensemble_nemesis
-    e2e/cut_off_members PROPERTIES COST 100)
+    e2e/cut_off_members e2e/take_over_faults e2e/take_over_matrix e2e/take_over_matrix-full PROPERTIES COST 100)

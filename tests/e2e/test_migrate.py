@@ -133,7 +133,7 @@ class CuratorUser:
         self._ensemble = ensemble
         hosts = ",".join(member.address for member in ensemble.members.values())
         jars = ":".join(f"/usr/share/java/{jar}.jar" for jar in self.JARS)
-        command = ["java", "-Xmx256m", "-XX:+UseSerialGC", "-cp", jars, self.SOURCE, hosts]
+        command = ["java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", jars, self.SOURCE, hosts]
         self._process = subprocess.Popen(command, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self._process.stdout.readline() == "started\n"
 

@@ -20,14 +20,17 @@ function(zabd_sim_test name label)
     set_tests_properties(sim/${name} PROPERTIES LABELS ${label} TIMEOUT 1500)
 endfunction()
 
+if(zabd_sanitizes_briefly)      # scripts/test --long sim builds it, to compare its histories with the release build's
+    set_target_properties(zabd_sim zabd-sim zabd_sim_tests PROPERTIES EXCLUDE_FROM_ALL ON)
+    return()
+endif()
+
 zabd_sim_test(disk sim zabd_sim_tests [disk])
 if(ZABD_SANITIZE)       # scripts/test runs the usual seeds itself, to compare their histories with the release build's
     zabd_sim_test(reconfig sim zabd-sim --reconfigure --seeds 20 --report)
     zabd_sim_test(crowded sim zabd-sim --crowded --seeds 6 --report)
-    if(NOT zabd_sanitizes_briefly)
-        zabd_sim_test(crash sim zabd_sim_tests [crash])
-        zabd_sim_test(backup sim zabd_sim_tests [backup])
-    endif()
+    zabd_sim_test(crash sim zabd_sim_tests [crash])
+    zabd_sim_test(backup sim zabd_sim_tests [backup])
     return()
 endif()
 
