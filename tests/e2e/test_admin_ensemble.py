@@ -23,7 +23,9 @@ API = "/api/v1"
 
 @pytest.fixture
 def three(tmp_path):
-    with AdminEnsemble(tmp_path / "ensemble", voters=3, config={"zabd.holdMs": 1000 * SECONDS}) as ensemble:
+    # A leader gives up a step-down after one tick.
+    config = {"tickTime": 4000, "initLimit": 5, "syncLimit": 5, "zabd.holdMs": 1000 * SECONDS}
+    with AdminEnsemble(tmp_path / "ensemble", voters=3, config=config) as ensemble:
         yield ensemble
 
 

@@ -6,6 +6,7 @@ import os
 import pytest
 
 import harness
+import timings
 import wire
 from small_disk import SmallDisk
 from waiting import eventually, throughout
@@ -14,6 +15,10 @@ from wire import Err, Mode, Op
 DISK_MEBIBYTES = 32
 SEGMENT_KIB = 4096      # half of it must last until the log's other thread has found the disk full
 DATA = b"x" * 1000
+
+
+def recovery():
+    return timings.measure("writes go on when the disk has space again", at_most=15)
 
 
 @pytest.fixture
@@ -66,6 +71,7 @@ class Writer:
         assert self.read() == self.data(self.acknowledged)
 
 
+@pytest.mark.timed
 def test_a_full_disk_refuses_writes_and_the_rest_lives_on(disk, server):
     writer = Writer(server, "/w", timeout_ms=5000)
     leaver, silent = (wire.open_session(server, timeout_ms=timeout_ms) for timeout_ms in (60000, 5000))
@@ -80,16 +86,19 @@ def test_a_full_disk_refuses_writes_and_the_rest_lives_on(disk, server):
     assert writer.link.call(Op.EXISTS, wire.exists("/leaves")).err == Err.NO_NODE
     # Beyond the session's timeout: it lives by its pings.
     throughout(6, lambda: writer.link.call(Op.PING, xid=-2).err == Err.OK and writer.write() == Err.SYSTEM_ERROR)
-    eventually(lambda: writer.link.call(Op.EXISTS, wire.exists("/expires")).err == Err.NO_NODE)
+    with timings.measure("delay of a session's expiry on a full disk", at_most=1):
+        eventually(lambda: writer.link.call(Op.EXISTS, wire.exists("/expires")).err == Err.NO_NODE)
     with wire.open_session(server) as newcomer:
         assert newcomer.call(Op.GET_DATA, wire.path_and_watch("/w")).err == Err.OK
 
     disk.empty()
-    writer.write_until(Err.OK)
+    with recovery():
+        writer.write_until(Err.OK)
     writer.check()
     server.await_in_log("disk has space again")
 
 
+@pytest.mark.timed
 def test_what_was_acknowledged_survives_kills_on_a_full_disk(disk, server):
     writer = Writer(server, "/w")
     for _ in range(5):
@@ -100,7 +109,8 @@ def test_what_was_acknowledged_survives_kills_on_a_full_disk(disk, server):
         writer.link = wire.open_session(server)
         writer.check()
         disk.empty()
-        writer.write_until(Err.OK)
+        with recovery():
+            writer.write_until(Err.OK)
         writer.check()
 
 
@@ -127,6 +137,7 @@ def test_a_disk_full_from_the_start_is_told(disk, tmp_path):
         server.start()
 
 
+@pytest.mark.timed
 def test_a_disk_that_takes_no_write_at_all_is_borne(only_zabd, tmp_path):
     """Where overwriting takes new space (ZFS, btrfs), not even the log's own blocks can be written."""
     full = tmp_path / "full"
@@ -154,7 +165,8 @@ def test_a_disk_that_takes_no_write_at_all_is_borne(only_zabd, tmp_path):
             again.connect(session_id=session.session_id, password=session.password, timeout_ms=60000)
             assert again.result(Op.GET_DATA, wire.get_data("/w"))[0] in (b"waited", b"in flight")
             full.unlink()
-            eventually(lambda: again.call(Op.SET_DATA, wire.set_data("/w", b"last")).err == Err.OK)
+            with recovery():
+                eventually(lambda: again.call(Op.SET_DATA, wire.set_data("/w", b"last")).err == Err.OK)
             server.restart()
         with wire.open_session(server) as link:
             assert link.result(Op.GET_DATA, wire.get_data("/w"))[0] == b"last"

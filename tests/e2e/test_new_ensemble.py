@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 import harness
+import timings
 import wire
 from ensemble import Ensemble
 from waiting import throughout
@@ -44,13 +45,15 @@ def read(server: harness.Server, path: str) -> bytes:
 
 
 @pytest.mark.parametrize("first, second", itertools.permutations((1, 2, 3), 2))
+@pytest.mark.timed
 def test_two_of_three_are_enough_in_every_order(make_ensemble: Make, first: int, second: int) -> None:
     ensemble = make_ensemble(voters=3)
     third = 6 - first - second
     ensemble.launch(first)
     ensemble[first].await_in_log("listens on")
     ensemble.launch(second)
-    ensemble.await_leader()
+    with timings.measure("two of three form a new ensemble", at_most=20):
+        ensemble.await_leader()
     ensemble.eventually(lambda: any(f"without server={third}" in ensemble[n].log_text() for n in (first, second)),
                         "no log names the absent member")
     create(ensemble[first], "/a", b"early")
@@ -66,10 +69,12 @@ def test_all_three_together_do_not_wait(make_ensemble: Make) -> None:
     assert not any("without server=" in member.log_text() for member in ensemble.members.values())
 
 
+@pytest.mark.timed
 def test_one_participant_with_observers_leads(make_ensemble: Make) -> None:
     ensemble = make_ensemble(voters=1, observers=2, standaloneEnabled="false")
     ensemble.launch(1)
-    ensemble.await_mode(1, "leader")
+    with timings.measure("a single participant leads", at_most=10):
+        ensemble.await_mode(1, "leader")
     create(ensemble[1], "/a")
     ensemble.launch(2, 3)
     ensemble.await_converged()

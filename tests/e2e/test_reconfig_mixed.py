@@ -6,6 +6,7 @@ import pytest
 
 import wire
 from changing import CONFIG, ChangingEnsemble, as_observer, as_super, new_line
+from ensemble import MEDIUM_SILENCE
 from mixed import KINDS, ZABD, ZOOKEEPER, needs_java, second_try
 from test_migrate import Operator, replace_all
 from wire import Err, Op
@@ -75,7 +76,7 @@ def test_each_kind_hands_over_to_the_other_and_observes_it(tmp_path: pathlib.Pat
 
 @second_try
 def test_the_script_migrates_an_ensemble_with_dynamic_files(tmp_path: pathlib.Path) -> None:
-    with ChangingEnsemble(tmp_path / "ensemble", {1: ZOOKEEPER, 2: ZOOKEEPER, 3: ZOOKEEPER}) as ensemble:
+    with ChangingEnsemble(tmp_path / "ensemble", dict.fromkeys((1, 2, 3), ZOOKEEPER), config=MEDIUM_SILENCE) as ensemble:
         operator, writer = Operator(ensemble, tmp_path), Writer("writer", list(ensemble.members.values()))
         for kind in (ZABD, ZOOKEEPER):
             assert ensemble.reconfig() == Err.OK

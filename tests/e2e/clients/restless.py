@@ -31,7 +31,6 @@ class RestlessEnsemble:
         self._failure = None
         self._down = False
         self.kills = 0
-        self.unrest = 0     # grows when a kill begins and when it is got over: odd meanwhile
 
     @property
     def address(self):
@@ -40,7 +39,7 @@ class RestlessEnsemble:
     @property
     def config_lines(self):
         """What the members have in common, as a client reads it."""
-        with wire.open_session(self._ensemble[self._ensemble.await_leader()]) as connection:
+        with self._peace, wire.open_session(self._ensemble[self._ensemble.await_leader()]) as connection:
             return connection.result(wire.Op.GET_DATA, wire.get_data("/zookeeper/config"))[0].decode().splitlines()
 
     def word(self, *_):
@@ -104,13 +103,11 @@ class RestlessEnsemble:
     def _kill_now_and_then(self):
         while not self._end.wait(self._kill_every):
             with self._peace:
-                self.unrest += 1
                 try:
                     self._kill_the_leader()
                 except Exception as failure:
                     self._failure = failure
                     return
-                self.unrest += 1
 
     def _kill_the_leader(self):
         leader = self._ensemble.await_leader()

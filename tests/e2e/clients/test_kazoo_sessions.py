@@ -12,6 +12,7 @@ from kazoo.protocol.states import EventType, KazooState
 from kazoo.security import make_digest_acl
 from waiting import SECONDS, Events, eventually
 
+import timings
 import wire
 from ensemble import Ensemble
 
@@ -173,6 +174,7 @@ def test_a_session_cannot_be_taken_with_a_wrong_password(zk, base, connect, serv
         assert states.none_pending(), "ZooKeeper would drop the holder's connection"
 
 
+@pytest.mark.timed
 def test_a_dead_clients_ephemerals_go_when_its_session_times_out(server, zk, base, no_kills):
     """Each new leader would give the session its full timeout again."""
     node, events, began = base + "/e", Events(), time.monotonic()
@@ -184,7 +186,8 @@ def test_a_dead_clients_ephemerals_go_when_its_session_times_out(server, zk, bas
     finally:
         client.kill()
         client.communicate()
-    assert events.next().type == EventType.DELETED
+    with timings.measure("a dead client's session of 4 s expires", at_most=15):
+        assert events.next().type == EventType.DELETED
     assert time.monotonic() - began >= DYING_SESSION_SECONDS, "a session outlives its connection"
 
 

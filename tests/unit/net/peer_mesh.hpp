@@ -22,12 +22,12 @@
 
 namespace zabd::net {
 
-/// Below the range from which the system takes ports for those who dial, so that nobody happens to get one meanwhile.
+/// Below the system's ephemeral ports and those of the end-to-end tests, so that nobody happens to get one meanwhile.
 inline std::uint16_t free_port() {
-    static int next = ::getpid() * 61 % 12'000;
+    static int next = ::getpid() * 61 % 2'000;
     asio::io_context io;
     for (;;) {
-        const auto port = static_cast<std::uint16_t>(20'000 + next++ % 12'000);
+        const auto port = static_cast<std::uint16_t>(10'000 + next++ % 2'000);
         tcp::acceptor acceptor{io, tcp::v4()};
         boost::system::error_code error;
         acceptor.bind({asio::ip::make_address("127.0.0.1"), port}, error);
