@@ -76,7 +76,8 @@ def test_each_kind_hands_over_to_the_other_and_observes_it(tmp_path: pathlib.Pat
 
 @second_try
 def test_the_script_migrates_an_ensemble_with_dynamic_files(tmp_path: pathlib.Path) -> None:
-    with ChangingEnsemble(tmp_path / "ensemble", dict.fromkeys((1, 2, 3), ZOOKEEPER), config=MEDIUM_SILENCE) as ensemble:
+    kinds = dict.fromkeys((1, 2, 3), ZOOKEEPER)
+    with ChangingEnsemble(tmp_path / "ensemble", kinds, config=MEDIUM_SILENCE) as ensemble:
         operator, writer = Operator(ensemble, tmp_path), Writer("writer", list(ensemble.members.values()))
         for kind in (ZABD, ZOOKEEPER):
             assert ensemble.reconfig() == Err.OK

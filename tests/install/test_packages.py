@@ -57,7 +57,7 @@ def test_lintian_finds_no_error() -> None:
 def test_debug_symbols_are_in_a_package_of_their_own(tmp_path: pathlib.Path) -> None:
     subprocess.run(["dpkg-deb", "--extract", package("zabd"), tmp_path], check=True)
     for program in "zabd", "zabctl":
-        sections = subprocess.check_output(["readelf", "--sections", "--wide", tmp_path / "usr/bin" / program], text=True)
+        sections = subprocess.check_output(["readelf", "-SW", tmp_path / "usr/bin" / program], text=True)
         assert ".gnu_debuglink" in sections and ".debug_info" not in sections
     assert any(size > MEBIBYTE for size in files_of(package("zabd-dbgsym")).values())
 
