@@ -127,11 +127,11 @@ def test_memory_returns_when_every_tenth_node_stays(tmp_path: pathlib.Path) -> N
     with harness.zabd(tmp_path, config=SETTINGS, tickTime=100) as server:
         with wire.open_session(server) as link:
             in_multis(link, Op.CREATE, [wire.create(f"/n{number}", data) for number in range(nodes)])
-            full = private_bytes(server)
             in_multis(link, Op.DELETE, [wire.delete(f"/n{number}") for number in range(nodes) if number % 10])
             digest = figure(server, "zk_zabd_digest")
             server.await_in_log("the tree has shrunk")
-            eventually(lambda: private_bytes(server) < full / 3)
+            # Not a share of the peak, which depends on how far the checkpoint lags.
+            eventually(lambda: private_bytes(server) < nodes * len(data) * 2 / 3, lambda: private_bytes(server))
             kept = call_all(link, Op.GET_DATA, [wire.get_data(f"/n{number}") for number in range(0, nodes, 10)])
             assert {wire.decode_reply(Op.GET_DATA, body)[0] for body in kept} == {data}
         server.restart()
