@@ -386,7 +386,7 @@ def test_a_large_subtree_moves_in_parts(three: AdminEnsemble, zk: KazooClient, a
 def test_edit_overwrites_nobody_and_keeps_the_text(three: AdminEnsemble, zk: KazooClient, ask: Ask, base: str,
                                                    tmp_path: pathlib.Path) -> None:
     def edit(script: str, code: int = OK) -> Answer:
-        (tmp_path / "editor").write_text(f"z() {{ {binary()} --server {three[2].address} \"$@\"; }}\n{script}")
+        (tmp_path / "editor").write_text(f"z() {{ '{binary()}' --server {three[2].address} \"$@\"; }}\n{script}")
         return ask("edit", node, code=code, VISUAL=f"sh {tmp_path}/editor", TMPDIR=str(tmp_path))
 
     def kept(told: Answer) -> str:
