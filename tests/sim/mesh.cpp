@@ -14,9 +14,10 @@ constexpr Duration kLeaderDialMax = seconds(2);
 constexpr Duration kDialAgain = seconds(1);
 constexpr Duration kRefusedAgain = milliseconds(50);
 constexpr Duration kSentAgain = milliseconds(200);
-constexpr std::uint64_t kSplit = 100;     // of a thousand sends
-constexpr std::uint64_t kLost = 150;      // of a thousand pieces, while the path loses
-constexpr std::uint64_t kHalfDone = 100;  // of a thousand dials into a path that is cut on the way back
+constexpr std::uint64_t kSplit = 100;              // of a thousand sends
+constexpr std::uint64_t kLost = 150;               // of a thousand pieces, while the path loses
+constexpr std::uint64_t kHalfDone = 100;           // of a thousand dials into a path that is cut on the way back
+constexpr std::uint64_t kSegmentsPerSecond = 100;  // on a saturated path
 
 }  // namespace
 
@@ -153,9 +154,12 @@ void Mesh::send(LinkId id, std::string_view bytes) {
     const auto found = ends_.find(id);
     if (found == ends_.end()) return;
     const auto [number, from] = found->second;
+    const auto& ends = links_.at(number).ends;
+    const auto bytes_per_s = path(ends[from].server, ends[1 - from].server).bytes_per_s;
+    const auto segment_bytes = bytes_per_s == 0 ? bytes.size() : 1 + bytes_per_s / kSegmentsPerSecond;
     while (!bytes.empty()) {
         const bool splits = !stage_.planted.makes_hear() && stage_.random.per_mille(kSplit);
-        const auto size = splits ? 1 + stage_.random.below(bytes.size()) : bytes.size();
+        const auto size = std::min(segment_bytes, splits ? 1 + stage_.random.below(bytes.size()) : bytes.size());
         push(number, from, std::string(bytes.substr(0, size)), false);
         bytes.remove_prefix(size);
     }
@@ -206,12 +210,23 @@ void Mesh::pump(LinkNumber number, std::size_t from) {
         const auto sender = link.ends[from].server;
         const auto receiver = link.ends[1 - from].server;
         if (!passes(sender, receiver) || (stream.pieces.front().held && path(sender, receiver).held)) return;
+        if (auto& way = path(sender, receiver); way.bytes_per_s != 0 && !stream.pieces.front().paced) {
+            pace(way, stream.pieces.front());
+            continue;
+        }
         auto piece = std::move(stream.pieces.front());
         stream.pieces.pop_front();
         stream.bytes -= piece.bytes.size();
         tell_congestion(link, from);
         deliver(number, from, std::move(piece));
     }
+}
+
+/// Only the first piece of a stream gets a turn, which makes the streams of a path alternate.
+void Mesh::pace(Path& way, Piece& piece) {
+    way.busy_until = std::max(way.busy_until, stage_.queue.now()) + transfer_time(piece.bytes.size(), way.bytes_per_s);
+    piece.ready = way.busy_until;
+    piece.paced = true;
 }
 
 void Mesh::deliver(LinkNumber number, std::size_t from, Piece piece) {
@@ -245,7 +260,8 @@ void Mesh::tell_closed(LinkNumber number, std::size_t at) {
 void Mesh::tell_congestion(Link& link, std::size_t from) {
     auto& end = link.ends[from];
     if (link.election || !end.open) return;
-    const bool congested = end.sent.bytes > (end.sent.congested ? congested_bytes_ / 2 : congested_bytes_);
+    const auto limit = end.sent.congested ? buffers_.relieved_bytes : buffers_.congested_bytes;
+    const bool congested = end.sent.bytes > buffers_.socket_bytes + limit;
     if (congested == end.sent.congested) return;
     end.sent.congested = congested;
     stage_.queue.after(Duration(1), [this, id = end.id, congested] {
@@ -291,7 +307,8 @@ void Mesh::offer_election(ServerId from, ServerId to, std::string payload) {
     if (number == 0) return;
     const auto& ends = links_.at(number).ends;
     const std::size_t at = ends[0].server == from ? 0 : 1;
-    if (ends[at].open && ends[at].sent.pieces.empty()) push(number, at, std::move(payload), false);
+    const bool room = ends[at].sent.pieces.empty() || ends[at].sent.bytes < buffers_.election_socket_bytes;
+    if (ends[at].open && room) push(number, at, std::move(payload), false);
 }
 
 /// The last message of that end, in the place of what waits.

@@ -6,6 +6,8 @@
 //           gets a reset once its bytes reach that machine. A link that was silenced is never reset.
 // Election  one link per pair of servers. A message replaces one that still waits. The last message is sent again on a
 //           new link, so it may arrive twice.
+// Bandwidth is unlimited unless set. Then the links of a path take turns, one segment each, so a backlog on the quorum
+//           link does not delay the election link. An election message is one segment.
 #pragma once
 
 #include "base/ids.hpp"
@@ -54,7 +56,7 @@ public:
     /// The caller gets no more calls for this link.
     void close(LinkId link);
     void send_election(ServerId from, ServerId to, std::string payload);
-    /// Only if there is a link on which nothing waits for the path.
+    /// Only if there is a link whose socket buffer has room.
     void offer_election(ServerId from, ServerId to, std::string payload);
     void server_up(ServerId server);
     /// `power`: the machine lost power, so the other ends notice nothing until it is up again.
@@ -79,7 +81,21 @@ public:
     void silence(ServerId one, ServerId other);
     /// The links between the two break, and bytes on their way are lost in part.
     void reset(ServerId one, ServerId other);
-    void set_congested_bytes(std::uint64_t bytes) { congested_bytes_ = bytes; }
+    /// Lasts until heal(). 0: unlimited.
+    void set_bandwidth(ServerId from, ServerId to, std::uint64_t bytes_per_s) {
+        path(from, to).bytes_per_s = bytes_per_s;
+    }
+    /// Of each link. As in net/peer_links.hpp, only bytes that do not fit the socket buffer count as congestion.
+    struct Buffers {
+        std::uint64_t socket_bytes = 0;
+        std::uint64_t congested_bytes = 256 << 10;
+        std::uint64_t relieved_bytes = 128 << 10;
+        std::uint64_t election_socket_bytes = 0;  // 0: room for one message
+    };
+    void set_buffers(const Buffers& buffers) { buffers_ = buffers; }
+    void set_congested_bytes(std::uint64_t bytes) {
+        buffers_ = {.congested_bytes = bytes, .relieved_bytes = bytes / 2};
+    }
     void heal();
 
 private:
@@ -96,13 +112,16 @@ private:
         Time lossy_until{0};
         Time narrow_until{0};
         std::uint64_t bytes_per_ms = 0;
-        Time troubled_until{0};  // by a fault, or by bytes that one has delayed
+        Time troubled_until{0};         // by a fault, or by bytes that one has delayed
+        std::uint64_t bytes_per_s = 0;  // 0: unlimited
+        Time busy_until{0};             // with the segments that have their turn
     };
     struct Piece {
         std::string bytes;
         Time ready{0};
-        bool last = false;  // ends the stream
-        bool held = false;  // until the path is released
+        bool last = false;   // ends the stream
+        bool held = false;   // until the path is released
+        bool paced = false;  // `ready` includes its turn on the path
     };
     /// What one end has sent and the other has not received.
     struct Stream {
@@ -155,6 +174,7 @@ private:
     LinkNumber make_link(ServerId from, ServerId to, bool election);
     void push(LinkNumber number, std::size_t from, std::string bytes, bool last);
     void pump(LinkNumber number, std::size_t from);
+    void pace(Path& way, Piece& piece);
     void deliver(LinkNumber number, std::size_t from, Piece piece);
     void tell_closed(LinkNumber number, std::size_t at);
     void tell_congestion(Link& link, std::size_t from);
@@ -174,7 +194,7 @@ private:
     LinkNumber link_last_ = 0;
     std::uint64_t id_last_ = 0;
     Time blocked_until_{0};
-    std::uint64_t congested_bytes_ = 256 << 10;
+    Buffers buffers_;
 };
 
 }  // namespace zabd::sim

@@ -88,6 +88,7 @@ void Server::heal() {
     const auto now = stage_.queue.now();
     paused_until_ = slow_until_ = slow_syncs_until_ = std::min(now, paused_until_);
     if (stalled_until_ > stalled_from_) stalled_until_ = std::clamp(now, stalled_from_, stalled_until_);
+    disk_latency_ = Duration(0);
     disk().do_not_cut();
     disk().capacity = std::numeric_limits<std::uint64_t>::max();
     if (up()) after(Duration(0), [this] { run_inputs(); });
@@ -106,7 +107,7 @@ void Server::slow_syncs(Duration time, Duration low, Duration high) {
 
 Duration Server::sync_time() {
     if (stage_.queue.now() >= slow_syncs_until_)
-        return stage_.random.mostly_short(options_.sync_min, options_.sync_max);
+        return disk_latency_ + stage_.random.mostly_short(options_.sync_min, options_.sync_max);
     stage_.faults.add(Fault::kSlowSync);
     const auto time = stage_.random.between(slow_sync_min_, slow_sync_max_);
     note_trouble(3 * time);  // the longest jobs have three syncs
@@ -167,6 +168,7 @@ Start Server::start() {
     wakes_ = deadlocked_ = draining_ = batch_open_ = goes_on_ = buffers_full_ = false;
     busy_until_ = paused_until_ = slow_until_ = Time{0};
     images_meanwhile_.clear();
+    unbatched_.clear();
     hard_states_.clear();
     cuts_.clear();
     cuts_told_ = cuts_asked_ = 0;
@@ -321,6 +323,7 @@ void Server::stop_if_drained() {
 }
 
 Result<void> Server::write_last_words() {
+    fill_batch();
     auto& log = store_.log();
     while (log.has_batch()) {
         if (auto written = log.write_batch(); !written) return written;
@@ -446,7 +449,8 @@ void Server::carry_out(core::AppendToLog& output) {
         after(Duration(0), [this, zxid = output.zxid] {
             if (zxid > progress_.log().zxid_durable) input([this, zxid] { step(core::LogDurable{zxid}); });
         });
-    store_.log().add({output.zxid, std::move(output.txn)});
+    unbatched_.push_back({output.zxid, std::move(output.txn)});
+    if (options_.sync_bytes_max == 0) fill_batch();
 }
 
 void Server::carry_out(core::PutCheckpoint& output) {

@@ -51,6 +51,9 @@ struct ServerOptions {
     StoreOptions store;
     Duration sync_min{100};
     Duration sync_max{5000};
+    /// A sync of the log covers the records that waited when it began, up to about so many bytes. 0: it covers all that
+    /// wait when it ends.
+    std::uint64_t sync_bytes_max = 0;
     bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
 };
 
@@ -105,6 +108,8 @@ public:
     void note_trouble(Duration time) { troubled_until_ = std::max(troubled_until_, stage_.queue.now() + time); }
     void slow_down(Duration time, Duration per_input);
     void slow_syncs(Duration time, Duration low, Duration high);
+    /// Adds to every sync, until heal().
+    void set_disk_latency(Duration latency) { disk_latency_ = latency; }
     void stall_clock(Duration time);
     /// Ends all of these faults.
     void heal();
@@ -194,6 +199,7 @@ private:
     void stream_slice(LinkId link, std::string rest);
     void open_waiting_snapshots();
 
+    void fill_batch(std::uint64_t bytes_max = UINT64_MAX);
     void begin_jobs();
     void begin(Job job);
     void finish(Job job, std::uint64_t storage);
@@ -241,6 +247,7 @@ private:
     Time stalled_from_{0};
     std::int64_t wall_offset_ms_ = 0;
     DiskHold disk_hold_ = DiskHold::kNone;
+    Duration disk_latency_{0};
     Time slow_syncs_until_{0};
     Duration slow_sync_min_{0};
     Duration slow_sync_max_{0};
@@ -268,6 +275,7 @@ private:
     std::uint64_t storage_number_ = 0;  // numbers log and checkpoint; results of jobs for older ones are ignored
     std::optional<storage::SegmentJob> segment_job_;
     std::vector<StateImages> images_meanwhile_;  // received while a batch is being committed
+    std::deque<LogRecord> unbatched_;            // wait for a later sync; see sync_bytes_max
     std::deque<HardState> hard_states_;          // to be saved
     std::deque<Zxid> cuts_;                      // truncations of the log under way
     std::uint64_t cuts_asked_ = 0;

@@ -27,6 +27,7 @@ void Server::carry_out(core::TruncateLog& output) {
               [this, up_to = output.up_to] { input([this, up_to] { step(core::LogTruncated{up_to}); }); });
         return;
     }
+    fill_batch();
     store_.log().truncate(output.up_to);
 }
 
@@ -58,6 +59,7 @@ void Server::carry_out(core::PutInstall& output) { store_.put_install(std::move(
 void Server::carry_out(core::FinishInstall& output) {
     stage_.trace.event("server {} installs a state of {:#x}", number(id()), output.zxid.value);
     ZABD_ASSERT(!install_);
+    fill_batch();
     oracle_.replaced(output.zxid);
     install_ = replacing_ = output.zxid;
 }
@@ -71,6 +73,13 @@ void Server::hold_disk(DiskHold hold) {
     if (up()) after(Duration(0), [this] { begin_jobs(); });
 }
 
+void Server::fill_batch(std::uint64_t bytes_max) {
+    for (std::uint64_t bytes = 0; !unbatched_.empty() && bytes < bytes_max; unbatched_.pop_front()) {
+        bytes += unbatched_.front().txn.view().size();
+        store_.log().add(std::move(unbatched_.front()));
+    }
+}
+
 void Server::begin_jobs() {
     if (disk_hold_ == DiskHold::kAll) return;
     if (!busy(Job::kHardState) && !busy(Job::kInstall) && disk_hold_ == DiskHold::kNone) {
@@ -81,6 +90,7 @@ void Server::begin_jobs() {
         }
     }
     if (install_) return;  // what the old ones say does not count any more
+    if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
     if (!busy(Job::kSegmentJob)) {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 
 namespace zabd::sim {
 
@@ -14,5 +15,9 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
+
+[[nodiscard]] constexpr Duration transfer_time(std::uint64_t bytes, std::uint64_t bytes_per_s) {
+    return Duration(static_cast<Duration::rep>(bytes * 1'000'000 / bytes_per_s));
+}
 
 }  // namespace zabd::sim
