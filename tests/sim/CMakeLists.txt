@@ -6,11 +6,16 @@ add_library(zabd_sim STATIC ${sources})
 target_link_libraries(zabd_sim PUBLIC zabd_server)
 zabd_group_files(zabd_sim)
 
+file(GLOB sources CONFIGURE_DEPENDS degraded/*.cpp)
+add_library(zabd_sim_degraded STATIC ${sources})
+target_link_libraries(zabd_sim_degraded PUBLIC zabd_sim)
+zabd_group_files(zabd_sim_degraded)
+
 add_executable(zabd-sim main.cpp)
-target_link_libraries(zabd-sim PRIVATE zabd_sim)
+target_link_libraries(zabd-sim PRIVATE zabd_sim_degraded)
 
 file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
-zabd_catch_program(zabd_sim_tests ${tests} LINK zabd_sim)
+zabd_catch_program(zabd_sim_tests ${tests} LINK zabd_sim_degraded)
 string(COMPARE NOTEQUAL "${ZABD_SANITIZE}" "" slow)
 target_compile_definitions(zabd_sim_tests PRIVATE ZABD_SIM_SLOW=${slow})
 
@@ -21,7 +26,7 @@ function(zabd_sim_test name label)
 endfunction()
 
 if(zabd_sanitizes_briefly)      # scripts/test --long sim builds it, to compare its histories with the release build's
-    set_target_properties(zabd_sim zabd-sim zabd_sim_tests PROPERTIES EXCLUDE_FROM_ALL ON)
+    set_target_properties(zabd_sim zabd_sim_degraded zabd-sim zabd_sim_tests PROPERTIES EXCLUDE_FROM_ALL ON)
     return()
 endif()
 

@@ -75,6 +75,7 @@ void Client::greeted(std::string_view frame) {
     rearm_watches();
     if (again_) ask(*std::exchange(again_, std::nullopt));
     think();
+    if (on_progress) on_progress();
 }
 
 void Client::rearm_watches() {
@@ -84,7 +85,7 @@ void Client::rearm_watches() {
 }
 
 void Client::look_at_clock() {
-    after(timeout() / 6, [this, looks = ++looks_] {
+    after(timeout() / options_.looks_per_timeout, [this, looks = ++looks_] {
         if (looks == looks_) look_at_clock();
     });
     const auto now = stage_.queue.now();
@@ -176,7 +177,7 @@ void Client::think() {
 }
 
 void Client::ask_if_open(const ClientRequest& request) {
-    if (phase_ == Phase::kOpen && !closing_) ask(request);
+    if (open()) ask(request);
 }
 
 bool Client::waits_for(OpCode op) const {
@@ -240,6 +241,7 @@ void Client::take_reply(const wire::ReplyHeader& header, std::string_view body) 
     zxid_seen_ = std::max(zxid_seen_, header.zxid);
     learn(request, header.error, body);
     if (probing_ && header.error == ErrorCode::kOk && is_write(request.op)) ++probes_answered_;
+    if (on_progress) on_progress();
 }
 
 void Client::learn(const ClientRequest& asked, ErrorCode error, std::string_view body) {

@@ -11,6 +11,7 @@
 #include "wire/frame.hpp"
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,7 +25,8 @@ struct ClientOptions {
     Duration think_min = milliseconds(1);
     Duration think_max = seconds(2);
     Mix mix;
-    bool pinned = false;  // stays with the server that it connected to first
+    bool pinned = false;        // stays with the server that it connected to first
+    int looks_per_timeout = 6;  // how often it checks whether to ping, and whether its server is silent
 };
 
 class Client final : public LinkEnd {
@@ -46,6 +48,10 @@ public:
     /// Beside its own requests.
     void ask_if_open(const ClientRequest& request);
     [[nodiscard]] bool waits_for(wire::OpCode op) const;
+    [[nodiscard]] bool open() const { return phase_ == Phase::kOpen && !closing_; }
+    [[nodiscard]] std::size_t unanswered() const { return asked_.size(); }
+    /// It has connected, or a request was answered. May be empty.
+    std::function<void()> on_progress;
 
     /// From now on it sends only writes that always succeed, and counts the replies.
     void probe();

@@ -1,4 +1,6 @@
 // zabd-sim: runs the simulator on one seed or on many.
+#include "tests/sim/degraded/cases.hpp"
+#include "tests/sim/degraded/world.hpp"
 #include "tests/sim/world.hpp"
 
 #include <CLI/CLI.hpp>
@@ -42,7 +44,7 @@ std::string replay_line(const WorldOptions& options, bool restores) {
                        options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "", planted);
 }
 
-void conclude(const World& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
+void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
     if (prints_hash) fmt::print("{} {:016x}\n", seed, world.hash());
     totals.virtual_time += world.virtual_time();
     totals.transactions += world.transactions();
@@ -80,11 +82,11 @@ void run_restored_worlds(WorldOptions options, bool prints_hash, Totals& totals)
     }
 }
 
-int run(const WorldOptions& options, bool restores, bool prints_hash, Totals& totals) {
-    const auto line = replay_line(options, restores);
+/// Exit code. `line` is the command that repeats the run.
+int run_reporting(const std::string& line, Totals& totals, const auto& run_seed) {
     crash_text = fmt::format("FAILED: {}: crash: production code stopped the process, see above\n", line);
     try {
-        restores ? run_restored_worlds(options, prints_hash, totals) : run_world(options, prints_hash, totals);
+        run_seed();
     } catch (const Violation& violation) {
         std::fflush(stdout);
         fmt::print(stderr, "FAILED: {}: {}: {}\n", line, violation.invariant, violation.what);
@@ -92,6 +94,24 @@ int run(const WorldOptions& options, bool restores, bool prints_hash, Totals& to
     }
     ++totals.seeds;
     return kPassed;
+}
+
+int run(const WorldOptions& options, bool restores, bool prints_hash, Totals& totals) {
+    return run_reporting(replay_line(options, restores), totals, [&] {
+        restores ? run_restored_worlds(options, prints_hash, totals) : run_world(options, prints_hash, totals);
+    });
+}
+
+int run_degraded(const WorldOptions& options, std::string_view case_name, bool prints_hash, Totals& totals) {
+    if (case_name.empty()) case_name = degraded::case_of_seed(options.seed);
+    const auto line = fmt::format("zabd-sim --seed {} --degraded --case {}{} --trace", options.seed, case_name,
+                                  options.faults ? "" : " --no-faults");
+    return run_reporting(line, totals, [&] {
+        degraded::World world(
+            {.seed = options.seed, .case_name = case_name, .faults = options.faults, .trace = options.trace});
+        world.run();
+        conclude(world, options.seed, prints_hash, totals);
+    });
 }
 
 std::uint64_t fresh_seed() {
@@ -127,8 +147,8 @@ int main(int argc, char** argv) {
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
     bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false, restores = false;
-    std::string planted;
+    bool wants_floors = false, restores = false, degrades = false;
+    std::string planted, case_name;
     app.add_option("--seed", options.seed, "run this one");
     app.add_option("--seeds", seeds, "run so many");
     app.add_option("--from", from, "the first of them");
@@ -146,6 +166,11 @@ int main(int argc, char** argv) {
         ->excludes(app.add_flag("--reconfigure", options.reconfigures, "change the members at random"));
     app.add_flag("--crowded", options.crowded, "large sessions, fan-outs and listings, slow readers, and small steps");
     app.add_option("--planted", planted, "plant this bug");
+    app.add_flag("--degraded", degrades, "slow disks, thin links, stalls and saturating clients, with stricter checks")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--planted", "--floors");
+    app.add_option("--case", case_name, "this kind of degraded run; else chosen by the seed")
+        ->needs("--degraded")
+        ->check(CLI::IsMember(degraded::case_names()));
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
@@ -168,7 +193,8 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
     for (auto seed = from; seed < from + seeds || took().count() < minutes * 60; ++seed) {
         options.seed = seed;
-        const auto exit = run(options, restores, prints_hashes, totals);
+        const auto exit = degrades ? run_degraded(options, case_name, prints_hashes, totals)
+                                   : run(options, restores, prints_hashes, totals);
         if (exit != kPassed && !keeps_going) return exit;
         if (first_failure == kPassed) first_failure = exit;
     }

@@ -1,0 +1,41 @@
+#include "tests/sim/degraded/progress.hpp"
+
+namespace zabd::sim::degraded {
+
+void ProgressChecker::on_client_sent(ClientId client, const Sent&) {
+    auto& wait = waits_[client];
+    if (wait.requests++ == 0) wait.since = course_.now();
+}
+
+void ProgressChecker::on_client_reply(ClientId client, const Sent& sent, const wire::ReplyHeader&, std::string_view) {
+    if (sent.op == wire::OpCode::kPing) return;
+    auto& wait = waits_.at(client);
+    wait.since = course_.now();
+    if (--wait.requests == 0) waits_.erase(client);
+}
+
+void ProgressChecker::on_batch_end(const BatchEnd& end, const Model&) {
+    if (!course_.running()) {
+        epoch_ = end.status.epoch;
+        return;
+    }
+    if (course_.plan().keeps_epoch && end.status.epoch > epoch_)
+        findings_.add("I-STABLE", fmt::format("server {} enters epoch {}", number(end.server), end.status.epoch));
+    check_waits();
+}
+
+void ProgressChecker::check_waits() {
+    constexpr Duration kSampleInterval = milliseconds(20);
+    if (course_.now() - sampled_ < kSampleInterval) return;
+    sampled_ = course_.now();
+    const auto& plan = course_.plan();
+    const auto deadline = course_.now() - plan.wait_max();
+    if (course_.calm_since() >= deadline) return;
+    for (const auto& [client, wait] : waits_)
+        if (wait.since < deadline && !course_.dead(client) && plan.keeps_up(plan.clients[client].place))
+            findings_.add("I-STARVE",
+                          fmt::format("client {} has had no answer from server {} for over {} ms", client,
+                                      number(course_.member_of(client).id()), plan.wait_max() / milliseconds(1)));
+}
+
+}  // namespace zabd::sim::degraded
