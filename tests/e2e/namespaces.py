@@ -40,6 +40,10 @@ def ip(*words):
     subprocess.run(["ip", *map(str, words)], check=True, capture_output=True)
 
 
+def tc(*words):
+    subprocess.run(["tc", *map(str, words)], check=True, capture_output=True)
+
+
 @contextlib.contextmanager
 def namespace():
     """A network in which there is only this thread, and what it starts meanwhile."""
@@ -84,6 +88,19 @@ class NamespaceEnsemble(Partitions, Ensemble):
         """Packets of connections to or from the members' clients are not touched."""
         ip("rule", "add", "priority", RULES_FROM + self._rules, "from", host(source), "to", host(target), "blackhole")
         self._rules += 1
+
+    def throttle(self, target, megabits):
+        """Limits what the member receives from all others together, per second. Clients' packets pass at full speed.
+        heal() leaves the limit in place."""
+        device = ("dev", f"router{target}")
+        rate = ("rate", f"{megabits}mbit")
+        tc("qdisc", "add", *device, "root", "handle", "1:", "htb")
+        tc("class", "add", *device, "parent", "1:", "classid", "1:1", "htb", *rate)
+        # htb only selects the packets. tbf splits offloaded segments, and gives the link a short queue.
+        tc("qdisc", "add", *device, "parent", "1:1", "tbf", *rate, "burst", "16k", "latency", "50ms")
+        for source in self.others(target):
+            tc("filter", "add", *device, "parent", "1:", "protocol", "ip", "u32", "match", "ip", "src", host(source),
+               "flowid", "1:1")
 
     def heal(self):
         while self._rules:

@@ -70,7 +70,8 @@ class Session:
         self._requests.clear()
         self._pings.clear()
 
-    def send(self, op: Op, body: bytes = b"") -> None:
+    def send(self, op: Op, body: bytes = b"", count: int = 1) -> None:
+        """Pipelines `count` copies of a request, or sends one ping."""
         assert self._link
         self._sent = time.monotonic()
         with self._losing():
@@ -78,11 +79,11 @@ class Session:
                 self._link.send(op, xid=wire.XID_PING)
                 self._pings.append(self._sent)
             else:
-                self._requests.append((self._link.send(op, body), self._sent))
+                self._requests.extend((xid, self._sent) for xid in self._link.send_many(op, body, count))
 
     def receive(self) -> wire.Reply:
         """The reply to the oldest pending request."""
-        while not (reply := self._step(self.timeout)):
+        while not (reply := self.step(self.timeout)):
             pass
         return reply
 
@@ -94,23 +95,25 @@ class Session:
         """Only pings. No request may be pending."""
         until = time.monotonic() + seconds
         while (left := until - time.monotonic()) > 0:
-            self._step(left)
+            self.step(left)
 
-    def _step(self, seconds: float) -> wire.Reply | None:
-        """Handles one message or one timer, within `seconds`."""
+    def step(self, seconds: float) -> wire.Reply | None:
+        """Handles one message or one timer, within `seconds`. A watch event only shows that the server is alive."""
         assert self._link
         ping_at, leave_at = self._sent + self.timeout / 3, self._heard + self.timeout * 2 / 3
         with self._losing():
             if self._link.readable(min(seconds, min(ping_at, leave_at) - time.monotonic())):
-                return self._handle(self._link.receive_reply())
+                return self._handle(self._link.receive())
             if time.monotonic() >= leave_at:
                 raise Lost("the server is silent")
         if time.monotonic() >= ping_at:
             self.send(Op.PING)
         return None
 
-    def _handle(self, reply: wire.Reply) -> wire.Reply | None:
+    def _handle(self, reply: wire.Reply | wire.Event) -> wire.Reply | None:
         self._heard = time.monotonic()
+        if isinstance(reply, wire.Event):
+            return None
         if reply.err in (Err.SESSION_EXPIRED, Err.SESSION_MOVED):
             raise Lost(Err(reply.err).name)
         if reply.xid == wire.XID_PING:

@@ -433,6 +433,12 @@ class RawConnection:
         self.send_frame(header(xid, op) + body)
         return xid
 
+    def send_many(self, op, body, count):
+        """Sends a request `count` times in one system call; returns the xids."""
+        xids = list(itertools.islice(self._xids, count))
+        self.send_bytes(b"".join(frame(header(xid, op) + body) for xid in xids))
+        return xids
+
     def readable(self, seconds):
         """Waits at most so long for a byte or the end of the stream, and takes nothing."""
         poll = select.poll()
