@@ -123,7 +123,7 @@ class AtLeader:
     pid: str
 
 
-class _BenchEnsemble(Ensemble):
+class BenchEnsemble(Ensemble):
     def _member(self, directory, number, port, common):
         if self.kind == "zabd":
             return super()._member(directory, number, port, common)
@@ -133,9 +133,9 @@ class _BenchEnsemble(Ensemble):
         return member
 
 
-def ensemble(directory, kind, config):
+def ensemble(directory, kind, config, of_class=BenchEnsemble):
     """Not yet started."""
-    return _BenchEnsemble(directory, kind, voters=MEMBERS, config={**_TIMES, **_SETTINGS, **config})
+    return of_class(directory, kind, voters=MEMBERS, config={**_TIMES, **_SETTINGS, **config})
 
 
 def stop(server):

@@ -8,6 +8,8 @@ import pytest
 
 import client_library
 import contestants
+import degraded
+import degraded_stage
 import earlier
 import lock_figures
 import neighbour_rows
@@ -16,6 +18,7 @@ import neighbours
 import results
 import rows
 import timings
+from degraded_client import Harm
 from ensemble import TIMES
 from waiting import SECONDS
 
@@ -145,3 +148,15 @@ def test_all_answers_and_events_arrive_in_the_neighbours_rows(programs):
 def test_a_neighbours_row_is_held_against_its_goals(ours, their_wait_ms, scale, verdict):
     theirs = neighbour_stage.Outcome(wait_ms=their_wait_ms)
     assert neighbours.verdict(neighbour_stage.Outcome(**ours), theirs, scale) == verdict
+
+
+@pytest.mark.parametrize("harms, reasons", [
+    ({"zabd": Harm(errors=2), "zookeeper": Harm(errors=2)}, []),
+    ({"zabd": Harm(lost_sessions=1), "zookeeper": Harm(errors=9)},
+     ["zabd has more lost sessions than ZooKeeper (1 > 0)"]),
+    ({"zabd": Harm(errors=2)}, []),
+    ({"zabd": Harm(), "zookeeper": None}, ["not completed with zookeeper"]),
+])
+def test_a_degraded_row_fails_if_any_count_is_above_zookeepers(harms, reasons):
+    outcomes = {kind: harm and degraded_stage.Outcome(harm, elections=0, figure="") for kind, harm in harms.items()}
+    assert degraded.failures(outcomes) == reasons
