@@ -227,6 +227,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         role_changes.on_event(event, time);
         slow_requests.on_event(event, time);
     }
+    [[nodiscard]] int audit_pressure_percent() const override { return audit->pressure_percent(); }
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {

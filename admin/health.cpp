@@ -109,6 +109,16 @@ Check serving_check(const core::Status& status) {
     if (status.state == kReadOnly) {
         return {.name = "serving", .ok = false, .reason = "no quorum: only read-only clients are served"};
     }
+    if (status.partitioned) {
+        return {.name = "serving",
+                .ok = false,
+                .reason = "no quorum: heartbeats of the leader or of its followers are missing"};
+    }
+    if (status.lag > zab::Lag::kSlow) {
+        return {.name = "serving",
+                .ok = false,
+                .reason = fmt::format("the server lags by {} ms: check its disk and network", status.lag.count())};
+    }
     return {.name = "serving",
             .ok = false,
             .reason = looking ? "there is no leader: an election is running"

@@ -78,7 +78,7 @@ void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
 
 void Audit::abandoned(const Client& client, Outputs& out) {
     if (!core_.options.audit) return;
-    for (const auto& waiting : client.waiting) {
+    for (const auto& waiting : client.pending) {
         if (waiting.what != Waiting::For::kWrite) continue;
         report_each(client, waiting.op, body_of(waiting.frame), {.unknown = true}, out);
     }

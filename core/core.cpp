@@ -51,16 +51,17 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     // as the clock was ahead, and nobody could find a moment of that time in the log.
     constexpr std::int64_t kWaitedOutMs = 1000;
     const auto back_ms = std::to_underlying(now_.wall) - std::to_underlying(time.now.wall);
+    const auto passed = started_ ? time.now.monotonic - now_.monotonic : Reaper::kUnknownTime;
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
     if (!started_) start(out);
     work_.grant(options_.work_per_step);
     pipeline_.step_zab(zab::Tick{}, out);
-    member_.review_if_due(out);
+    reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = member_.time_passed(out)});
     clients_.time_passed(out);
     if (may_expire()) {
         const bool put_off = member_.sessions().has_expired();  // these wait for GoOn, behind the clients
-        member_.sessions().advance(now_.monotonic);
+        member_.sessions().find_expired();
         if (!put_off) expire_sessions(out);
     }
     reap(out);
@@ -184,7 +185,7 @@ void Core::Impl::change_role(const zab::RoleChanged& changed, Outputs& out) {
     }
     member_.change_role(changed, out);
     if (!changed.serving) return;
-    clients_.leader_found(member_.begin_serving(), out);
+    clients_.leader_found(member_.begin_serving(out), out);
 }
 
 void Core::Impl::applied(const Applied& applied, Outputs& out) {
@@ -217,6 +218,7 @@ void Core::Impl::settle(Outputs& out) {
         clients_.take_up_held(out);
     } while (clients_.take_new_turns(out));
     member_.note_requests_handled();
+    clients_.release_closed(out);
 }
 
 }  // namespace zabd::core

@@ -9,8 +9,7 @@
 //           waits.
 // Order     the caller keeps outputs first in, first out for each connection and towards the log and the checkpoint.
 // Errors    none returned. Bad frames end in an error reply or CloseClient; a broken invariant stops the process.
-// Bounds    Options::outstanding_max requests in flight, above which PauseClient asks for back-pressure. At twice as
-//           many transactions in flight new sessions are turned away.
+// Bounds    writes wait for credit (write_window.hpp). If much of a client waits, PauseClient asks for backpressure.
 #pragma once
 
 #include "base/hard_state.hpp"
@@ -65,7 +64,7 @@ public:
     [[nodiscard]] Status status() const;
     // Some of them, for callers that need them at every turn.
     [[nodiscard]] std::size_t outstanding() const;
-    [[nodiscard]] std::size_t write_bytes() const;  // of writes that are under way
+    [[nodiscard]] std::size_t write_bytes() const;  // of writes that are in flight, or wait for credit
     [[nodiscard]] Zxid zxid_applied() const;
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;

@@ -14,7 +14,8 @@
 
 namespace zabd::core {
 
-/// First of every batch, and at least once a tick. `monotonic` never goes back; `wall` may.
+/// First of every batch, and at least every 100 ms: a much longer gap counts as a pause of this process.
+/// `monotonic` never goes back; `wall` may.
 struct TimeIs {
     Now now;
 };
@@ -56,9 +57,13 @@ struct SendBuffersFull {
     bool full = false;
 };
 /// Another process is about to get the clients, or no longer. Only those can be handed over for whom nothing waits in
-/// the core. So meanwhile no rate holds a client back, and each may have much more unsent output.
+/// the core. So meanwhile neither rate nor credit holds a client back, and each may have much more unsent output.
 struct HandingOver {
     bool now = true;
+};
+/// The shell does not read the client's frame, because it has no memory for it yet. Comes several times a second.
+struct ClientUnread {
+    ConnectionId connection;
 };
 struct ClientClosed {
     ConnectionId connection;
@@ -89,6 +94,10 @@ struct LogRoom {
     std::uint64_t segment_bytes = kUnlimitedRoom;  // of the file that this room is in
 };
 
+/// The checkpoint or the audit log falls behind, and writes shall slow down (write_window.hpp).
+struct Backpressure {
+    int percent = 0;  // 0: both keep up. 100: the queue of one is full
+};
 /// Asks for the PutCheckpoint of all that is applied.
 struct FlushImages {};
 
@@ -145,7 +154,7 @@ using zab::StepDown;
 
 using Input = std::variant<TimeIs, GoOn, SentToClient, SendBuffersFull, HandingOver,                      //
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
-                           Inherited, SaslTokenChecked,                                                   //
+                           Inherited, SaslTokenChecked, ClientUnread, Backpressure,                       //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //

@@ -23,8 +23,9 @@ struct Options {
     Millis tick{2000};   // sessions expire at multiples of this
     Millis session_timeout_min{4000};
     Millis session_timeout_max{40'000};
-    WallTime start{};                    // when the server started; a standalone server derives its session ids from it
-    std::size_t outstanding_max = 1000;  // requests in flight above which the server stops reading from clients
+    WallTime start{};  // when the server started; a standalone server derives its session ids from it
+    std::size_t outstanding_max = 16'000;          // writes that one member has in flight: see WriteWindow
+    std::uint64_t write_window_bytes = 256 << 10;  // the smallest size of that window
     std::size_t client_queue_bytes_max = 4 << 20;  // per client: requests that wait, for example for an earlier write
     std::size_t watches_max = 1 << 20;             // per connection
     /// Recent watch events, kept for clients with persistent watches that reconnect. 0: none.
@@ -59,9 +60,9 @@ struct Options {
     // What keeps one client from hurting the others.
     std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
     std::size_t send_room_bytes = 1 << 20;       // per client: at so much unsent output, its requests and events wait
-    std::size_t large_answer_bytes = 256 << 10;  // see pacing.hpp
+    std::size_t large_answer_bytes = 256 << 10;  // see admission.hpp
     std::size_t event_bytes_max = 256 << 20;     // of events that wait for all clients together
-    std::uint64_t in_flight_bytes_max = 256 << 20;  // of proposals, above which the server stops reading from clients
+    std::uint64_t in_flight_bytes_max = 256 << 20;  // of a member's window, and of writes that wait for its credit
     std::uint64_t state_bytes_max = 0;              // that this server has memory for; 0: any. See state_room.hpp
     std::uint64_t watch_bytes_reserved = 0;         // watches may take these, and what the state leaves of its share
     std::uint64_t compaction_bytes_min = 16 << 20;  // see znode::Compaction
@@ -77,12 +78,13 @@ struct Options {
     bool own_sessions_make_ephemerals = true;
     wire::ZookeeperDialect zookeeper;  // holds while a ZooKeeper server is a member
     std::uint8_t leader_priority = 0;
-    bool may_form_ensemble = true;  // this server may form a new ensemble with others if none of them has a history
-    int init_limit = 10;            // ticks
-    int sync_limit = 5;             // ticks
-    Millis silence{700};            // see zab::Options
-    Millis hold_max{2000};          // how long requests wait for a leader before their clients are disconnected
-    std::size_t sends_max = 3;      // of a write after which the leader is lost each time; see LostWrites
+    bool may_form_ensemble = true;   // this server may form a new ensemble with others if none of them has a history
+    int init_limit = 10;             // ticks
+    int sync_limit = 5;              // ticks
+    Millis silence{700};             // see zab::Options
+    Millis hold_max{2000};           // how long requests wait for a leader before their clients are disconnected
+    bool holds_half_timeout = true;  // clients that have their sessions may wait longer than that: see Lease
+    std::size_t sends_max = 3;       // of a write after which the leader is lost each time; see LostWrites
     std::size_t packet_bytes_max = 4 << 20;   // of one packet from another server
     std::size_t window_bytes_max = 32 << 20;  // committed records kept in memory for learners that lag a little
     bool read_only_enabled = false;           // without a leader, clients that accept read-only mode may read

@@ -50,7 +50,7 @@ struct CheckSaslToken {
 // --- the disk --------------------------------------------------------------------------------------------------------
 
 /// What changed since the last PutCheckpoint. Comes with the first TimeIs after Options::image_interval, or with
-/// FlushImages, at the latest.
+/// FlushImages, but never before the log has these changes.
 struct PutCheckpoint {
     StateImages images;
 };

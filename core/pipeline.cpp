@@ -31,7 +31,8 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
             .zookeeper = options.zookeeper,
             .priority = options.leader_priority,
             .repairs = options.repairs,
-            .repaired_at = options.repaired_at};
+            .repaired_at = options.repaired_at,
+            .serves_read_only = options.read_only_enabled};
 }
 
 }  // namespace
@@ -80,6 +81,7 @@ void Pipeline::on(const LogRecovered& recovered, Outputs& out) {
 void Pipeline::on(const LogDurable& durable, Outputs& out) {
     log_times_.durable(durable.up_to, now_);
     step_zab(durable, out);
+    unlogged_.release(zab_.zxid_durable(), out);
 }
 
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
@@ -101,7 +103,6 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
             auto* committed = std::get_if<zab::Deliver>(&zab_outputs_[next]);
             if (!committed) break;
             ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
-            ZABD_ASSERT(committed->zxid <= zab_.zxid_durable());
             const auto fit = committed->zxid <= zab_.hard_state().fuzzy_until ? znode::Fit::kFuzzy : znode::Fit::kExact;
             unapplied_.push({committed->zxid, std::move(committed->txn), fit});
         }
@@ -159,6 +160,8 @@ void Pipeline::make_whole(Outputs& out) {
 
 void Pipeline::apply_next(Outputs& out) {
     ZABD_ASSERT(carrying_out_);  // so the callbacks cannot make this apply another one
+    if (const auto zxid = unapplied_.queue().front().zxid; zxid > zab_.zxid_durable() && is_whole())
+        unlogged_.add(zxid, {zxid_applied(), state().tree.digest()});
     const auto applied = machine_.apply(unapplied_.queue().front(), zab_.hard_state(), out);
     if (!applied.whole) return on_applied_(applied, out);
     log_times_.applied(applied.header.zxid);
@@ -186,6 +189,15 @@ void Pipeline::look_after_memory(Outputs& out) {
     machine_.compact(out);
 }
 
+DigestSample Pipeline::durable_state() const {
+    return unlogged_.last_durable_state().value_or(DigestSample{zxid_applied(), machine_.figures().digest});
+}
+
+void Pipeline::put_checkpoint(Outputs& out) {
+    if (auto images = machine_.take_images(now_)) unlogged_.hold(std::move(*images));
+    unlogged_.release(zab_.zxid_durable(), out);
+}
+
 void Pipeline::put_checkpoint_if_due(Outputs& out) {
     const auto& images = machine_.images();
     if (now_ - images.taken_at() >= options_.image_interval || images.has_many()) put_checkpoint(out);
@@ -193,6 +205,7 @@ void Pipeline::put_checkpoint_if_due(Outputs& out) {
 
 void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
     while (is_behind()) apply_next(out);
+    unlogged_ = {};
     machine_.begin_replacement(std::move(replacement), out);
 }
 
@@ -211,7 +224,8 @@ void Pipeline::check_invariants() const {
     ZABD_ASSERT(is_whole() || is_behind());
     if (machine_.awaits_replacement()) return;
     ZABD_ASSERT(zxid_applied() <= zab_.zxid_committed());
-    ZABD_ASSERT(zxid_applied() <= zab_.zxid_durable());
+    ZABD_ASSERT(durable_state().zxid <= zab_.zxid_durable());
+    ZABD_ASSERT(unlogged_.empty() || zab_.role() != zab::Role::kLeading);
     ZABD_ASSERT(proposer_.zxid_prepared() <= zab_.zxid_proposed());
 }
 

@@ -3,8 +3,8 @@
 //
 // Parts     the Proposer makes transactions, zab orders them, and the StateMachine applies them. This class passes each
 //           transaction from one to the next. Requests, replies and connections belong to client_sessions.hpp.
-// Zxids     applied <= committed <= proposed, and applied <= durable <= proposed. Committed and durable are not
-//           ordered: a quorum may be faster or slower than our disk. Only while a snapshot is being installed, the old
+// Zxids     applied <= committed <= proposed, and durable <= proposed. A quorum may be faster or slower than our disk.
+//           Only a learner applies what is not durable (unlogged.hpp). While a snapshot is being installed, the old
 //           state may be ahead of the new log.
 // Leader    it proposes only if its log holds nothing but the applied transactions and its own proposals in flight. So
 //           each transaction is prepared against exactly the history that it will follow.
@@ -21,6 +21,7 @@
 #include "core/proposer.hpp"
 #include "core/state_machine.hpp"
 #include "core/unapplied.hpp"
+#include "core/unlogged.hpp"
 #include "core/work.hpp"
 #include "session/table.hpp"
 #include "zab/participant.hpp"
@@ -79,11 +80,13 @@ public:
     void count_ephemerals_in(const znode::SubtreeCounts::Tops& tops) { machine_.count_ephemerals_in(tops); }
     /// Follows the memory of the voters and of the state, and gives back what the tree no longer needs.
     void look_after_memory(Outputs& out);
+    /// The last state that was applied and is durable in our log.
+    [[nodiscard]] DigestSample durable_state() const;
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
 
     // --- the checkpoint ---
-    /// Emits the changes since the last PutCheckpoint, if there are any.
-    void put_checkpoint(Outputs& out) { machine_.put_checkpoint(now_, out); }
+    /// Emits the changes since the last PutCheckpoint, as soon as the log has them.
+    void put_checkpoint(Outputs& out);
     /// The same, if Options::image_interval has passed or they are many.
     void put_checkpoint_if_due(Outputs& out);
     /// A leader's snapshot replaces the state: begin_replacement() asks for it on disk, finish_replacement() follows
@@ -129,6 +132,7 @@ private:
     Instant now_{};
     Instant memory_due_{};
     LogTimes log_times_;
+    Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;
     Unapplied unapplied_;           // while the state is not whole, the first one is half applied

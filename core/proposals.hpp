@@ -43,6 +43,7 @@ public:
     [[nodiscard]] std::optional<Zxid> last() const {
         return queue_.empty() ? std::nullopt : std::optional(queue_.back().zxid);
     }
+    [[nodiscard]] const Proposal& back() const { return queue_.back(); }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::uint64_t growth_bytes() const { return growth_bytes_; }
     /// Then none may be added.

@@ -4,6 +4,12 @@
 
 namespace zabd::core {
 
+namespace {
+
+constexpr int kNodesAtOnce = 4096;
+
+}  // namespace
+
 std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now, Progress progress) {
     if (!scan_at_) {  // this may be the step that ends the recovery, which must add nothing to the log
         scan_at_ = now.monotonic + interval_;
@@ -31,7 +37,6 @@ std::optional<std::string> Reaper::next(const znode::Tree& tree, const Now& now,
 // --- containers ------------------------------------------------------------------------------------------------------
 
 void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
-    constexpr int kNodesAtOnce = 4096;
     if (now.monotonic >= *scan_at_ && !scan_from_) {
         scan_at_ = now.monotonic + interval_;
         scan_from_ = NodeId::kNone;
@@ -55,6 +60,15 @@ bool Reaper::due(const znode::Node& container, WallTime wall) const {
 
 // --- TTL nodes -------------------------------------------------------------------------------------------------------
 
+void Reaper::time_passed(const znode::Tree& tree, WallTime wall, Passed passed) {
+    const bool nothing_to_spare = passed.served > Millis(0) && tree.inventory().ttl_deadlines().empty();
+    grace_ = nothing_to_spare ? Millis(0) : std::max(grace_ - passed.served, Millis(0));
+    if (grace_ == Millis(0)) spared_.reset();
+    if (passed.all <= passed.served) return;
+    grace_ = std::min(grace_ + (passed.all - passed.served), interval_);
+    outage_end_ = wall;
+}
+
 const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime wall, Progress progress) {
     if (round_.end && progress.applied < *round_.end) return nullptr;
     if (round_.end) round_ = {};
@@ -63,8 +77,13 @@ const Reaper::TtlEntry* Reaper::due_ttl_node(const znode::Tree& tree, WallTime w
         wall = std::min(wall, *scanned_);
     }
     const auto& deadlines = tree.inventory().ttl_deadlines();
-    const auto entry = round_.last ? deadlines.upper_bound(*round_.last) : deadlines.begin();
-    if (entry != deadlines.end() && entry->first.first < wall && round_.size < kRoundNodesMax) return &*entry;
+    const auto after = std::max(round_.last, spared_);
+    auto entry = after ? deadlines.upper_bound(*after) : deadlines.begin();
+    for (int count = 0; count < kNodesAtOnce && round_.size < kRoundNodesMax; ++count, ++entry) {
+        if (entry == deadlines.end() || entry->first.first >= wall) break;
+        if (grace_ == Millis(0) || WallTime{tree.at(entry->second).mtime_ms()} >= outage_end_) return &*entry;
+        spared_ = entry->first;
+    }
     if (round_.size != 0) round_.end = progress.proposed;
     return nullptr;
 }

@@ -5,7 +5,9 @@
 // TTL nodes come from the tree's index of deadlines, in rounds. A round begins when the deletions of the one before are
 //           applied, so no node is proposed twice, and one that was saved by a write in flight is looked at again.
 //           Options can subject them to the containers' interval and rate, as in ZooKeeper.
-// Cost      one call looks at a few thousand containers at most. The next one goes on from there.
+// Grace     nobody can refresh a TTL node during an outage. So those from before its end are spared for as long as it
+//           has lasted, and one interval at most.
+// Cost      one call looks at a few thousand nodes at most. The next one goes on from there.
 // Time      ages are measured by the wall clock, like ctime and mtime; the interval by the monotonic clock.
 #pragma once
 
@@ -33,6 +35,14 @@ public:
           ttl_by_interval_(options.ttl_nodes_wait_for_interval),
           ttl_paced_(options.ttl_nodes_wait_for_interval || options.ttl_nodes_are_paced) {}
 
+    static constexpr Millis kUnknownTime = Millis::max() / 2;
+    struct Passed {
+        Millis all;     // since the last call. kUnknownTime: this is the first one
+        Millis served;  // the part in which clients could be heard
+    };
+    /// With each batch of inputs, in any role.
+    void time_passed(const znode::Tree& tree, WallTime wall, Passed passed);
+
     struct Progress {
         Zxid proposed, applied;
     };
@@ -40,7 +50,7 @@ public:
     /// returns nullopt. The very first call only starts the interval.
     std::optional<std::string> next(const znode::Tree& tree, const Now& now, Progress progress);
     /// The deletions that were proposed may never be applied.
-    void leader_lost() { round_ = {}; }
+    void leader_lost() { round_ = {}, spared_.reset(); }
 
 private:
     using TtlEntry = znode::Inventory::TtlDeadlines::value_type;
@@ -66,6 +76,9 @@ private:
     Instant next_at_{};
     std::deque<std::string> found_;
     Round round_;
+    Millis grace_{0};  // that is left
+    WallTime outage_end_{};
+    std::optional<znode::Inventory::TtlDeadlines::key_type> spared_;  // during the grace, rounds begin after this node
 };
 
 }  // namespace zabd::core

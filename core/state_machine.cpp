@@ -125,10 +125,9 @@ void StateMachine::compact(Outputs& out) {
 
 // --- the checkpoint --------------------------------------------------------------------------------------------------
 
-void StateMachine::put_checkpoint(Instant now, Outputs& out) {
-    if (replacement_ || !is_whole()) return;
-    if (auto taken = images_.take(state_.tree, zxid_applied_, now))
-        out.items.emplace_back(PutCheckpoint{std::move(*taken)});
+std::optional<StateImages> StateMachine::take_images(Instant now) {
+    if (replacement_ || !is_whole()) return std::nullopt;
+    return images_.take(state_.tree, zxid_applied_, now);
 }
 
 void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {

@@ -76,8 +76,8 @@ public:
     void compact(Outputs& out);
 
     // --- the checkpoint ---
-    /// Emits the changes since the last PutCheckpoint, if there are any and the state may be put.
-    void put_checkpoint(Instant now, Outputs& out);
+    /// The changes since the last call, if there are any and the state may be put.
+    [[nodiscard]] std::optional<StateImages> take_images(Instant now);
     [[nodiscard]] const ImageCollector& images() const { return images_; }
     /// Asks for the snapshot on disk. finish_replacement() follows once it is durable there.
     void begin_replacement(Replacement replacement, Outputs& out);

@@ -29,15 +29,20 @@ Status Core::status() const {
     const auto tree = pipeline.machine().figures();
     auto status = impl_->status_;
     status.state = state_of(pipeline, clients);
-    status.serving = member.serving();
-    if (member.serving() && !pipeline.alone()) status.leader = zab.leader();
+    status.partitioned = member.serving() && zab.partitioned();
+    status.serving = member.serving() && !status.partitioned;
+    status.lag = zab.lag().current();
+    if (status.serving && !pipeline.alone()) status.leader = zab.leader();
     status.epoch = zab.hard_state().current_epoch;
     status.followers_synced = zab.synced_voters();
     status.observers_synced = zab.synced_observers();
     status.zxid_proposed = zab.zxid_proposed();
     status.zxid_applied = pipeline.zxid_applied();
+    status.zxid_logged = pipeline.durable_state().zxid;
+    status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
-    status.outstanding = clients.backlog().size();
+    status.outstanding = clients.outstanding();
+    status.write_window_bytes = member.window().size();
     status.sessions = pipeline.sessions().size();
     status.nodes = tree.nodes;
     status.ephemerals = tree.ephemerals;
@@ -63,8 +68,8 @@ bool Core::has_work() const { return impl_->has_work(); }
 bool Core::is_whole() const { return impl_->pipeline_.is_whole(); }
 Unfinished Core::unfinished() const { return has_work() ? Unfinished::kRequests : impl_->clients_.unfinished(); }
 
-std::size_t Core::outstanding() const { return impl_->clients_.backlog().size(); }
-std::size_t Core::write_bytes() const { return impl_->clients_.backlog().write_bytes(); }
+std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
+std::size_t Core::write_bytes() const { return impl_->clients_.write_bytes(); }
 Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
 const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }

@@ -72,7 +72,10 @@ struct Counters {
 
 struct Status {
     ServerState state = ServerState::kStandalone;
-    bool serving = true;               // clients' requests are answered
+    bool serving = true;  // clients' requests are answered
+    /// Instead of serving: it keeps its role, but misses its leader or its quorum. It answers while its lease lasts.
+    bool partitioned = false;
+    Millis lag{0};                     // see zab::Lag
     std::optional<ServerId> leader{};  // while serving in an ensemble
     Epoch epoch = 0;                   // current
     std::size_t followers_synced = 0;  // leader: followers that are up to date
@@ -81,10 +84,13 @@ struct Status {
     Millis election_last{0};           // from the start, or the end of serving, until it served again
     Zxid zxid_proposed;
     Zxid zxid_applied;
+    Zxid zxid_logged;  // the last one that is applied, and durable here
+    std::uint64_t digest_logged = 0;
     Traffic traffic;
     std::size_t connections = 0;
-    std::size_t outstanding = 0;    // requests received and not yet answered
-    std::size_t syncs_pending = 0;  // leader: syncs of its clients and learners that are not answered yet
+    std::size_t outstanding = 0;           // requests received and not yet answered
+    std::uint64_t write_window_bytes = 0;  // see WriteWindow
+    std::size_t syncs_pending = 0;         // leader: syncs of its clients and learners that are not answered yet
     std::size_t sessions = 0;
     std::size_t nodes = 0;  // without ZooKeeper's second root
     std::size_t ephemerals = 0;

@@ -49,7 +49,11 @@ void Connection::watch(std::uint32_t event, bool on) {
 }
 
 bool Connection::on_ready(std::uint32_t events) {
-    if ((events & (EPOLLERR | EPOLLHUP)) != 0) events |= EPOLLIN | EPOLLOUT;
+    if ((events & (EPOLLERR | EPOLLHUP)) != 0) {
+        if (state_ == State::kOpen && (paused_ || awaits_room_)) return close_now(), false;
+        watch(EPOLLHUP, false);
+        events |= EPOLLIN | EPOLLOUT;
+    }
     if (socket_.watches(events & EPOLLOUT)) {
         watch(EPOLLOUT, false);
         write();
@@ -58,7 +62,10 @@ bool Connection::on_ready(std::uint32_t events) {
 }
 
 bool Connection::on_readable() {
-    if (!wants_input() || !has_frame_room()) return watch(EPOLLIN, false), false;
+    if (!wants_input() || !has_frame_room()) {
+        watch(EPOLLHUP, state_ == State::kOpen && (paused_ || awaits_room_));  // keeps the socket in the epoll set
+        return watch(EPOLLIN, false), false;
+    }
     if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
     if (!socket_.encrypted()) return true;
     error_code failure;
@@ -290,6 +297,7 @@ void Connection::close_now() {
 
 void Connection::close_if_overdue() {
     const bool kept_waiting = state_ == State::kOpen && had_frame_ && !wants_input();
+    if (kept_waiting && awaits_room_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
     if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.expired;
     if (has_stalled() || (server_.now > deadline_ && !outbox_.empty() && state_ == State::kClosing))

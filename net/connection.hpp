@@ -89,6 +89,8 @@ public:
     virtual void on_refused(const Refusal& /*refusal*/) {}
     /// Answers await_sent(): the socket has taken so many bytes since the last such call.
     virtual void on_sent(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
+    /// Its frame is not read, because read_bytes_total_max is used up. Comes at least four times a second.
+    virtual void on_unread(ConnectionId /*connection*/) {}
     /// Of frames that the owner has got and still keeps. They count against read_bytes_total_max.
     [[nodiscard]] virtual std::size_t frame_bytes_held() const { return 0; }
     virtual void on_buffers_full(bool /*full*/) {}
@@ -162,7 +164,7 @@ public:
     /// Delivers no more frames, sends all queued bytes, then closes; on_closed follows.
     void close_after_send(ConnectionId connection);
     /// False: stops reading from the connection, so the peer is slowed down by TCP flow control. Frames that were
-    /// already read are still delivered.
+    /// already read are still delivered, and a reset still closes the connection.
     void set_reading(ConnectionId connection, bool reading);
 
     /// Writes queued bytes now instead of at the end of the turn. Must not be called from within on_open, on_frame or

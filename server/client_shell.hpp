@@ -69,6 +69,7 @@ private:
     void on_refused(const net::Refusal& refusal) override { parts_.event_log.write(refusal, parts_.config); }
     void on_sent(ConnectionId connection, std::size_t bytes) override;
     [[nodiscard]] std::size_t frame_bytes_held() const override { return parts_.core->write_bytes(); }
+    void on_unread(ConnectionId connection) override { parts_.core.give(core::ClientUnread{connection}); }
     void on_buffers_full(bool full) override { parts_.core.give(core::SendBuffersFull{full}); }
     void on_closed(ConnectionId connection) override;
     [[nodiscard]] std::optional<std::size_t> word_argument_bytes(net::Word word) const override;

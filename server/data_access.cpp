@@ -15,11 +15,21 @@ public:
     LiveSource(DataAccess& access, std::uint64_t mebibytes_per_second)
         : access_(access), bytes_per_second_(mebibytes_per_second << 20), kept_(access.storage_.log_holds().add()) {}
 
+    /// A learner applies before its log has the transaction, and a backup must have what its clients have seen. The
+    /// wait ends, because a member that lags leaves its role.
     Result<backup::Present> applied() override {
+        constexpr milliseconds kLookInterval{2};
+        for (std::optional<Zxid> seen;;) {
+            const auto now = access_.ask([](QueryContext& context, StorageShell&) { return context.core().status(); });
+            if (!now) return std::unexpected(now.error());
+            if (!seen) seen = now->zxid_applied;
+            if (now->zxid_logged >= *seen || (!now->serving && !now->partitioned)) break;
+            if (auto slept = access_.sleep(kLookInterval); !slept) return std::unexpected(slept.error());
+        }
         const auto server = static_cast<std::int32_t>(access_.self_);
         return access_.ask([server](QueryContext& context, StorageShell& storage) {
             const auto status = context.core().status();
-            const backup::Point point{status.zxid_applied, static_cast<std::int64_t>(status.digest),
+            const backup::Point point{status.zxid_logged, static_cast<std::int64_t>(status.digest_logged),
                                       static_cast<std::int64_t>(backup::wall_clock())};
             const auto& state = storage.hard_state();
             return backup::Present{
@@ -83,7 +93,7 @@ Result<void> DataAccess::await_checkpoint() {
         const auto figures = ask([first](QueryContext& context, StorageShell& storage) {
             if (first) {
                 context.give(core::FlushImages{});
-                storage.hurry_checkpoint();
+                storage.hurry_checkpoint(context.core().zxid_applied());
             }
             return context.figures();
         });

@@ -108,6 +108,7 @@ private:
     void go_on_soon();
     void send_now();
     void update_time();
+    void report_pressure();
     template <class Output>
     void carry_out(Output& output);
     void carry_out(core::LimitHit& output) { event_log_.write(output); }
@@ -145,7 +146,8 @@ private:
     Config config_;  // its members and client port follow a reconfig
     asio::io_context io_{1};
     CoreDriver core_;
-    bool goes_on_ = false;  // a GoOn is posted
+    int pressure_percent_ = 0;  // as the core was last told
+    bool goes_on_ = false;      // a GoOn is posted
     Context context_{*this};
     QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
     WordAnswers words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
@@ -313,7 +315,13 @@ void Runtime::Impl::start_ticking() {
 
 // --- the core --------------------------------------------------------------------------------------------------------
 
+void Runtime::Impl::report_pressure() {
+    const auto percent = std::max(storage_.pressure_percent(), observer_ ? observer_->audit_pressure_percent() : 0);
+    if (std::exchange(pressure_percent_, percent) != percent) give(core::Backpressure{percent});
+}
+
 void Runtime::Impl::settle() {
+    report_pressure();
     carry_out_batch();
     const bool idle = core_->outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).

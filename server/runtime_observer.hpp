@@ -26,6 +26,8 @@ class RuntimeObserver {
 public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
     virtual void on_audited(core::Audited audited) = 0;
+    /// Of the queue of those records: see core::Backpressure.
+    [[nodiscard]] virtual int audit_pressure_percent() const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
     /// Other members are committed.
     virtual void on_members(const zab::Configuration& members) = 0;

@@ -65,6 +65,8 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
 
 Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers) {
     if (auto usable = check_directories(config_); !usable) return usable;
+    // One batch is written while the next one grows.
+    checkpoint_levels_ = {.usual = triggers.bytes_max / 5 * 4, .full = triggers.bytes_max};
     Restorer restorer;
     auto state = restorer.visitor();
     state.on_progress = [](const storage::LoadProgress& progress) {
@@ -138,7 +140,16 @@ void StorageShell::carry_out(core::AppendToLog& output) {
 void StorageShell::carry_out(core::PutCheckpoint& output) {
     if (installing_) return void(deferred_.emplace_back(std::move(output)));
     auto& checkpoint = storage_.checkpoint ? *storage_.checkpoint : *loading_;
+    const bool hurried = std::exchange(zxid_put_, output.images.zxid) < zxid_hurried_;
     if (!checkpoint.put(std::move(output.images))) progress_.set_checkpoint_behind();
+    if (hurried) checkpoint.hurry();
+    if (storage_.checkpoint) measure_pressure();
+}
+
+/// On a full disk, slowing down would not help.
+void StorageShell::measure_pressure() {
+    const auto pending = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->figures().pending_bytes;
+    pressure_percent_ = zabd::pressure_percent(pending, checkpoint_levels_);
 }
 
 void StorageShell::carry_out(core::TruncateLog& output) {
@@ -240,6 +251,7 @@ void StorageShell::report_log_begin(Zxid zxid) {
 void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& progress) {
     const auto before = progress_.checkpoint().zxid_durable;
     progress_.update(progress);
+    measure_pressure();
     if (progress.zxid_durable != before) {
         checkpoint_at_ = static_cast<std::int64_t>(wall_now());
         discard_log();
@@ -305,6 +317,7 @@ void StorageShell::on_tick() {
     note_wait(FullDisk::Part::kInstall, "install its leader's snapshot", storage_.installer->lack_of_space());
     report_disk_space();
     discard_log();
+    measure_pressure();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_damage();
     log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);

@@ -8,6 +8,7 @@
 //           and the core are told.
 #pragma once
 
+#include "base/pressure.hpp"
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
 #include "server/full_disk.hpp"
@@ -73,7 +74,10 @@ public:
     [[nodiscard]] Zxid log_begin() const { return log_begin_reported_; }
     /// From any thread. Holds do not count while the disk is full or the log is larger than the configuration allows.
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
-    void hurry_checkpoint() { storage_.checkpoint->hurry(); }
+    /// Also for images up to this zxid that the core still holds back for the log.
+    void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->hurry(); }
+    /// See core::Backpressure.
+    [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
     [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
     [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
     /// It may not be durable yet.
@@ -109,6 +113,7 @@ private:
     void warn_of_fast_syncs() const;
     void warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now);
     void discard_log();
+    void measure_pressure();
     void warn_of_checkpoint();
     void warn_of_checkpoint_damage();
 
@@ -126,6 +131,10 @@ private:
     std::vector<Zxid> truncations_pending_;  // requested, but not yet reported to the core as durable; in order
     std::uint64_t truncations_reported_ = 0;
     Zxid log_begin_reported_;
+    QueueLevels checkpoint_levels_;  // of pending images, in bytes
+    int pressure_percent_ = 0;
+    Zxid zxid_put_;  // of the last images
+    Zxid zxid_hurried_;
     Zxid zxid_discarded_;
     LogHolds log_holds_;
     HardState hard_state_;

@@ -113,15 +113,6 @@ inline constexpr std::size_t kPacketHeadBytes = 16;  // type, zxid, and the leng
 /// Whether a link that begins with these bytes is that of a ZooKeeper observer: OBSERVERINFO, without zabd's extension.
 [[nodiscard]] bool begins_as_zookeeper_observer(std::string_view bytes);
 
-/// The data of ALIVE, between servers that know of clocks in it (zab/contact.hpp).
-struct Alive {
-    std::int64_t clock_ms = 0;  // the sender's
-    bool echoes = false;
-    std::int64_t echo_ms = 0;  // the receiver's
-    bool disk_full = false;    // a learner's
-    static void fields(auto& self, auto&& visit) { visit(self.clock_ms, self.echoes, self.echo_ms, self.disk_full); }
-};
-
 /// The data of a REQUEST packet: a client's request that a learner forwards. `body` is a view into the data.
 struct ForwardedRequest {
     SessionId session = SessionId::kNone;

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "wire/quorum.hpp"
+#include "wire/alive.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -153,6 +153,15 @@ struct ReportReceived {
     ServerId from{};
     wire::MemberReport report;
 };
+/// The copy of an ALIVE, from the election link.
+struct HeartbeatReceived {
+    ServerId from{};
+    std::string_view data;  // valid during the step
+};
+/// Learner: these sessions were heard, in the form of an answer to PING. Requires Participant::reports_touches().
+struct ReportTouches {
+    Bytes touches;
+};
 /// The digest of the tree after `zxid`.
 struct DigestSample {
     Zxid zxid;
@@ -160,17 +169,17 @@ struct DigestSample {
 };
 /// Every kReviewRound: what this member compares with the reports of the others.
 struct OwnData {
-    std::vector<DigestSample> digests;  // ascending; the last one is of the present
+    std::vector<DigestSample> digests;  // ascending, up to the last state that is durable here
     bool damaged = false;               // its files are
     wire::MemoryShares memory{};
 };
 inline constexpr Millis kReviewRound{500};
 
-using Input =
-    std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable, LogTruncated,
-                 LogReportsDelayed, LogShort, HoldDeliveries, DiskFull, LogBegins, LogRead, HardStateSaved, LinkOpened,
-                 DialFailed, LinkClosed, LinkActive, LinkCongested, Packet, SnapshotOpened, SnapshotStreamed,
-                 SnapshotProgress, SnapshotInstalled, ElectionMessage, ElectionLink, ReportReceived, OwnData>;
+using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable,
+                           LogTruncated, LogReportsDelayed, LogShort, HoldDeliveries, DiskFull, LogBegins, LogRead,
+                           HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkCongested, Packet,
+                           SnapshotOpened, SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage,
+                           ElectionLink, ReportReceived, OwnData, HeartbeatReceived, ReportTouches>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
@@ -192,7 +201,7 @@ struct ReadLog {
 struct SaveHardState {
     HardState state;
 };
-/// Apply this transaction: it is committed, and durable in our log. In zxid order, without gaps.
+/// Apply this transaction: it is committed. In zxid order, without gaps. On a learner it may not be durable yet.
 struct Deliver {
     Zxid zxid;
     Bytes txn;
@@ -219,6 +228,11 @@ struct SendNotification {
 /// Send a report alone, if there is an election link on which nothing waits.
 struct SendReport {
     ServerId to{};
+};
+/// The same for the copy of an ALIVE.
+struct SendHeartbeat {
+    ServerId to{};
+    Bytes data;
 };
 /// This member must not go on with its data: stop it, and start it without them or not at all.
 struct DistrustData {
@@ -297,8 +311,8 @@ struct Alarm {
 };
 
 using Output = std::variant<AppendToLog, TruncateLog, ReadLog, SaveHardState, Deliver, DialLeader, SendPacket,
-                            CloseLink, SendNotification, SendReport, DistrustData, OpenSnapshot, StreamSnapshot,
-                            ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore, Confirmed,
-                            RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
+                            CloseLink, SendNotification, SendReport, SendHeartbeat, DistrustData, OpenSnapshot,
+                            StreamSnapshot, ReceiveSnapshot, InstallSnapshot, DropSnapshot, AnswerPing, PacketForCore,
+                            Confirmed, RoleChanged, LearnerChanged, MembersChanged, Unserved, Note, Alarm>;
 
 }  // namespace zabd::zab

@@ -44,6 +44,7 @@ public:
     void expect_next(Zxid after) const;
     /// Drops the oldest records of the window, none above `up_to`, until the others take at most `bytes_max`.
     void trim(std::size_t bytes_max, Zxid up_to);
+    [[nodiscard]] std::size_t window_bytes() const { return window_bytes_; }
 
 private:
     void check_window() const;

@@ -37,6 +37,8 @@ void Inquiry::begin(Instant now, ServerId winner) {
 
 std::optional<std::string> Inquiry::check(Instant now, const Leader& leader, Outputs& out) {
     call_absent_members(now, leader.learners(), out);
+    if (check_silence(now, replica_.options().self, leader.learners().partitioned(), out) != Verdict::kStay)
+        return leader.learners().why_partitioned(now);
     if (leader.epoch().established() || !ask_for_backing(leader.learners().absent(), out)) return std::nullopt;
     auto backers = backing_.backers(replica_.lived());
     backers.merge(leader.learners().voters_connected(now));
@@ -47,7 +49,13 @@ std::optional<std::string> Inquiry::check(Instant now, const Leader& leader, Out
 std::optional<std::string> Inquiry::check(Instant now, Learner& learner, Outputs& out) {
     const auto leader = learner.leader();
     ZABD_ASSERT(voter_.election().winner() == leader);
-    if (learner.misses_leader()) check_silence(now, learner, out);
+    const auto verdict = check_silence(now, leader, learner.misses_leader(), out);
+    if (verdict == Verdict::kLeaderGivenUp) {
+        voter_.on(now, ElectionLink{leader, false}, out);  // nobody should wait for its vote
+        learner.leave_missed_leader("and a quorum misses it");
+    }
+    if (verdict == Verdict::kLinksDead) learner.leave_missed_leader("but a quorum of voters answers");
+    if (verdict == Verdict::kReadOnly) learner.leave_missed_leader("and read-only mode is enabled");
     if (!learner.dialling() || !ask_for_backing({leader}, out)) return std::nullopt;
     if (backing_.backers(replica_.lived()).contains(leader) || !backing_.is_zabd(leader)) return std::nullopt;
     return server_name(leader) + " was elected, but does not say that it leads";
@@ -59,14 +67,15 @@ void Inquiry::call_absent_members(Instant now, const Learners& learners, Outputs
     if (auto absent = learners.absent(); !absent.empty()) voter_.tell(std::move(absent), {}, out);
 }
 
-void Inquiry::check_silence(Instant now, Learner& learner, Outputs& out) {
-    const auto silent = learner.leader();
-    if (missed_leader_.by_quorum(now, silent)) {
-        voter_.on(now, ElectionLink{silent, false}, out);  // nobody should wait for its vote
-        return learner.leave_silent_leader();
-    }
+Inquiry::Verdict Inquiry::check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out) {
+    const auto& options = replica_.options();
+    if (!partitioned) return missed_leader_.contact_restored(), Verdict::kStay;
+    if (missed_leader_.by_quorum(now, leader)) return Verdict::kLeaderGivenUp;
+    if (missed_leader_.quorum_reachable_for(now) > options.silence) return Verdict::kLinksDead;
+    if (options.serves_read_only && missed_leader_.missed_for(now) > options.silence) return Verdict::kReadOnly;
     if (missed_leader_.asks(now))
-        voter_.tell(voter_.election().other_voters(), {.misses_leader = true, .asks = true}, out);
+        voter_.tell(voter_.election().other_voters(), {.misses_leader = leader != options.self, .asks = true}, out);
+    return Verdict::kStay;
 }
 
 bool Inquiry::ask_for_backing(std::vector<ServerId> servers, Outputs& out) {

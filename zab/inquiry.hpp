@@ -2,7 +2,8 @@
 //
 // Backing   From the end of our election until the connections that it should lead to, we ask whether the others stand
 //           behind its winner. If too few do, the role ends (backing.hpp).
-// Silence   A learner asks the others about a silent leader, and leaves it if a quorum misses it (missed_leader.hpp).
+// Silence   A learner that misses its leader and a leader that misses its quorum ask the voters. They leave their role
+//           if a quorum has given the leader up, or has been answering for Options::silence (missed_leader.hpp).
 // Absent    A leader tells absent members where it is, because one that was away may know none of the others any more.
 #pragma once
 
@@ -42,7 +43,8 @@ public:
 
 private:
     void call_absent_members(Instant now, const Learners& learners, Outputs& out);
-    void check_silence(Instant now, Learner& learner, Outputs& out);
+    enum class Verdict : std::uint8_t { kStay, kLeaderGivenUp, kLinksDead, kReadOnly };
+    [[nodiscard]] Verdict check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out);
     /// Asks the voters among these servers, if it is time to. True: they have had the time to answer.
     [[nodiscard]] bool ask_for_backing(std::vector<ServerId> servers, Outputs& out);
 

@@ -66,9 +66,14 @@ struct Participant::Impl {
     void on(const ElectionMessage& message, Outputs& out);
     void on(const ElectionLink& link, Outputs& out);
     void on(const ReportReceived& received, Outputs& out) { self_check.on(received, out); }
+    void on(const HeartbeatReceived& received, Outputs& out);
+    void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
     void on(const OwnData& own, Outputs& out) { self_check.on(now, own, serving, out); }
 
     // --- roles ---
+    [[nodiscard]] bool partitioned() const {
+        return leader ? leader->learners().partitioned() : learner && learner->misses_leader();
+    }
     void on_disk(Outputs& out);
     void after_step(Outputs& out);
     [[gnu::cold]] void begin_role(ServerId winner, Outputs& out);
@@ -92,6 +97,7 @@ struct Participant::Impl {
     std::optional<Learner> learner;
     bool started = false;
     bool serving = false;
+    bool lagging = false;
     Instant now{};
     Instant confirmed_at{};
 };
@@ -221,6 +227,11 @@ void Participant::Impl::on(const Packet& packet, Outputs& out) {
     early_learners.on(packet, out);
 }
 
+void Participant::Impl::on(const HeartbeatReceived& received, Outputs& out) {
+    if (leader) leader->on(now, received, out);
+    if (learner) learner->on(now, received, out);
+}
+
 void Participant::Impl::on(const SnapshotOpened& opened, Outputs& out) {
     if (leader) leader->on(now, opened, out);
 }
@@ -286,8 +297,12 @@ void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
 // --- roles -----------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const Tick&, Outputs& out) {
+    // A leader that applies slowly narrows the windows of all members, so only its log can fall behind.
+    replica.measure_lag(learner ? learner->committed_known() : replica.committed(),
+                        learner ? std::min(replica.durable(), replica.delivered()) : replica.durable());
+    lagging = replica.lags_far() || (lagging && !serving);
     if (leader) leader->tick(now, out);
-    if (learner) learner->tick(now, out);
+    if (learner) learner->tick(now, serving, out);
     voter.tick(now, out);
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was named to lead", out);
@@ -325,6 +340,7 @@ void Participant::Impl::after_step(Outputs& out) {
     if (!serving && ((leader && leader->epoch().may_serve()) || (learner && learner->may_serve()))) begin_serving(out);
     if (!serving) return;
     if ((leader || learner->has_leaders_key()) && replica.name_history(out)) voter.announce_identity();
+    if (partitioned()) return;  // heartbeats may still come on the election link, but no write would get through
     confirmed_at = std::max(confirmed_at, alone    ? now
                                           : leader ? leader->learners().confirmed_at()
                                                    : learner->confirmed_at(now));
@@ -352,6 +368,7 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
 
 void Participant::Impl::begin_serving(Outputs& out) {
     serving = true;
+    replica.deliver_early(learner.has_value());
     RoleChanged changed{.serving = true, .leader = replica.options().self};
     if (leader) {
         changed.role = Role::kLeading;
@@ -382,6 +399,7 @@ void Participant::Impl::end_role(std::string reason, Outputs& out) {
     leader.reset();
     learner.reset();
     serving = false;
+    replica.deliver_early(false);
     out.emplace_back(RoleChanged{.role = Role::kLooking, .reason = std::move(reason)});
 }
 
@@ -400,6 +418,12 @@ bool Participant::hears_quorum() const {
     return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
+bool Participant::partitioned() const { return impl_->partitioned(); }
+
+Instant Participant::lived() const { return impl_->replica.lived(); }
+bool Participant::lagging() const { return impl_->lagging; }
+const Lag& Participant::lag() const { return impl_->replica.lag(); }
+bool Participant::reports_touches() const { return impl_->learner && impl_->learner->reports_touches(); }
 bool Participant::serving() const { return impl_->serving; }
 Instant Participant::confirmed_at() const { return impl_->confirmed_at; }
 const wire::RecordedEpochs& Participant::recorded() const { return impl_->replica.recorded(); }

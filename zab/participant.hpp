@@ -8,12 +8,14 @@
 //           counter 1 of the next epoch.
 // Errors    none returned. An invalid or unexpected packet closes the peer's link; a broken invariant aborts.
 // Time      an argument of every step; only differences count.
-// Invariants delivered <= min(committed, durable in our own log). Nothing received before UPTODATE counts as committed.
+// Invariants delivered <= committed. Only a learner that serves delivers what is not durable in its own log. Nothing
+//           received before UPTODATE counts as committed.
 #pragma once
 
 #include "base/time.hpp"
 #include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
+#include "zab/lag.hpp"
 #include "zab/member_review.hpp"
 #include "zab/members.hpp"
 
@@ -41,7 +43,7 @@ struct Options {
     bool may_form_ensemble = true;  // voters without a history may form a new ensemble
     Millis tick{2000};
     int init_limit = 10;  // ticks without progress that discovery and synchronisation may last
-    int sync_limit = 5;   // ticks that a peer may be silent, or our disk make no progress
+    int sync_limit = 5;   // ticks that a peer may be silent, or a member lag
     /// The same for a zabd server that a quorum misses, and for a quorum of them that its leader misses. They tell each
     /// other ten times a second that they are alive. 0: only sync_limit counts.
     Millis silence{700};
@@ -57,6 +59,8 @@ struct Options {
     std::uint8_t priority = 0;  // of the voters that are up to date, one with the highest shall lead
     bool repairs = true;  // damaged files, or a tree that differs from the majority's, are a reason for DistrustData
     std::optional<Instant> repaired_at{};  // when they last were
+
+    bool serves_read_only = false;  // without a role, so a partitioned member gains by leaving it
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_patience() const { return silence * 3 / 2; }
@@ -100,6 +104,16 @@ public:
     [[nodiscard]] bool serving() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
+    /// We keep our role, but miss our leader or our quorum.
+    [[nodiscard]] bool partitioned() const;
+    /// See Replica::lived().
+    [[nodiscard]] Instant lived() const;
+    /// Our own.
+    [[nodiscard]] const Lag& lag() const;
+    /// We have lagged by half of sync_limit, and have not served with less since. Clients should not wait for us.
+    [[nodiscard]] bool lagging() const;
+    /// Learner: our leader expects touched sessions through ReportTouches, and not in the answers to its PINGs.
+    [[nodiscard]] bool reports_touches() const;
     /// The latest time at which we are known to have served in the ensemble's newest epoch, and to have been heard by
     /// its leader (contact.hpp). Beside servers that do not echo our clock it is an estimate. At first, the start.
     [[nodiscard]] Instant confirmed_at() const;

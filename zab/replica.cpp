@@ -119,7 +119,13 @@ void Replica::commit(Zxid up_to, Outputs& out) {
 }
 
 void Replica::deliver(Outputs& out) {
-    const auto bound = std::min(committed_, durable_);
+    deliver_up_to(std::min(committed_, durable_), out);
+    trim();
+    if (delivers_early_ && !disk_.full() && history_.window_bytes() <= options_.window_bytes_max)
+        deliver_up_to(committed_, out);
+}
+
+void Replica::deliver_up_to(Zxid bound, Outputs& out) {
     while (delivered_ < bound && reading_ == 0 && !disk_.rewriting() && !disk_.saving_members() && !deliveries_held_) {
         if (const auto* record = history_.next(delivered_)) {
             history_.expect_next(delivered_);
@@ -129,7 +135,13 @@ void Replica::deliver(Outputs& out) {
         reading_ = next_tag();
         out.emplace_back(ReadLog{reading_, delivered_, options_.catch_up_bytes});
     }
-    trim();
+}
+
+std::string Replica::lag_text() const {
+    const auto time = std::to_string(lag_.current().count()) + " ms";
+    if (stalled() < lag_.current())
+        return "this server lags " + time + " behind the quorum: check its disk and network";
+    return std::string(disk_.full() ? "our disk is full, and" : "our disk") + " has not finished a write for " + time;
 }
 
 void Replica::trim() { history_.trim(options_.window_bytes_max, durable_); }
@@ -137,7 +149,7 @@ void Replica::trim() { history_.trim(options_.window_bytes_max, durable_); }
 void Replica::deliver(const LogRecord& record, Outputs& out) {
     ZABD_ASSERT(follows(delivered_, record.zxid));
     ZABD_ASSERT(record.zxid <= committed_);
-    ZABD_ASSERT(record.zxid <= durable_);
+    ZABD_ASSERT(record.zxid <= durable_ || delivers_early_);
     delivered_ = record.zxid;
     if (in_flight_ > 0) --in_flight_;
     out.emplace_back(Deliver{record.zxid, record.txn});

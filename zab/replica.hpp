@@ -1,6 +1,7 @@
 // What every role shares: history and hard state, and how far the history is durable, committed and delivered.
 //
-// Rule      a record is delivered when it is committed and durable in our own log, in zxid order (hazard Z-14).
+// Rule      a record is delivered when it is committed, in zxid order. Unless deliver_early() allows otherwise, it must
+//           also be durable in our own log (hazard Z-14).
 // Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
 // Members   when other members are committed, nothing is delivered or acknowledged until they are on disk. Else the
 //           checkpoint could pass their transaction, or a restart could leave us with the former ones.
@@ -13,12 +14,14 @@
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/history.hpp"
+#include "zab/lag.hpp"
 #include "zab/participant.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -57,6 +60,13 @@ public:
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
     /// How long the disk has made no progress although writes are pending, in lived().
     [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : lived_ - disk_.progress_at(); }
+    [[nodiscard]] const Lag& lag() const { return lag_; }
+    /// Too far to begin serving. Twice as far ends a role.
+    [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
+    /// At every tick. See Lag::Progress.
+    void measure_lag(Zxid committed, Zxid finished) { lag_.measure(lived_, {committed, finished, stalled()}); }
+    /// "our disk has not finished a write for 1200 ms", or the like.
+    [[nodiscard, gnu::cold]] std::string lag_text() const;
     /// We hold a fuzzy snapshot without all the records that make it consistent.
     [[nodiscard]] bool unfinished() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
@@ -86,8 +96,10 @@ public:
     void note_epoch(Epoch accepted) { epoch_noted_ = std::max(epoch_noted_, accepted); }
     [[nodiscard]] Epoch epoch_noted() const { return epoch_noted_; }
     void on(const HoldDeliveries& hold) { deliveries_held_ = hold.held; }
-    [[nodiscard]] bool deliveries_held() const { return deliveries_held_; }
-    /// Delivers all records that are committed and durable, unless deliveries are held.
+    /// Committed records need not wait for our own disk, as long as that has room and the window holds all that it
+    /// lacks. A quorum has them, and we vote only when we have them too.
+    void deliver_early(bool early) { delivers_early_ = early; }
+    /// Delivers all records that are due, unless deliveries are held.
     void deliver(Outputs& out);
 
     void on(const LogDurable& durable);
@@ -103,6 +115,7 @@ private:
     /// The core gets the time at least every 100 ms. What is longer was a pause.
     static constexpr Millis kPauseMin{150};
 
+    void deliver_up_to(Zxid bound, Outputs& out);
     void deliver(const LogRecord& record, Outputs& out);
 
     Options options_;
@@ -117,7 +130,9 @@ private:
     Zxid delivered_;
     std::size_t in_flight_ = 0;  // records after delivered_; after a truncation, those of them in the window
     DiskState disk_;
+    Lag lag_;
     bool deliveries_held_ = false;
+    bool delivers_early_ = false;
     Epoch epoch_noted_ = 0;
     wire::RecordedEpochs recorded_;
     std::uint64_t tag_last_ = 0;

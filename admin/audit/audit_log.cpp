@@ -1,6 +1,7 @@
 #include "admin/audit/audit_log.hpp"
 
 #include "admin/reply.hpp"
+#include "base/pressure.hpp"
 #include "server/process.hpp"
 #include "storage/disk/file.hpp"
 #include "znode/acl_rules.hpp"
@@ -202,6 +203,7 @@ public:
 
     std::atomic<std::uint64_t> written = 0;
     std::atomic<std::uint64_t> dropped = 0;
+    std::atomic<int> pressure = 0;
 
 private:
     void run();
@@ -264,6 +266,8 @@ void AuditLog::Worker::push(core::Audited audited) {
         }
         waiting_bytes_ += bytes;
         waiting_.push_back(std::move(audited));
+        pressure = std::max(zabd::pressure_percent(waiting_.size(), {kWaitingMax / 8, kWaitingMax / 2}),
+                            zabd::pressure_percent(waiting_bytes_, {kWaitingBytesMax / 8, kWaitingBytesMax / 2}));
         if (waiting_.size() > 1) return;  // the thread was already notified
     }
     wake_.notify_one();
@@ -286,6 +290,7 @@ void AuditLog::Worker::run() {
             wake_.wait(lock, [this] { return ending_ || reopening_ || !waiting_.empty(); });
             std::swap(records, waiting_);
             waiting_bytes_ = 0;
+            pressure = 0;
             reopening = std::exchange(reopening_, false);
             ending = ending_;
         }
@@ -362,6 +367,8 @@ void AuditLog::write(core::Audited audited) {
     }
     worker_->push(std::move(audited));
 }
+
+int AuditLog::pressure_percent() const { return worker_ ? worker_->pressure.load() : 0; }
 
 void AuditLog::reopen() {
     if (worker_) worker_->reopen();

@@ -101,6 +101,8 @@ public:
     /// kSessionsNamedMax sessions that were named last are remembered.
     void name_session(SessionId session, std::string_view user);
 
+    /// Rises as the queue fills, so that writes slow down before records are dropped.
+    [[nodiscard]] int pressure_percent() const;
     /// Since the server started.
     [[nodiscard]] std::uint64_t written_count() const;
     [[nodiscard]] std::uint64_t dropped_count() const;

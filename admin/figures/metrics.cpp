@@ -164,6 +164,10 @@ void add_server(Families& out, const core::Status& status) {
     const auto& traffic = status.traffic;
     const auto latency_sum = static_cast<double>(traffic.latency_ms_sum) / kMillisPerSecond;
     out.gauge("zabd_serving", "1 if the server serves client requests", status.serving ? 1 : 0);
+    out.gauge("zabd_lag_seconds", "How far the server is behind its quorum, or how long its disk has finished nothing",
+              static_cast<double>(status.lag.count()) / kMillisPerSecond);
+    out.gauge("zabd_write_window_bytes", "Bytes of writes that the server may have in flight",
+              static_cast<double>(status.write_window_bytes));
     out.gauge("zabd_epoch", "Epoch of the current leader", status.epoch);
     out.gauge("zabd_epoch_transactions", "Transactions applied in this epoch", status.zxid_applied.counter());
     out.counter("zabd_elections_total", "Completed elections", static_cast<double>(status.elections));

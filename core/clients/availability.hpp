@@ -22,9 +22,20 @@ namespace zabd::core {
 
 class Availability {
 public:
-    /// The references outlive this.
-    Availability(const CoreContext& core, const Member& member, const ReadOnlyMode& read_only)
-        : core_(core), member_(member), read_only_(read_only), lease_(core, member) {}
+    /// `member` outlives this.
+    Availability(const CoreContext& core, Member& member) : core_(core), member_(member), lease_(core, member) {}
+
+    [[nodiscard]] ReadOnlyMode& read_only() { return read_only_; }
+    [[nodiscard]] const ReadOnlyMode& read_only() const { return read_only_; }
+
+    /// Keeps the client's session alive. False: it has ended.
+    bool touch(const Client& client) {
+        if (read_only_.active() && read_only_.is_reader(client.session))
+            return read_only_.keep_reader(client.session, core_.now.monotonic + client.timeout), true;
+        if (!core_.pipeline.accepts(client.session)) return false;
+        member_.touch(client.session, client.timeout);
+        return true;
+    }
 
     /// This server may tell the client that its session is alive.
     [[nodiscard]] bool vouches_for(const Client& client) const {
@@ -59,8 +70,8 @@ public:
 
 private:
     CoreContext core_;
-    const Member& member_;
-    const ReadOnlyMode& read_only_;
+    Member& member_;
+    ReadOnlyMode read_only_;
     Lease lease_;
     std::set<ConnectionId> waiting_;
     Instant woken_for_{};  // zab::Participant::confirmed_at(), when that last woke the clients

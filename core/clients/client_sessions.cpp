@@ -12,28 +12,141 @@ namespace zabd::core {
 ClientSessions::ClientSessions(const CoreContext& core, Member& member)
     : core_(core),
       member_(member),
-      backlog_(core, member),
-      replies_(core),
+      scheduler_(core, connections_),
+      replies_(core, connections_, watch_table_),
       audit_(core),
       loads_(core),
       tenants_(core, connections_.all(), watch_table_),
       watches_(core, watch_table_, tenants_),
-      events_(core, connections_.all(), watch_table_, replies_),
       event_history_(core.options.event_history_bytes_max, core.zxid_applied()),
-      pacing_(core, member, tenants_, connections_.all()),
-      availability_(core, member, read_only_),
+      reader_(core, watches_, event_history_, loads_, replies_),
+      availability_(core, member),
       passwords_(core.options, core.now, core.zab().hard_state(), core.pipeline.sessions()),
       renewal_(core.options, core.now, connections_),
       authentication_(core, replies_, audit_),
-      disconnector_(core, {connections_, audit_, backlog_, tenants_, watches_, events_, pacing_}),
-      order_(core, {member, connections_, disconnector_, read_only_, availability_, backlog_, pacing_, tenants_,
-                    watches_, events_, event_history_, replies_, audit_, loads_}),
-      handshakes_(core, {member, connections_, disconnector_, read_only_, passwords_, order_, tenants_, replies_}),
-      dispatcher_(core, {member, disconnector_, read_only_, availability_, authentication_, handshakes_, order_,
-                         backlog_, pacing_, tenants_, events_, replies_, loads_}),
-      resuming_(core, {member, connections_, disconnector_, read_only_, availability_, handshakes_, order_}) {}
+      order_(core, member, connections_, availability_, tenants_, reader_, replies_, scheduler_),
+      handshakes_(core, member, connections_, availability_, passwords_, tenants_, order_, replies_),
+      dispatcher_(core, member, availability_, authentication_, tenants_, loads_, order_, replies_),
+      resuming_(core, member, connections_, availability_, handshakes_, order_, replies_),
+      admission_(core, member, availability_, tenants_, order_, replies_, scheduler_) {}
 
-// --- inputs ----------------------------------------------------------------------------------------------------------
+// --- the way of a frame ----------------------------------------------------------------------------------------------
+
+ClientSessions::Sequel ClientSessions::on(const ClientFrame& input, Outputs& out) {
+    using enum Client::Phase;
+    auto* found = connections_.find(input.connection);
+    if (!found || found->phase == kClosing) return Sequel::kNone;
+    auto& client = *found;
+    const auto frame = input.frame;
+    ++core_.status.traffic.received;
+    ++client.status.traffic.received;
+    if (client.phase == kNew && client.held.empty()) handshakes_.preview(client, frame);
+    handshakes_.note_heard(client, out);
+
+    const bool was_open = client.phase == kOpen;
+    const bool at_once = (was_open || !availability_.waited_enough(client)) &&
+                         (admission_.admit(client, frame, out) || dispatcher_.may_overtake(client, frame, out));
+    if (at_once) {
+        execute(client, frame, core_.now.monotonic, out);
+    } else {
+        keep_alive(client, out);
+        if (availability_.waited_enough(client)) return replies_.close(client, out), Sequel::kAny;
+        admission_.hold(client, frame);
+    }
+    if (client.queued() != 0) admission_.update_pause(client, out);
+    const bool ordinary =
+        at_once && was_open && !client.pending.has_barrier() && member_.serving() && !replies_.has_closed();
+    return ordinary ? Sequel::kNone : Sequel::kAny;
+}
+
+void ClientSessions::execute(Client& client, std::string_view frame, Instant since, Outputs& out) {
+    if (client.phase == Client::Phase::kNew) return handshakes_.handle(client, frame, out);
+    dispatcher_.execute(client, frame, since, out);
+}
+
+/// If events come about faster than we can send them, transactions are applied more slowly, which narrows the window.
+/// That does not happen for a client that reads slowly: it has no room, and so it has no turn.
+void ClientSessions::take_turns(Outputs& out) {
+    const bool crowded = replies_.events().bytes() > core_.options.event_bytes_max / 2;
+    bool late = false;
+    const auto serve = [&](Client& client) {
+        if (client.unsent.has_events() && replies_.has_room(client))
+            late = late || crowded || core_.now.monotonic - client.unsent.oldest_events().since > kEventsLate;
+        const bool more = take_turn(client, out);
+        admission_.update_pause(client, out);
+        return more;
+    };
+    while (has_turns() && core_.work.left() && core_.pipeline.is_whole()) {
+        credit_is_next_ = admission_.has_credit_to_give() && !(credit_is_next_ && scheduler_.has_turns());
+        if (credit_is_next_) {
+            admission_.give_credit(connections_, serve);
+        } else {
+            scheduler_.give_turn(serve);
+        }
+    }
+    turns_left_over_ = has_turns();
+    core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
+}
+
+bool ClientSessions::take_new_turns(Outputs& out) {
+    if (!has_turns()) turns_left_over_ = false;  // the credit that they waited for may have been used
+    if (!has_turns() || turns_left_over_) return false;
+    take_turns(out);
+    return !turns_left_over_;
+}
+
+bool ClientSessions::take_turn(Client& client, Outputs& out) {
+    const auto end = core_.work.done() + core_.options.work_per_step / 16;
+    if (!client.pending.empty() && !order_.answer_turns(client, out)) return true;
+    do {
+        if (client.unsent.has_events()) {
+            if (!replies_.ask_for_room(client, out)) return false;
+            replies_.send_some_events(client, out);
+            continue;
+        }
+        const auto held = admission_.admit_held(client, out);
+        if (!held) return false;
+        execute(client, held->frame, held->since, out);
+    } while (core_.work.done() < end);
+    return client.unsent.has_events() || !client.held.empty();
+}
+
+void ClientSessions::wake_if_waiting(Client& client) {
+    if (!client.held.empty() || client.unsent.has_events()) scheduler_.wake(client);
+}
+
+void ClientSessions::release_closed(Outputs& out) {
+    for (const auto connection : replies_.take_closed()) {
+        auto& client = connections_.at(connection);
+        admission_.release(client);
+        order_.release(client, out);
+        availability_.forget(connection);
+        watches_.drop(connection);
+        tenants_.leave(connection);
+    }
+}
+
+// --- signs of life ---------------------------------------------------------------------------------------------------
+
+void ClientSessions::keep_alive(Client& client, Outputs& out) {
+    if (client.phase != Client::Phase::kOpen && client.phase != Client::Phase::kResuming) return;
+    handshakes_.note_heard(client, out);
+    availability_.touch(client);
+}
+
+/// A client without room is paused by its own doing. It shows that it is alive by reading.
+void ClientSessions::keep_paused_alive(Outputs& out) {
+    if (core_.now.monotonic < keep_alive_at_) return;
+    keep_alive_at_ = core_.now.monotonic + core_.options.session_timeout_min / 16;
+    for (const auto connection : admission_.paused())
+        if (auto& client = connections_.at(connection); replies_.has_room(client)) keep_alive(client, out);
+}
+
+void ClientSessions::on(const ClientUnread& unread, Outputs& out) {
+    if (auto* client = connections_.find(unread.connection)) keep_alive(*client, out);
+}
+
+// --- other inputs ----------------------------------------------------------------------------------------------------
 
 void ClientSessions::on(const ClientOpened& opened, Outputs&) {
     auto& client = connections_.add(opened.connection);
@@ -50,28 +163,42 @@ void ClientSessions::on(const ClientCertificate& certificate, Outputs&) {
         authentication_.add_certificate(*client, certificate.subject);
 }
 
-ClientSessions::Sequel ClientSessions::on(const ClientFrame& frame, Outputs& out) {
-    auto* client = connections_.find(frame.connection);
-    if (!client || client->phase == Client::Phase::kClosing) return Sequel::kNone;
-    return dispatcher_.receive(*client, frame.frame, out);
-}
-
 void ClientSessions::on(const SaslTokenChecked& checked, Outputs& out) {
     auto* client = connections_.find(checked.connection);
     if (!client || client->phase == Client::Phase::kClosing) return;
     if (authentication_.token_checked(*client, checked, out) == Authentication::Verdict::kClose)
-        return disconnector_.close(*client, out);
+        return replies_.close(*client, out);
     order_.take_up(*client, out);
 }
 
-void ClientSessions::on(const SentToClient& sent, Outputs&) {
-    pacing_.on(sent);
-    if (const auto* client = connections_.find(sent.connection)) dispatcher_.note_reading(*client);
+void ClientSessions::on(const SentToClient& sent, Outputs& out) {
+    auto* client = connections_.find(sent.connection);
+    if (!client) return;
+    Replies::socket_took(*client, sent.bytes);
+    wake_if_waiting(*client);
+    if (client->held.paused()) keep_alive(*client, out);
+}
+
+void ClientSessions::on(const SendBuffersFull& buffers, Outputs&) {
+    replies_.set_buffers_full(buffers.full);
+    if (!buffers.full) admission_.buffers_relieved();
+}
+
+void ClientSessions::on(const HandingOver& handing, Outputs&) {
+    admission_.set_handing_over(handing.now);
+    replies_.set_handing_over(handing.now);
+    for (auto& [id, client] : connections_.all()) wake_if_waiting(client);
 }
 
 void ClientSessions::on(const ClientClosed& closed, Outputs& out) {
-    availability_.forget(closed.connection);
-    if (auto* client = connections_.find(closed.connection)) disconnector_.gone(*client, out);
+    auto* client = connections_.find(closed.connection);
+    if (!client) return;
+    if (client->phase != Client::Phase::kClosing) {
+        if (client->session != SessionId::kNone) ++core_.status.counters.connections_dropped;
+        replies_.note_closed(*client);
+    }
+    release_closed(out);
+    connections_.remove(*client);
 }
 
 void ClientSessions::on(const ResetStatistics& reset, Outputs&) {
@@ -122,8 +249,8 @@ void ClientSessions::remember_events(const Applied& applied) {
 void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out) {
     const auto& header = applied.header;
     ZABD_ASSERT(applied.whole == (header.zxid == core_.zxid_applied()));
-    if (header.type == wire::OpCode::kCreateSession) read_only_.remove_reader(header.session);
-    for (auto* client : events_.add(applied)) pacing_.add_turn(*client);
+    if (header.type == wire::OpCode::kCreateSession) availability_.read_only().remove_reader(header.session);
+    for (auto* client : replies_.queue_events(applied)) scheduler_.wake(*client);
     if (std::ranges::count(core_.pipeline.changes().triggers, znode::kLimitsPath, &znode::Trigger::path) != 0)
         tenants_.follow_rules(out);
     if (applied.whole)
@@ -135,7 +262,7 @@ void ClientSessions::applied(const Applied& applied, bool expired, Outputs& out)
 
 void ClientSessions::state_replaced(Outputs& out) {
     event_history_.skip_to(core_.zxid_applied());
-    events_.seal();
+    replies_.seal_events();
     tenants_.follow_rules(out);  // the new tree has to count for its subtrees
     resuming_.state_replaced(out);
 }
@@ -150,32 +277,29 @@ void ClientSessions::time_passed(Outputs& out) {
     loads_.time_passed();
     resuming_.time_passed(out);
     tenants_.follow_rules(out);
-    pacing_.time_passed();
-    disconnector_.close_for_memory(out);
-    for (const auto session : read_only_.expire_readers(core_.now.monotonic)) disconnector_.disconnect(session, out);
+    while (const auto connection = tenants_.next_woken()) scheduler_.wake(*connection);
+    keep_paused_alive(out);
+    // What is committed must be applied, so when memory is short, a client has to go. It may find another member.
+    if (auto* client = watches_.one_too_many(connections_.all())) {
+        out.items.emplace_back(client->hit(Limit::kWatchMemory));
+        replies_.close(*client, out);
+    }
+    replies_.close_slowest_reader(out);
+    for (const auto session : availability_.read_only().expire_readers(core_.now.monotonic))
+        replies_.disconnect(session, out);
     renewal_.follow_members(core_.zab().hard_state().mixed(), core_.zxid_applied(), out);
-    for (auto* client : renewal_.take_due(member_.available())) disconnector_.close(*client, out);
+    const auto is_busy = [](const Client& client) { return client.queued() != 0; };
+    for (auto* client : renewal_.take_due(member_.available(), is_busy)) replies_.close(*client, out);
 }
 
-void ClientSessions::take_up_held(Outputs& out) {
-    resuming_.take_up_waiting(out);
-    backlog_.resume(connections_.all(), out);
-}
-
-void ClientSessions::take_turns(Outputs& out) {
-    dispatcher_.take_turns(out);
-    backlog_.resume(connections_.all(), out);
-}
-
-bool ClientSessions::take_new_turns(Outputs& out) {
-    if (!pacing_.has_turns() || dispatcher_.turns_left_over()) return false;
-    take_turns(out);
-    return !dispatcher_.turns_left_over();
+std::size_t ClientSessions::write_bytes() const {
+    return std::max(order_.pending_bytes(), member_.window().bytes()) + admission_.bytes_awaiting_credit();
 }
 
 Unfinished ClientSessions::unfinished() const {
-    if (backlog_.size() == 0 && events_.empty()) return Unfinished::kNothing;
-    const bool only_held = backlog_.under_way() == 0 && !availability_.any_waits() && member_.available();
+    if (outstanding() == 0 && replies_.events().empty()) return Unfinished::kNothing;
+    const bool only_held =
+        order_.pending() == 0 && !admission_.any_awaits_credit() && !availability_.any_waits() && member_.available();
     return only_held ? Unfinished::kSlowClients : Unfinished::kRequests;
 }
 
@@ -183,20 +307,13 @@ void ClientSessions::check_invariants() const {
     std::size_t queued = 0;
     for (const auto& [id, client] : connections_.all()) {
         queued += client.queued();
-        std::size_t lost = 0;
-        std::size_t barriers = 0;
-        for (const auto& waiting : client.waiting) {
-            if (waiting.lost) ++lost;
-            if (waiting.what == Waiting::For::kBarrier) ++barriers;
-        }
-        ZABD_ASSERT(client.waiting.empty() ? client.promised_bytes == 0 : client.phase != Client::Phase::kClosing);
-        ZABD_ASSERT(client.events.empty() || client.in_turns || client.awaits_sent);
-        ZABD_ASSERT(client.phase != Client::Phase::kOpening || client.waiting.size() == 1);
-        ZABD_ASSERT(lost == client.lost);
-        ZABD_ASSERT(barriers == client.barriers);
+        client.pending.check_invariants();
+        ZABD_ASSERT(client.phase != Client::Phase::kClosing || client.queued() == 0);
+        ZABD_ASSERT(!client.unsent.has_events() || client.turn.scheduled() || client.unsent.awaits_socket());
+        ZABD_ASSERT(client.phase != Client::Phase::kOpening || client.pending.size() == 1);
     }
-    ZABD_ASSERT(queued == backlog_.size());
-    ZABD_ASSERT(!read_only_.active() || !member_.serving());
+    ZABD_ASSERT(queued == outstanding());
+    ZABD_ASSERT(!availability_.read_only().active() || !member_.serving());
     connections_.check_invariants();
 }
 

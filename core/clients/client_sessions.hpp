@@ -1,41 +1,39 @@
 // The clients of this server: their connections, their sessions, and their requests in order.
 //
-// This class owns the parts below, and hands them the core's inputs. A part calls only parts in lower rows.
+// This class passes each frame forward through three stages. Each stage owns one queue of the client, and calls no
+// earlier stage: it wakes the client in the Scheduler, or closes it in Replies, and this class does the rest.
 //
-//   Dispatcher, Resuming   when a frame is executed, and by whom; the loss and return of the leader
-//   Handshakes             which session a connection gets, and whether it keeps it
-//   RequestOrder           the order in which a client's requests are submitted and answered
-//   Disconnector           the end of a connection
-//   Authentication, Passwords, PasswordRenewal, Availability, Pacing, Backlog, ClientWatches, EventQueues
-//   ConnectionTable, ReadOnlyMode, Tenants, Replies, EventHistory, Audit, Loads
+//   admit     Admission      Client::held      when the frame may go on: lease, room, credit, rate
+//   execute   RequestOrder   Client::pending   in which order requests are submitted and answered. Before it,
+//                                              Handshakes takes the first frame, and Dispatcher checks the others
+//   reply     Replies        Client::unsent    replies, watch events, and the end of the connection
 //
 // Owner     A session is owned by one connection at most (connection_table.hpp), and only that one is answered.
 // Order     A session's requests are answered in the order in which it sent them (request_order.hpp). Pings and logins
 //           are answered at once.
+// Alive     A client counts as heard while this server chooses not to read from it.
 // Nesting   Submitting a write gives zab an input, so this class may be called again before the submission returns.
 //           That may close the client, but references to it stay valid: only ClientClosed removes a Client.
 #pragma once
 
 #include "core/audit.hpp"
+#include "core/clients/admission.hpp"
 #include "core/clients/authentication.hpp"
 #include "core/clients/availability.hpp"
-#include "core/clients/backlog.hpp"
 #include "core/clients/client_image.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/disconnector.hpp"
 #include "core/clients/dispatcher.hpp"
 #include "core/clients/event_history.hpp"
-#include "core/clients/event_queues.hpp"
 #include "core/clients/handshakes.hpp"
-#include "core/clients/pacing.hpp"
 #include "core/clients/password_renewal.hpp"
 #include "core/clients/passwords.hpp"
-#include "core/clients/read_only_mode.hpp"
+#include "core/clients/reader.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/resuming.hpp"
+#include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
@@ -59,12 +57,14 @@ public:
 
     void on(const ClientOpened& opened, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
-    using Sequel = Dispatcher::Sequel;
+    /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
+    enum class Sequel : std::uint8_t { kNone, kAny };
     Sequel on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
     void on(const SentToClient& sent, Outputs& out);
-    void on(const SendBuffersFull& buffers, Outputs&) { pacing_.on(buffers); }
-    void on(const HandingOver& handing, Outputs&) { pacing_.on(handing); }
+    void on(const SendBuffersFull& buffers, Outputs& out);
+    void on(const HandingOver& handing, Outputs& out);
+    void on(const ClientUnread& unread, Outputs& out);
     void on(const ClientClosed& closed, Outputs& out);
     void on(const ClientTakenOver& taken, Outputs& out);
     void on(const ResetStatistics& reset, Outputs& out);
@@ -80,7 +80,7 @@ public:
         order_.refused(session, xid, error, out);
     }
     /// The session has ended, or its client has connected to another server.
-    void disconnect(SessionId session, Outputs& out) { disconnector_.disconnect(session, out); }
+    void disconnect(SessionId session, Outputs& out) { replies_.disconnect(session, out); }
 
     // --- roles, and time ---
     /// Before the first client: which session ids are free.
@@ -92,7 +92,7 @@ public:
     void time_passed(Outputs& out);
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
     void use_answers(Outputs& out) { handshakes_.use_answers(out); }
-    void take_up_held(Outputs& out);
+    void take_up_held(Outputs& out) { resuming_.take_up_waiting(out); }
     /// Answers reads behind syncs that have passed.
     void release_syncs(Outputs& out) { order_.release_syncs(out); }
 
@@ -102,11 +102,13 @@ public:
     /// The same, unless clients were left over the last time: those wait for GoOn. True: some were served.
     [[nodiscard]] bool take_new_turns(Outputs& out);
     void remove_dropped_watches() { watches_.remove_dropped(); }
-    [[nodiscard]] bool has_work() const { return pacing_.has_turns() || watches_.has_dropped(); }
+    [[nodiscard]] bool has_work() const { return has_turns() || watches_.has_dropped(); }
     [[nodiscard]] Unfinished unfinished() const;
 
     /// After each input: notices a new key of session passwords.
     void follow_key(Outputs& out);
+    /// After each input, last: frees what the stages keep for connections that were closed.
+    void release_closed(Outputs& out);
 
     // --- for who looks in ---
     [[nodiscard]] const ConnectionTable& connections() const { return connections_; }
@@ -114,39 +116,53 @@ public:
     [[nodiscard]] std::optional<ClientImage> image_of(ConnectionId connection) const;
     [[nodiscard]] const znode::Watches& watches() const { return watch_table_; }
     [[nodiscard]] const znode::LimitRules& limit_rules() const { return tenants_.rules(); }
-    [[nodiscard]] const Backlog& backlog() const { return backlog_; }
+    /// Requests that are not answered yet.
+    [[nodiscard]] std::size_t outstanding() const { return admission_.frames_held() + order_.pending(); }
+    /// See Core::write_bytes().
+    [[nodiscard]] std::size_t write_bytes() const;
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
     [[nodiscard]] const Passwords& passwords() const { return passwords_; }
-    [[nodiscard]] bool read_only() const { return read_only_.active(); }
+    [[nodiscard]] bool read_only() const { return availability_.read_only().active(); }
     void check_invariants() const;
 
 private:
+    void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
+    [[nodiscard]] bool has_turns() const { return scheduler_.has_turns() || admission_.has_credit_to_give(); }
+    /// True: it wants another turn.
+    [[nodiscard]] bool take_turn(Client& client, Outputs& out);
+    void wake_if_waiting(Client& client);
+    /// The client is alive, although none of its requests is executed.
+    void keep_alive(Client& client, Outputs& out);
+    void keep_paused_alive(Outputs& out);
+
     CoreContext core_;
     const Member& member_;
 
     // Each part refers only to those before it.
     ConnectionTable connections_;
-    ReadOnlyMode read_only_;
-    Backlog backlog_;
+    Scheduler scheduler_;
+    znode::Watches watch_table_;
     Replies replies_;
     Audit audit_;
     Loads loads_;
-    znode::Watches watch_table_;
     Tenants tenants_;
     ClientWatches watches_;
-    EventQueues events_;
     EventHistory event_history_;
-    Pacing pacing_;
+    Reader reader_;
     Availability availability_;
     Passwords passwords_;
     PasswordRenewal renewal_;
     Authentication authentication_;
-    Disconnector disconnector_;
     RequestOrder order_;
     Handshakes handshakes_;
     Dispatcher dispatcher_;
     Resuming resuming_;
+    Admission admission_;
+
+    bool turns_left_over_ = false;  // when take_turns() last ended
+    bool credit_is_next_ = false;   // turns of the scheduler and turns for credit alternate
+    Instant keep_alive_at_{};
 };
 
 }  // namespace zabd::core

@@ -1,15 +1,16 @@
-// The state of one client connection.
+// One client connection: who the client is, and its queue in each stage (client_sessions.hpp).
+//
+// The queues are kept here so that a request costs one look-up. Only its own stage can change a queue.
 #pragma once
 
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/clients/pending_requests.hpp"
 #include "core/outputs.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
-#include "wire/error_codes.hpp"
-#include "wire/opcodes.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -22,30 +23,28 @@
 
 namespace zabd::core {
 
-/// A request that is not answered yet. A client's requests wait in the order in which they arrived.
-struct Waiting {
-    enum class For : std::uint8_t {
-        kWrite,    // until its transaction is applied
-        kBarrier,  // a sync, or a read that must not be stale: until its group has passed (syncs.hpp)
-        kTurn,     // until the requests before it are answered
-        kRefusal,  // the same; then it is refused with `error`
-    } what = For::kTurn;
-    /// kWrite, kBarrier: the leader that was asked is lost, so the next leader has to be asked again.
-    bool lost = false;
-    std::uint8_t suspected = 0;  // kWrite: see LostWrites
-    Xid xid = 0;
-    wire::OpCode op = wire::OpCode::kNotification;
-    wire::ErrorCode error = wire::ErrorCode::kOk;
-    std::uint32_t bytes = 0;  // kWrite: of its frame. Else: of its answer, by estimate
-    std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: see LostWrites
-    Instant since{};
-    std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
-};
-
-/// A frame that cannot be handled yet, for one of the reasons in pacing.hpp.
+/// A frame that was not admitted on arrival.
 struct Held {
     Instant since{};
     std::string frame;
+};
+
+/// A client's frames that wait for Admission, oldest first.
+class HeldFrames {
+public:
+    [[nodiscard]] bool empty() const { return queue_.empty(); }
+    [[nodiscard]] std::size_t size() const { return queue_.size(); }
+    [[nodiscard]] const Held& front() const { return queue_.front(); }
+    /// The shell does not read from the client.
+    [[nodiscard]] bool paused() const { return paused_; }
+
+private:
+    friend class Admission;
+    Ring<Held, 0> queue_;
+    std::size_t bytes_ = 0;
+    bool paused_ = false;
+    bool awaits_credit_ = false;
+    std::uint64_t credit_finish_ = 0;  // see Turns
 };
 
 /// Events that a client has still to be sent: one of the lists of a Fanout (event_queues.hpp).
@@ -53,6 +52,33 @@ struct Fanout;
 struct EventShare {
     std::shared_ptr<const Fanout> fanout;
     std::uint32_t first_link = 0;
+};
+
+/// What Replies has for a client, and the client's socket has not taken.
+class Unsent {
+public:
+    [[nodiscard]] bool has_events() const { return !events_.empty(); }
+    [[nodiscard]] const Fanout& oldest_events() const { return *events_.front().fanout; }
+    /// An AwaitSent is not answered yet.
+    [[nodiscard]] bool awaits_socket() const { return awaits_socket_; }
+
+private:
+    friend class Replies;
+    friend class EventQueues;  // a part of it
+    Ring<EventShare, 4> events_;
+    std::size_t bytes_ = 0;  // given to the shell, and not reported as sent
+    bool awaits_socket_ = false;
+};
+
+/// A client's place in the Scheduler.
+class TurnTicket {
+public:
+    [[nodiscard]] bool scheduled() const { return scheduled_; }
+
+private:
+    friend class Scheduler;
+    bool scheduled_ = false;
+    std::uint64_t finish_ = 0;  // see Turns
 };
 
 struct Client {
@@ -67,7 +93,6 @@ struct Client {
 
     ConnectionId id = ConnectionId::kNone;
     Phase phase = Phase::kNew;
-    bool paused = false;
     bool wants_new_session = false;  // and has not got it yet, so it has none to lose
     bool says_read_only = false;     // its connect request had a readOnly byte, so the reply has one too
     bool accepts_read_only = false;  // that byte was set
@@ -76,7 +101,7 @@ struct Client {
     bool may_be_outdated = false;    // kNew: attachments may have gone unnoticed since it connected
     SessionId session = SessionId::kNone;
     Millis timeout{0};  // negotiated
-    Instant heard{};    // its last frame
+    Instant heard{};    // its last sign of life
     /// Transactions up to this zxid belong to the session's earlier connections, not to this one.
     Zxid attached_at;
     std::vector<wire::Id> identities;
@@ -84,25 +109,15 @@ struct Client {
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
-    Ring<Waiting, 32> waiting;
-    Ring<Held, 0> held;
-    std::uint32_t lost = 0;       // how many of `waiting` are lost
-    std::uint32_t barriers = 0;   // how many of `waiting` are barriers
-    std::size_t frame_bytes = 0;  // of the frames in `waiting` and `held`
-    Ring<EventShare, 4> events;   // oldest first
 
-    // For Pacing.
-    std::size_t unsent_bytes = 0;    // given to the shell, and not reported as sent
-    std::size_t promised_bytes = 0;  // of the answers to the reads in `waiting`
-    std::size_t held_bytes = 0;
-    std::uint32_t write_bytes_max = 0;  // of the largest write since `waiting` was last empty
-    bool awaits_sent = false;           // an AwaitSent is not answered yet
-    bool in_turns = false;
-    std::uint64_t turn_finish = 0;  // see Turns
+    HeldFrames held;
+    PendingRequests pending;
+    Unsent unsent;
+    TurnTicket turn;
 
     ConnectionStatus status;  // what the four-letter word cons prints; updated with each request
 
-    [[nodiscard]] std::size_t queued() const { return waiting.size() + held.size(); }
+    [[nodiscard]] std::size_t queued() const { return pending.size() + held.size(); }
     /// The first `max` identities without their secrets, such as "sasl:bob".
     [[nodiscard]] std::vector<std::string> identity_names(std::size_t max) const;
     [[nodiscard]] LimitHit hit(Limit limit, std::string_view detail = {}) const {

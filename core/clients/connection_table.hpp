@@ -33,7 +33,7 @@ public:
     /// Its requests and events were dropped before.
     void remove(const Client& client) {
         ZABD_ASSERT(client.queued() == 0);
-        ZABD_ASSERT(client.events.empty());
+        ZABD_ASSERT(!client.unsent.has_events());
         const auto connection = client.id;
         if (connection_of(client.session) == connection) disown(client.session);
         clients_.erase(connection);

@@ -9,6 +9,12 @@
 
 namespace zabd::core {
 
+std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, FrameWriter& writer) {
+    wire::encode(writer.encoder(), wire::ReplyHeader{wire::kXidWatchEvent, zxid, wire::ErrorCode::kOk});
+    wire::encode(writer.encoder(), wire::WatcherEvent{type, wire::kStateSyncConnected, path});
+    return writer.finish();
+}
+
 const std::vector<Client*>& EventQueues::add(const Applied& applied) {
     begun_.clear();
     if (watches_.empty()) return begun_;
@@ -73,8 +79,8 @@ void EventQueues::share(ConnectionId connection, std::uint32_t first_link) {
     const auto found = clients_.find(connection);
     if (found == clients_.end() || found->second.phase == Client::Phase::kClosing) return;
     auto& client = found->second;
-    if (client.events.empty()) begun_.push_back(&client);
-    client.events.push_back({open_, first_link});
+    if (client.unsent.events_.empty()) begun_.push_back(&client);
+    client.unsent.events_.push_back({open_, first_link});
     ++shares_;
 }
 
@@ -92,26 +98,26 @@ void EventQueues::seal() {
 }
 
 void EventQueues::pop_share(Client& client) {
-    const auto share = client.events.pop_front();
+    const auto share = client.unsent.events_.pop_front();
     if (share.fanout.use_count() == 1) bytes_ -= share.fanout->bytes;
     --shares_;
 }
 
-void EventQueues::send_some(Client& client, Outputs& out) {
+std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
     ZABD_ASSERT(core_.pipeline.is_whole());
-    const auto* fanout = client.events.front().fanout.get();
+    const auto* fanout = client.unsent.events_.front().fanout.get();
     if (fanout == open_.get()) seal();
     chosen_.clear();
     std::size_t lists = 0;
-    for (; lists < client.events.size() && client.events[lists].fanout.get() == fanout; ++lists)
-        for (auto link = client.events[lists].first_link; link != Fanout::kEnd; link = fanout->links[link].next)
+    for (; lists < client.unsent.events_.size() && client.unsent.events_[lists].fanout.get() == fanout; ++lists)
+        for (auto link = client.unsent.events_[lists].first_link; link != Fanout::kEnd; link = fanout->links[link].next)
             chosen_.push_back(fanout->links[link].event);
     if (lists > 1) {
         std::ranges::sort(chosen_);
         chosen_.erase(std::ranges::unique(chosen_).begin(), chosen_.end());
     }
 
-    const auto begin = out.bytes.size();
+    const auto begin = bytes.size();
     std::size_t frames = 0;
     const wire::AclList* judged = nullptr;
     bool may_see = true;
@@ -121,24 +127,26 @@ void EventQueues::send_some(Client& client, Outputs& out) {
         if (std::exchange(judged, event.acl) != event.acl)
             may_see = !event.acl || znode::allowed(*event.acl, wire::kRead, client.identities);
         if (!may_see) continue;
-        out.bytes.append(fanout->frames, event.begin, event.size);
+        bytes.append(fanout->frames, event.begin, event.size);
         ++frames;
     }
     core_.work.add(Work::kRecipient + chosen_.size() * Work::kEvent);
-    core_.status.counters.event_bytes += out.bytes.size() - begin;
-    if (frames != 0) replies_.send(client, begin, out.bytes.size() - begin, out, frames);
+    core_.status.counters.event_bytes += bytes.size() - begin;
     while (lists-- != 0) pop_share(client);
+    return frames;
 }
 
 void EventQueues::drop(Client& client) {
-    while (!client.events.empty()) pop_share(client);
+    while (!client.unsent.events_.empty()) pop_share(client);
 }
 
 Client* EventQueues::furthest_behind() const {
-    const auto age = [](const Client& client) { return std::tuple(client.events.front().fanout->before, client.id); };
+    const auto age = [](const Client& client) {
+        return std::tuple(client.unsent.events_.front().fanout->before, client.id);
+    };
     Client* furthest = nullptr;
     for (auto& [id, client] : clients_)
-        if (!client.events.empty() && (!furthest || age(client) < age(*furthest))) furthest = &client;
+        if (!client.unsent.events_.empty() && (!furthest || age(client) < age(*furthest))) furthest = &client;
     return furthest;
 }
 

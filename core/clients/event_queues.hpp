@@ -12,7 +12,7 @@
 
 #include "base/time.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/replies.hpp"
+#include "core/clients/frame_writer.hpp"
 #include "core/context.hpp"
 #include "znode/watches.hpp"
 
@@ -29,6 +29,9 @@ namespace zabd::core {
 
 /// Events that are older when they are sent show that the server, or their client, cannot keep up.
 inline constexpr Millis kEventsLate{1000};
+
+/// Writes the frame of a watch event and returns its size.
+std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, FrameWriter& writer);
 
 struct Fanout {
     static constexpr std::uint32_t kEnd = 0xffffffff;
@@ -54,17 +57,14 @@ struct Fanout {
 class EventQueues {
 public:
     /// The references outlive this.
-    EventQueues(const CoreContext& core, Clients& clients, znode::Watches& watches, Replies& replies)
-        : core_(core), clients_(clients), watches_(watches), replies_(replies) {}
+    EventQueues(const CoreContext& core, Clients& clients, znode::Watches& watches)
+        : core_(core), clients_(clients), watches_(watches) {}
 
     /// Fires the watches of Pipeline::changes(). Returns the clients that had no event waiting and have one now; valid
     /// until the next call.
     [[nodiscard]] const std::vector<Client*>& add(const Applied& applied);
-    /// Sends the client's oldest events: those of one Fanout.
-    void send_some(Client& client, Outputs& out);
-    void send_all(Client& client, Outputs& out) {
-        while (!client.events.empty()) send_some(client, out);
-    }
+    /// Appends the frames of the client's oldest events, those of one Fanout. Returns how many they are.
+    [[nodiscard]] std::size_t take_some(Client& client, std::string& bytes);
     void drop(Client& client);
     /// Later events go into another Fanout.
     void seal();
@@ -91,7 +91,6 @@ private:
     CoreContext core_;
     Clients& clients_;
     znode::Watches& watches_;
-    Replies& replies_;
 
     std::shared_ptr<Fanout> open_;  // events are still added to it
     std::uint64_t revision_ = 0;    // of the watches, to which lists_ belong

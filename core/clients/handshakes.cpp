@@ -22,9 +22,17 @@ bool ahead(Zxid seen, Zxid applied, const HardState& state) {
 
 }  // namespace
 
-Handshakes::Handshakes(const CoreContext& core, const Parts& parts)
+Handshakes::Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections,
+                       Availability& availability, const Passwords& passwords, Tenants& tenants, RequestOrder& order,
+                       Replies& replies)
     : core_(core),
-      parts_(parts),
+      member_(member),
+      connections_(connections),
+      availability_(availability),
+      passwords_(passwords),
+      tenants_(tenants),
+      order_(order),
+      replies_(replies),
       session_ids_(core.options.server, core.pipeline.alone() ? core.options.start : WallTime{}) {}
 
 void Handshakes::begin_session_ids() {
@@ -53,18 +61,18 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew);
     ZABD_ASSERT(client.session == SessionId::kNone);
     const auto request = wire::decode_connect_request(frame);
-    if (!request) return parts_.disconnector.close(client, out);
+    if (!request) return replies_.close(client, out);
     if (ahead(request->last_zxid_seen, core_.zxid_applied(), core_.zab().hard_state())) {
         out.items.emplace_back(
             Event{Event::Kind::kClientAhead, request->session, request->last_zxid_seen, client.status.address});
-        return parts_.disconnector.close(client, out);
+        return replies_.close(client, out);
     }
     ++core_.status.counters.connect_requests;
     if (request->session != SessionId::kNone) ++core_.status.counters.reconnects;
     client.says_read_only = request->read_only.has_value();
     client.accepts_read_only = request->read_only.value_or(false);
-    parts_.tenants.enroll(client);
-    if (parts_.read_only.active()) return open_read_only(client, *request, out);
+    tenants_.enroll(client);
+    if (availability_.read_only().active()) return open_read_only(client, *request, out);
     if (request->session == SessionId::kNone) {
         open_session(client, out);
     } else {
@@ -73,12 +81,9 @@ void Handshakes::handle(Client& client, std::string_view frame, Outputs& out) {
 }
 
 void Handshakes::open_session(Client& client, Outputs& out) {
-    const bool room = !parts_.member.leads() || core_.pipeline.has_room(LogUse::kSession);
-    // Thousands of sessions may expire in one tick, and their clients come back just then.
-    const auto in_flight_max = 2 * core_.options.outstanding_max + core_.pipeline.in_flight().closing.size();
-    if (!room || parts_.member.in_flight() > in_flight_max) {
-        out.items.emplace_back(client.hit(room ? Limit::kInFlight : Limit::kDisk));
-        return parts_.disconnector.close(client, out);
+    if (member_.leads() && !core_.pipeline.has_room(LogUse::kSession)) {
+        out.items.emplace_back(client.hit(Limit::kDisk));
+        return replies_.close(client, out);
     }
     client.session = new_session();
     create_session(client, out);
@@ -87,11 +92,11 @@ void Handshakes::open_session(Client& client, Outputs& out) {
 void Handshakes::create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kNew || client.phase == Client::Phase::kValidating);
     ZABD_ASSERT(client.session != SessionId::kNone);
-    ZABD_ASSERT(parts_.member.takes_writes());
+    ZABD_ASSERT(member_.takes_writes());
     client.phase = Client::Phase::kOpening;
     client.attached_at = core_.zxid_applied();
-    parts_.connections.make_owner(client);
-    parts_.order.add_create_session(client, out);
+    connections_.make_owner(client);
+    order_.add_create_session(client, out);
 }
 
 void Handshakes::session_created(Client& client, Zxid zxid, Outputs& out) {
@@ -99,12 +104,12 @@ void Handshakes::session_created(Client& client, Zxid zxid, Outputs& out) {
     ZABD_ASSERT(client.attached_at < zxid);
     client.attached_at = zxid;
     greet(client, out);
-    parts_.order.take_up(client, out);
+    order_.take_up(client, out);
 }
 
 void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, Outputs& out) {
     // The password first: a wrong one must not cost the rightful client its connection.
-    if (!parts_.passwords.matches(request.session, request.password.value_or(""))) {
+    if (!passwords_.matches(request.session, request.password.value_or(""))) {
         out.items.emplace_back(
             Event{Event::Kind::kPasswordRefused, request.session, core_.zxid_applied(), client.status.address});
         return refuse(client, out);
@@ -112,27 +117,27 @@ void Handshakes::reattach(Client& client, const wire::ConnectRequest& request, O
     // A request that has waited may be from a client that has found another member since.
     if (static_cast<std::int64_t>(request.last_zxid_seen.value) > 0)
         client.attached_at = std::max(client.attached_at, request.last_zxid_seen);
-    if (client.may_be_outdated || parts_.member.attached_elsewhere(request.session, client.attached_at))
-        return parts_.disconnector.close(client, out);
+    if (client.may_be_outdated || member_.attached_elsewhere(request.session, client.attached_at))
+        return replies_.close(client, out);
     // Now, and not when the leader has answered: it would take late requests of the old connection for the new one's.
-    parts_.disconnector.disconnect(request.session, out);
+    replies_.disconnect(request.session, out);
     client.session = request.session;
     client.phase = Client::Phase::kValidating;
     ask_leader(client, out);
 }
 
 void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& request, Outputs& out) {
-    if (!client.accepts_read_only) return parts_.disconnector.close(client, out);
+    if (!client.accepts_read_only) return replies_.close(client, out);
     if (request.session == SessionId::kNone) {
         client.session = new_session();
-        parts_.read_only.keep_reader(client.session, core_.now.monotonic + client.timeout);
+        availability_.read_only().keep_reader(client.session, core_.now.monotonic + client.timeout);
     } else {
         // Nobody can say now whether the session is open: one that is not known here may be known elsewhere.
         const bool known =
-            core_.pipeline.sessions().is_open(request.session) || parts_.read_only.is_reader(request.session);
-        if (!known || !parts_.passwords.matches(request.session, request.password.value_or("")))
-            return parts_.disconnector.close(client, out);
-        parts_.disconnector.disconnect(request.session, out);
+            core_.pipeline.sessions().is_open(request.session) || availability_.read_only().is_reader(request.session);
+        if (!known || !passwords_.matches(request.session, request.password.value_or("")))
+            return replies_.close(client, out);
+        replies_.disconnect(request.session, out);
         client.session = request.session;
     }
     client.greeted_read_only = true;
@@ -142,34 +147,41 @@ void Handshakes::open_read_only(Client& client, const wire::ConnectRequest& requ
 
 // --- the leader's answer ---------------------------------------------------------------------------------------------
 
+/// The question would renew a dormant session. It is asked when the client is heard again.
+void Handshakes::resume(Client& client, Outputs& out) {
+    const bool idle = client.phase == Client::Phase::kResuming && client.queued() == 0 && !client.dropped;
+    if (!idle || !needs_confirmation(client) || !member_.is_dormant(client.session)) return ask_leader(client, out);
+    client.phase = Client::Phase::kOpen;
+}
+
 void Handshakes::ask_leader(Client& client, Outputs& out) {
     using enum Client::Phase;
     if (client.phase == kNew || client.phase == kClosing) return;
     ZABD_ASSERT(client.session != SessionId::kNone);
     if (client.phase == kOpen) client.phase = kResuming;
     const bool resumes = client.phase != kValidating;
-    if (parts_.member.leads() && (resumes || core_.pipeline.alone()))
+    if (member_.leads() && (resumes || core_.pipeline.alone()))
         return validated(client, core_.pipeline.accepts(client.session), out);
     const wire::SessionTouch touch{client.session, static_cast<std::int32_t>(client.timeout.count())};
-    parts_.member.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
+    member_.ask_validity({touch, wire::Revalidation::Claim{resumes, client.attached_at}}, client.id, out);
 }
 
 void Handshakes::use_answers(Outputs& out) {
-    while (const auto answer = parts_.member.next_validity())
-        if (auto* client = parts_.connections.find(answer->connection)) validated(*client, answer->valid, out);
+    while (const auto answer = member_.next_validity())
+        if (auto* client = connections_.find(answer->connection)) validated(*client, answer->valid, out);
 }
 
 void Handshakes::validated(Client& client, bool valid, Outputs& out) {
     using enum Client::Phase;
-    parts_.order.drop_suspect(out);
+    order_.drop_suspect(out);
     const bool open = valid && core_.pipeline.sessions().is_open(client.session);
     switch (client.phase) {
-        case kOpening: return parts_.order.take_up(client, out);
+        case kOpening: return order_.take_up(client, out);
         case kValidating: return attach(client, open, out);
         case kResuming:
-            if (!open || client.dropped) return parts_.disconnector.close(client, out);
+            if (!open || client.dropped) return replies_.close(client, out);
             client.phase = kOpen;
-            return parts_.order.take_up(client, out);
+            return order_.take_up(client, out);
         default: return;
     }
 }
@@ -177,24 +189,24 @@ void Handshakes::validated(Client& client, bool valid, Outputs& out) {
 void Handshakes::attach(Client& client, bool valid, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kValidating);
     const auto session = client.session;
-    if (valid && !parts_.member.attached_elsewhere(session, client.attached_at)) {
-        parts_.disconnector.disconnect(session, out);
-        client.attached_at = parts_.member.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
+    if (valid && !member_.attached_elsewhere(session, client.attached_at)) {
+        replies_.disconnect(session, out);
+        client.attached_at = member_.leads() ? core_.zab().zxid_proposed() : core_.zab().zxid_committed();
         greet(client, out);
-        return parts_.order.take_up(client, out);
+        return order_.take_up(client, out);
     }
     // A client hears that its session has ended only when the end, ephemerals and all, can be seen here (hazard Z-65).
-    if (core_.pipeline.knows(session)) return parts_.disconnector.close(client, out);
-    if (parts_.read_only.is_reader(session)) return promote_reader(client, out);
+    if (core_.pipeline.knows(session)) return replies_.close(client, out);
+    if (availability_.read_only().is_reader(session)) return promote_reader(client, out);
     out.items.emplace_back(Event{Event::Kind::kSessionRefused, session, core_.zxid_applied(), client.status.address});
     refuse(client, out);
 }
 
 void Handshakes::promote_reader(Client& client, Outputs& out) {
-    if (!parts_.member.takes_writes()) return parts_.disconnector.close(client, out);
-    if (!parts_.connections.owner_of(client.session)) return create_session(client, out);
+    if (!member_.takes_writes()) return replies_.close(client, out);
+    if (!connections_.owner_of(client.session)) return create_session(client, out);
     // An earlier reconnect has forwarded the createSession since this one asked. A new question arrives after that.
-    parts_.disconnector.disconnect(client.session, out);
+    replies_.disconnect(client.session, out);
     ask_leader(client, out);
 }
 
@@ -203,8 +215,8 @@ void Handshakes::promote_reader(Client& client, Outputs& out) {
 void Handshakes::greet(Client& client, Outputs& out) {
     using enum Client::Phase;
     ZABD_ASSERT(client.phase == kNew || client.phase == kOpening || client.phase == kValidating);
-    ZABD_ASSERT(client.waiting.empty());
-    ZABD_ASSERT(client.greeted_read_only == parts_.read_only.active());
+    ZABD_ASSERT(client.pending.empty());
+    ZABD_ASSERT(client.greeted_read_only == availability_.read_only().active());
     ZABD_ASSERT(client.session != SessionId::kNone);
     ZABD_ASSERT(client.attached_at <= std::max(core_.zab().zxid_proposed(), core_.zxid_applied()));
     client.phase = kOpen;
@@ -212,18 +224,18 @@ void Handshakes::greet(Client& client, Outputs& out) {
     client.status.session = client.session;
     client.status.timeout = client.timeout;
     client.status.last_op = wire::OpCode::kCreateSession;
-    parts_.connections.make_owner(client);
-    if (!parts_.read_only.active()) parts_.member.touch(client.session, client.timeout);
+    connections_.make_owner(client);
+    if (!availability_.read_only().active()) member_.touch(client.session, client.timeout);
 
     wire::ConnectReply reply;
     reply.timeout_ms = static_cast<std::int32_t>(client.timeout.count());
     reply.session = client.session;
-    reply.password = parts_.passwords.password_of(client.session);
-    client.keyed_password = parts_.passwords.is_keyed(client.session);
+    reply.password = passwords_.password_of(client.session);
+    client.keyed_password = passwords_.is_keyed(client.session);
     if (client.says_read_only) reply.read_only = client.greeted_read_only;
     FrameWriter writer(out.bytes);
     wire::encode(writer.encoder(), reply);
-    parts_.replies.send(client, writer.begin(), writer.finish(), out);
+    replies_.send(client, writer.begin(), writer.finish(), out);
 }
 
 void Handshakes::refuse(Client& client, Outputs& out) {
@@ -231,8 +243,8 @@ void Handshakes::refuse(Client& client, Outputs& out) {
     if (client.says_read_only) reply.read_only = false;
     FrameWriter writer(out.bytes);
     wire::encode(writer.encoder(), reply);
-    parts_.replies.send(client, writer.begin(), writer.finish(), out);
-    parts_.disconnector.close(client, out);
+    replies_.send(client, writer.begin(), writer.finish(), out);
+    replies_.close(client, out);
 }
 
 }  // namespace zabd::core

@@ -15,11 +15,10 @@
 #pragma once
 
 #include "base/ids.hpp"
+#include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/disconnector.hpp"
 #include "core/clients/passwords.hpp"
-#include "core/clients/read_only_mode.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/tenants.hpp"
@@ -35,18 +34,9 @@ namespace zabd::core {
 
 class Handshakes {
 public:
-    /// They outlive this.
-    struct Parts {
-        Member& member;
-        ConnectionTable& connections;
-        Disconnector& disconnector;
-        ReadOnlyMode& read_only;
-        const Passwords& passwords;
-        RequestOrder& order;
-        Tenants& tenants;
-        Replies& replies;
-    };
-    Handshakes(const CoreContext& core, const Parts& parts);
+    /// The references outlive this.
+    Handshakes(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
+               const Passwords& passwords, Tenants& tenants, RequestOrder& order, Replies& replies);
 
     /// Before the first client, and with each new leader: which session ids are free.
     void begin_session_ids();
@@ -58,11 +48,23 @@ public:
     /// The client's createSession was applied at `zxid`.
     void session_created(Client& client, Zxid zxid, Outputs& out);
 
-    /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
-    void ask_leader(Client& client, Outputs& out);
+    /// The client has given a sign of life.
+    void note_heard(Client& client, Outputs& out) {
+        if (client.phase == Client::Phase::kOpen && needs_confirmation(client)) ask_leader(client, out);
+        client.heard = core_.now.monotonic;
+    }
+    /// This member serves again.
+    void resume(Client& client, Outputs& out);
     void use_answers(Outputs& out);
 
 private:
+    /// The leader may be about to expire a session that was silent for so long, before our next report reaches it.
+    [[nodiscard]] bool needs_confirmation(const Client& client) const {
+        return core_.now.monotonic - client.heard > client.timeout / 2 && member_.serving() && !member_.leads() &&
+               member_.records_attachments();
+    }
+    /// Asks the leader, which may be this server, about the client's session. Its frames wait for the answer.
+    void ask_leader(Client& client, Outputs& out);
     void open_session(Client& client, Outputs& out);
     void create_session(Client& client, Outputs& out);
     void reattach(Client& client, const wire::ConnectRequest& request, Outputs& out);
@@ -77,7 +79,13 @@ private:
     [[nodiscard]] SessionId new_session();
 
     CoreContext core_;
-    Parts parts_;
+    Member& member_;
+    ConnectionTable& connections_;
+    Availability& availability_;
+    const Passwords& passwords_;
+    Tenants& tenants_;
+    RequestOrder& order_;
+    Replies& replies_;
     session::IdSource session_ids_;
 };
 

@@ -9,7 +9,8 @@ Client* LostWrites::judge(Clients& clients) {
     Client* owner = nullptr;
     Waiting* first = nullptr;
     for (auto& [id, client] : clients) {
-        for (auto& waiting : client.waiting) {
+        if (client.phase == Client::Phase::kClosing) continue;
+        for (auto& waiting : client.pending.queue_) {
             if (!waiting.lost || waiting.what != Waiting::For::kWrite || waiting.group <= judged_) continue;
             if (first && first->group < waiting.group) continue;
             owner = &client;

@@ -34,7 +34,7 @@ void PasswordRenewal::begin(Millis time, std::string_view passwords, Zxid applie
                                      " clients once, so that they get passwords " + std::string(passwords)});
 }
 
-std::vector<Client*> PasswordRenewal::take_due(bool available) {
+std::vector<Client*> PasswordRenewal::take_due(bool available, bool (*is_busy)(const Client&)) {
     if (to_renew_.empty()) return {};
     ZABD_ASSERT(to_renew_.size() <= renewals_);
     const auto passed = now_.monotonic - since_;
@@ -55,7 +55,7 @@ std::vector<Client*> PasswordRenewal::take_due(bool available) {
         to_renew_.pop_front();
         auto* client = connections_.find(id);
         if (!client || client->phase != Client::Phase::kOpen) continue;
-        if (client->queued() != 0 && passed < last) {
+        if (is_busy(*client) && passed < last) {
             to_renew_.push_back(id);
         } else {
             due.push_back(client);

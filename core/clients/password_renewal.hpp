@@ -39,7 +39,7 @@ public:
     /// `mixed`: a ZooKeeper server is a member. Each change ends the renewal that is under way.
     void follow_members(bool mixed, Zxid applied, Outputs& out);
     /// The clients that the caller must close now. None unless this member is `available` for their reconnects.
-    [[nodiscard]] std::vector<Client*> take_due(bool available);
+    [[nodiscard]] std::vector<Client*> take_due(bool available, bool (*is_busy)(const Client&));
 
 private:
     void begin(Millis time, std::string_view passwords, Zxid applied, Outputs& out);

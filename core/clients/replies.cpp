@@ -15,12 +15,6 @@ void count_latency(Traffic& traffic, std::uint64_t ms) {
 
 }  // namespace
 
-std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, FrameWriter& writer) {
-    wire::encode(writer.encoder(), wire::ReplyHeader{wire::kXidWatchEvent, zxid, wire::ErrorCode::kOk});
-    wire::encode(writer.encoder(), wire::WatcherEvent{type, wire::kStateSyncConnected, path});
-    return writer.finish();
-}
-
 void Replies::send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out) {
     FrameWriter writer(out.bytes);
     const auto size = write_event(type, path, zxid, writer);
@@ -76,14 +70,70 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
 }
 
 void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames) {
+    ZABD_ASSERT(client.phase != Client::Phase::kClosing);
     core_.status.traffic.sent += frames;
     client.status.traffic.sent += frames;
-    client.unsent_bytes += size;
+    client.unsent.bytes_ += size;
     core_.work.add(Work::of_bytes(size));
     auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
     const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
     if (continues) return void(last->size += size);
     out.items.emplace_back(SendToClient{client.id, begin, size});
+}
+
+void Replies::send_some_events(Client& client, Outputs& out) {
+    const auto begin = out.bytes.size();
+    const auto frames = events_.take_some(client, out.bytes);
+    if (frames != 0) send(client, begin, out.bytes.size() - begin, out, frames);
+}
+
+// --- room ------------------------------------------------------------------------------------------------------------
+
+/// The shell is asked when half of the room is used, so that a client that reads never has to wait for its answer.
+bool Replies::ask_for_room(Client& client, Outputs& out) const {
+    if (client.unsent.bytes_ <= room_bytes() / 2) return true;
+    if (!std::exchange(client.unsent.awaits_socket_, true)) out.items.emplace_back(AwaitSent{client.id});
+    return has_room(client);
+}
+
+void Replies::socket_took(Client& client, std::size_t bytes) {
+    client.unsent.bytes_ -= std::min(bytes, client.unsent.bytes_);  // a predecessor may have left some
+    client.unsent.awaits_socket_ = false;
+}
+
+// --- closing ---------------------------------------------------------------------------------------------------------
+
+void Replies::close(Client& client, Outputs& out) {
+    if (client.phase == Client::Phase::kClosing) return;
+    // It gets the rest when it sets its watches again.
+    while (client.unsent.has_events() && core_.pipeline.is_whole() && core_.work.left() && ask_for_room(client, out))
+        send_some_events(client, out);
+    note_closed(client);
+    out.items.emplace_back(CloseClient{client.id});
+}
+
+void Replies::note_closed(Client& client) {
+    ZABD_ASSERT(client.phase != Client::Phase::kClosing);
+    client.phase = Client::Phase::kClosing;
+    events_.drop(client);
+    closed_.push_back(client.id);
+}
+
+void Replies::disconnect(SessionId session, Outputs& out) {
+    auto* owner = connections_.owner_of(session);
+    if (!owner) return;
+    close(*owner, out);
+    connections_.disown(session);
+}
+
+void Replies::close_slowest_reader(Outputs& out) {
+    if (events_.bytes() <= core_.options.event_bytes_max) return;
+    auto* client = events_.furthest_behind();
+    if (!client || client->turn.scheduled() ||
+        core_.now.monotonic - client->unsent.oldest_events().since <= kEventsLate)
+        return;
+    out.items.emplace_back(client->hit(Limit::kNotReading));
+    close(*client, out);
 }
 
 }  // namespace zabd::core

@@ -1,8 +1,17 @@
-// Frames to clients: replies to requests, and watch events; and how long requests took.
+// The last stage: all that goes out to a client, which is replies, watch events and the end of its connection.
+//
+// Room      A client has no room while Options::send_room_bytes wait for its socket, or far fewer while the shell says
+//           that much waits for all clients together. Callers ask before they produce more.
+// Events    wait in event_queues.hpp. The caller sends them before any reply that could show the change.
+// Closing   Any stage may close a connection. Nothing is sent to it afterwards, and its frames are ignored. The Client
+//           stays valid, and take_closed() returns it, so that the earlier stages can release it.
+// Session   The end of a connection does not end its session, and its writes in flight commit all the same.
 #pragma once
 
 #include "base/recent_max.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/clients/event_queues.hpp"
 #include "core/clients/frame_writer.hpp"
 #include "core/context.hpp"
 #include "core/outputs.hpp"
@@ -11,6 +20,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 namespace zabd::core {
 
@@ -24,7 +35,9 @@ struct Answered {
 
 class Replies {
 public:
-    explicit Replies(const CoreContext& core) : core_(core) {}
+    /// The references outlive this.
+    Replies(const CoreContext& core, ConnectionTable& connections, znode::Watches& watches)
+        : core_(core), connections_(connections), events_(core, connections.all(), watches) {}
 
     /// The range of Outputs::bytes that begins at `begin`.
     void send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames = 1);
@@ -34,17 +47,51 @@ public:
     /// One that the client missed while it was away. kZxidUnknown: its transaction is not known.
     void send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out);
 
+    /// See EventQueues.
+    [[nodiscard]] const std::vector<Client*>& queue_events(const Applied& applied) { return events_.add(applied); }
+    void seal_events() { events_.seal(); }
+    void send_some_events(Client& client, Outputs& out);
+    void send_all_events(Client& client, Outputs& out) {
+        while (client.unsent.has_events()) send_some_events(client, out);
+    }
+    [[nodiscard]] const EventQueues& events() const { return events_; }
+
+    [[nodiscard]] bool has_room(const Client& client) const { return client.unsent.bytes_ < room_bytes(); }
+    /// The same. False: SentToClient comes when the socket has taken more.
+    [[nodiscard]] bool ask_for_room(Client& client, Outputs& out) const;
+    static void socket_took(Client& client, std::size_t bytes);
+    void set_buffers_full(bool full) { buffers_full_ = full; }
+    [[nodiscard]] bool buffers_full() const { return buffers_full_; }
+    void set_handing_over(bool now) { handing_over_ = now; }
+
+    /// Asks the shell to close the connection. No effect if it was asked already.
+    void close(Client& client, Outputs& out);
+    /// Closes the session's owner, if there is one. Afterwards the session has none.
+    void disconnect(SessionId session, Outputs& out);
+    /// If waiting events take too much memory, closes the client that is most to blame.
+    void close_slowest_reader(Outputs& out);
+    /// The connection has ended by itself.
+    void note_closed(Client& client);
+    [[nodiscard]] bool has_closed() const { return !closed_.empty(); }
+    [[nodiscard]] std::vector<ConnectionId> take_closed() { return std::exchange(closed_, {}); }
+
     /// In ms, of the last second or two.
     [[nodiscard]] std::uint64_t latency_max() const { return latency_ms_max_.at(core_.now.monotonic); }
 
 private:
+    [[nodiscard]] std::size_t room_bytes() const {
+        const auto usual = core_.options.send_room_bytes;
+        return buffers_full_ ? usual / 32 : handing_over_ ? usual * 64 : usual;
+    }
     void report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out);
 
     CoreContext core_;
+    ConnectionTable& connections_;
+    EventQueues events_;
+    bool buffers_full_ = false;
+    bool handing_over_ = false;
+    std::vector<ConnectionId> closed_;
     RecentMax<Instant> latency_ms_max_;
 };
-
-/// Writes the frame of a watch event and returns its size.
-std::size_t write_event(wire::EventType type, std::string_view path, Zxid zxid, FrameWriter& writer);
 
 }  // namespace zabd::core

@@ -4,7 +4,6 @@
 #include "base/text.hpp"
 #include "core/clients/frame_writer.hpp"
 #include "core/clients/reads.hpp"
-#include "core/clients/set_watches.hpp"
 #include "core/clients/write_replies.hpp"
 
 #include <algorithm>
@@ -26,68 +25,92 @@ bool may_become(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == 
 /// The front of the queue can be answered at once.
 bool is_turn_next(const Client& client) {
     using enum Waiting::For;
-    return !client.waiting.empty() && (client.waiting.front().what == kTurn || client.waiting.front().what == kRefusal);
+    return !client.pending.empty() && (client.pending.front().what == kTurn || client.pending.front().what == kRefusal);
 }
 
 }  // namespace
+
+void RequestOrder::push(Client& client, Waiting&& waiting) {
+    ++pending_;
+    pending_bytes_ += waiting.frame.size();
+    client.pending.push(std::move(waiting));
+}
+
+Waiting RequestOrder::pop(Client& client) {
+    --pending_;
+    pending_bytes_ -= client.pending.front().frame.size();
+    return client.pending.pop();
+}
+
+void RequestOrder::release(Client& client, Outputs& out) {
+    audit_.abandoned(client, out);
+    pending_ -= client.pending.size();
+    pending_bytes_ -= client.pending.frame_bytes();
+    client.pending = {};
+}
+
+Client* RequestOrder::owner_of(SessionId session) {
+    auto* owner = connections_.owner_of(session);
+    return owner && owner->phase != Client::Phase::kClosing ? owner : nullptr;
+}
 
 // --- a client's next request -----------------------------------------------------------------------------------------
 
 void RequestOrder::add_read(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
-    ZABD_ASSERT(client.lost == 0);
+    ZABD_ASSERT(!client.pending.has_lost());
     const auto& header = request.header;
     const bool alone = core_.pipeline.alone();
     // On a standalone server nobody can know more: there a sync waits for what is in flight here. So does a read after a
     // reconnect, which needs no transaction there, as writes of the former connection may be among that.
     const bool must_not_be_stale =
         header.op == OpCode::kSync || (alone && client.attached_at > core_.zxid_applied()) ||
-        (core_.options.linearizable_reads && !alone && !parts_.read_only.active() && is_read(header.op));
+        (core_.options.linearizable_reads && !alone && !availability_.read_only().active() && is_read(header.op));
     const bool barrier = must_not_be_stale && (!alone || core_.zab().zxid_proposed() > core_.zxid_applied());
-    if (client.waiting.empty() && !barrier) return answer_read(client, request, out);
+    if (client.pending.empty() && !barrier) return reader_.answer(client, request, out);
     Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
-    waiting.bytes = static_cast<std::uint32_t>(
-        std::min(parts_.pacing.promised_bytes(client, request), core_.options.large_answer_bytes));
+    // The client's own writes may make a node that much larger.
+    const auto answer =
+        answer_bytes(request, core_.pipeline.state(), client.session) + client.pending.write_bytes_max();
+    waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
     if (barrier) {
         waiting.what = Waiting::For::kBarrier;
-        auto& syncs = parts_.member.syncs();
+        auto& syncs = member_.syncs();
         waiting.group = alone ? syncs.join_confirmed(client.id, core_.zab().zxid_proposed()) : syncs.join(client.id);
     }
-    parts_.backlog.push(client, std::move(waiting), out);
-    if (barrier) parts_.member.ask_sync(out);
+    push(client, std::move(waiting));
+    if (barrier) member_.ask_sync(out);
 }
 
 void RequestOrder::add_write(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpen);
-    ZABD_ASSERT(client.lost == 0);
-    ZABD_ASSERT(client.barriers == 0 || core_.pipeline.alone());
+    ZABD_ASSERT(!client.pending.has_lost());
+    ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.alone());
     const auto op = request.header.op;
     Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
     lost_writes_.sent(waiting);
-    parts_.backlog.push(client, std::move(waiting), out);
+    push(client, std::move(waiting));
     submit(client, request.header, request.body, out);
 }
 
 void RequestOrder::add_refusal(Client& client, const Request& request, ErrorCode error, Outputs& out) {
     ZABD_ASSERT(error != ErrorCode::kOk);
     const auto& header = request.header;
-    parts_.audit.refused(client, header.op, request.body, error, out);
-    if (client.waiting.empty()) return parts_.replies.send_header(client, request, core_.zxid_applied(), error, out);
-    parts_.backlog.push(
-        client,
-        {.what = Waiting::For::kRefusal, .xid = header.xid, .op = header.op, .error = error, .since = request.since},
-        out);
+    audit_.refused(client, header.op, request.body, error, out);
+    if (client.pending.empty()) return replies_.send_header(client, request, core_.zxid_applied(), error, out);
+    push(client,
+         {.what = Waiting::For::kRefusal, .xid = header.xid, .op = header.op, .error = error, .since = request.since});
 }
 
 void RequestOrder::add_create_session(Client& client, Outputs& out) {
     ZABD_ASSERT(client.phase == Client::Phase::kOpening);
-    ZABD_ASSERT(client.waiting.empty());
-    ZABD_ASSERT(parts_.connections.connection_of(client.session) == client.id);
+    ZABD_ASSERT(client.pending.empty());
+    ZABD_ASSERT(connections_.connection_of(client.session) == client.id);
     Waiting waiting{.what = Waiting::For::kWrite, .op = OpCode::kCreateSession, .since = core_.now.monotonic};
     lost_writes_.sent(waiting);
-    parts_.backlog.push(client, std::move(waiting), out);
+    push(client, std::move(waiting));
     submit_create_session(client, out);
 }
 
@@ -98,7 +121,7 @@ void RequestOrder::end_session(const Client& client, Outputs& out) {
 void RequestOrder::submit(const Client& client, const wire::RequestHeader& header, std::string_view body,
                           Outputs& out) {
     ZABD_ASSERT(client.session != SessionId::kNone);
-    parts_.member.submit({client.session, header.xid, client.identities, core_.now.wall}, header.op, body, out);
+    member_.submit({client.session, header.xid, client.identities, core_.now.wall}, header.op, body, out);
 }
 
 void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
@@ -110,27 +133,26 @@ void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
 
 Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) {
     ZABD_ASSERT(header.zxid == core_.zxid_applied());
-    auto* client = parts_.connections.owner_of(header.session);
-    if (!client || client->waiting.empty()) return nullptr;
+    auto* client = owner_of(header.session);
+    if (!client || client->pending.empty()) return nullptr;
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
-    const auto& front = client->waiting.front();
+    const auto& front = client->pending.front();
     const bool is_its_result = front.what == Waiting::For::kWrite && front.xid == header.xid &&
                                header.zxid > client->attached_at && may_become(front.op, header.type);
     if (!is_its_result) return nullptr;
-    parts_.events.send_all(*client, out);
-    const auto done = parts_.backlog.pop(*client);
-    parts_.tenants.answered(*client, done.xid);
+    replies_.send_all_events(*client, out);
+    const auto done = pop(*client);
+    tenants_.answered(*client, done.xid);
     const auto& results = core_.pipeline.changes().results;
     const bool failed = header.type == OpCode::kError;
-    parts_.audit.applied(*client, done, header, out);
+    audit_.applied(*client, done, header, out);
     const bool opens = done.op == OpCode::kCreateSession;
     if (failed && (opens || results.front().error == ErrorCode::kSessionMoved))
-        return parts_.disconnector.close(*client, out), nullptr;
+        return replies_.close(*client, out), nullptr;
     if (opens) return client;
     ReplyWriter writer(out.bytes);
     const auto error = write_reply(done.op, header.type, results, writer.encoder());
-    parts_.replies.send_reply(*client, writer, {{done.xid, core_.zxid_applied(), error}, done.since, false, done.op},
-                              out);
+    replies_.send_reply(*client, writer, {{done.xid, core_.zxid_applied(), error}, done.since, false, done.op}, out);
     // Even without a leader: the next write may have committed already, and a read before it must not see that.
     while (is_turn_next(*client)) answer_turn(*client, out);
     take_up(*client, out);
@@ -138,13 +160,13 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
 }
 
 void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs& out) {
-    auto* client = parts_.connections.owner_of(session);
+    auto* client = owner_of(session);
     if (!client) return;
-    for (auto& waiting : client->waiting) {
+    for (auto& waiting : client->pending.queue_) {
         if (waiting.what != Waiting::For::kWrite || waiting.xid != xid || waiting.lost) continue;
         const auto request = parse_request(waiting.frame, waiting.since);
-        if (!request) return parts_.disconnector.close(*client, out);  // its createSession
-        parts_.audit.refused(*client, waiting.op, request->body, error, out);
+        if (!request) return replies_.close(*client, out);  // its createSession
+        audit_.refused(*client, waiting.op, request->body, error, out);
         waiting.what = Waiting::For::kRefusal;
         waiting.error = error;
         while (is_turn_next(*client)) answer_turn(*client, out);  // the next write's transaction may follow at once
@@ -153,25 +175,25 @@ void RequestOrder::refused(SessionId session, Xid xid, ErrorCode error, Outputs&
 }
 
 void RequestOrder::release_syncs(Outputs& out) {
-    auto& syncs = parts_.member.syncs();
+    auto& syncs = member_.syncs();
     while (syncs.one_passes(core_.zxid_applied()))
         for (const auto id : syncs.next_passed(core_.zxid_applied()))
-            if (auto* client = parts_.connections.find(id)) take_up(*client, out);
+            if (auto* client = connections_.find(id)) take_up(*client, out);
 }
 
 void RequestOrder::take_up(Client& client, Outputs& out) {
-    if (client.lost != 0 && !submit_lost(client, out)) return;
-    if (!answer_turns(client, out) || !client.held.empty()) parts_.pacing.add_turn(client);
+    if (client.pending.has_lost() && !submit_lost(client, out)) return;
+    if (!answer_turns(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
 
 /// In an ensemble no write is submitted behind a barrier, so it may wait for work. What follows it may not.
 bool RequestOrder::answer_turns(Client& client, Outputs& out) {
-    while (!client.waiting.empty() && client.phase == Client::Phase::kOpen) {
-        const auto& front = client.waiting.front();
+    while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
+        const auto& front = client.pending.front();
         const bool barrier = front.what == Waiting::For::kBarrier;
         if (front.what == Waiting::For::kWrite) break;
-        if (barrier && (front.lost || !parts_.member.syncs().passed(front.group))) break;
-        if (!parts_.availability.answers(client)) return parts_.availability.wait(client), true;
+        if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
+        if (!availability_.answers(client)) return availability_.wait(client), true;
         if (barrier && !core_.pipeline.alone() && !core_.work.left()) return false;
         answer_turn(client, out);
     }
@@ -179,86 +201,52 @@ bool RequestOrder::answer_turns(Client& client, Outputs& out) {
 }
 
 void RequestOrder::answer_turn(Client& client, Outputs& out) {
-    parts_.events.send_all(client, out);
-    const auto turn = parts_.backlog.pop(client);
+    replies_.send_all_events(client, out);
+    const auto turn = pop(client);
     ZABD_ASSERT(turn.what != Waiting::For::kWrite);
     ZABD_ASSERT(!turn.lost);
-    parts_.tenants.answered(client, turn.xid);
+    tenants_.answered(client, turn.xid);
     if (turn.what == Waiting::For::kRefusal) {
         const Request refused{.header{turn.xid, turn.op}, .body{}, .frame{}, .since = turn.since};
-        return parts_.replies.send_header(client, refused, core_.zxid_applied(), turn.error, out);
+        return replies_.send_header(client, refused, core_.zxid_applied(), turn.error, out);
     }
     const auto request = parse_request(turn.frame, turn.since);
     ZABD_ASSERT(request);
-    answer_read(client, *request, out);
-}
-
-void RequestOrder::answer_read(Client& client, const Request& request, Outputs& out) {
-    ZABD_ASSERT(core_.pipeline.is_whole());
-    ZABD_ASSERT(client.events.empty());
-    const auto op = request.header.op;
-    const ReadContext context{core_.pipeline.state(),          parts_.watches, client, core_.work, out,
-                              core_.options.prepare.check_acls};
-    const auto bytes_before = out.bytes.size();
-    const auto work_before = core_.work.done();
-    ReadOutcome outcome;
-    if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
-        outcome.error = set_watches(op, request.body, context, parts_.event_history,
-                                    [&](Zxid zxid, wire::EventType type, std::string_view path) {
-                                        parts_.replies.send_missed_event(client, zxid, type, path, out);
-                                    });
-    }
-    ReplyWriter writer(out.bytes);
-    if (op == OpCode::kSync) {
-        const auto sync = wire::decoded<wire::NullablePathRequest>(request.body);
-        if (sync) wire::encode(writer.encoder(), wire::PathReply{sync->path});
-        outcome.error = sync ? ErrorCode::kOk : ErrorCode::kMarshallingError;
-    } else if (is_read(op)) {
-        outcome = read(op, request.body, context, writer.encoder());
-    }
-    parts_.replies.send_reply(
-        client, writer,
-        {{request.header.xid, core_.zxid_applied(), outcome.error}, request.since, outcome.keep_body, op}, out);
-    parts_.loads.note(client, request, {out.bytes.size() - bytes_before, core_.work.done() - work_before});
+    reader_.answer(client, *request, out);
 }
 
 // --- the leader is lost ----------------------------------------------------------------------------------------------
 
 void RequestOrder::leader_lost() {
     lost_writes_.leader_lost(core_.zab().zxid_proposed().counter() >= core_.options.counter_max);
-    for (auto& [id, client] : parts_.connections.all()) {
-        for (auto& waiting : client.waiting) {
-            using enum Waiting::For;
-            if (waiting.lost || (waiting.what != kWrite && waiting.what != kBarrier)) continue;
-            waiting.lost = true;
-            ++client.lost;
-        }
+    for (auto& [id, client] : connections_.all()) {
+        using enum Waiting::For;
+        for (auto& waiting : client.pending.queue_)
+            if (waiting.what == kWrite || waiting.what == kBarrier) client.pending.set_lost(waiting, true);
     }
 }
 
 void RequestOrder::drop_suspect(Outputs& out) {
-    auto* suspect = lost_writes_.judge(parts_.connections.all());
+    auto* suspect = lost_writes_.judge(connections_.all());
     if (!suspect) return;
     out.items.emplace_back(Event{Event::Kind::kWarning, suspect->session, core_.zxid_applied(),
                                  "closing the connection of session=" + hex(suspect->session) + " from " +
                                      suspect->status.address +
                                      ": the leader was lost each time that its write was sent"});
-    parts_.disconnector.close(*suspect, out);
+    replies_.close(*suspect, out);
 }
 
 bool RequestOrder::submit_lost(Client& client, Outputs& out) {
     using enum Client::Phase;
     if (client.phase != kOpen && client.phase != kOpening) return false;
-    // By index, as a submitted write may end the connection.
-    for (std::size_t i = 0; i < client.waiting.size() && client.lost != 0; ++i) {
-        auto& waiting = client.waiting[i];
+    for (auto& waiting : client.pending.queue_) {
+        if (client.phase == kClosing) return false;  // a submitted write may end the connection
         if (!waiting.lost) continue;
-        if (!parts_.member.takes_writes()) return parts_.availability.wait(client), false;
-        waiting.lost = false;
-        --client.lost;
+        if (!member_.takes_writes()) return availability_.wait(client), false;
+        client.pending.set_lost(waiting, false);
         if (waiting.what == Waiting::For::kBarrier) {
-            waiting.group = parts_.member.syncs().join(client.id);
-            parts_.member.ask_sync(out);
+            waiting.group = member_.syncs().join(client.id);
+            member_.ask_sync(out);
             continue;
         }
         ZABD_ASSERT(waiting.what == Waiting::For::kWrite);
@@ -267,7 +255,7 @@ bool RequestOrder::submit_lost(Client& client, Outputs& out) {
             submit_create_session(client, out);
             continue;
         }
-        if (!parts_.member.has_room_for(waiting.op, waiting.frame.size())) {
+        if (!member_.has_room_for(waiting.op, waiting.frame.size())) {
             ++core_.status.writes_refused;
             out.items.emplace_back(client.hit(Limit::kDisk));
             waiting.what = Waiting::For::kRefusal;

@@ -1,9 +1,9 @@
-// Answers each client's requests in the order in which it sent them.
+// The middle stage: executes and answers each client's requests in the order in which it sent them.
 //
-// Queue     A request that cannot be answered at once joins Client::waiting. Only the front of that queue is answered.
-// Writes    are submitted on arrival, so many are in flight. One rule answers them in all roles: an applied transaction
-//           answers the write at the front of the queue of its session's owner, if the xid is the same and the
-//           transaction is later than Client::attached_at. Earlier ones belong to the session's former connections.
+// Queue     A request that cannot be answered at once joins Client::pending. Only the front of that queue is answered.
+// Writes    are submitted on admission, so many are in flight. One rule answers them in all roles: an applied
+//           transaction answers the write at the front of the queue of its session's owner, if the xid is the same and
+//           the transaction is later than Client::attached_at. Earlier ones belong to the session's former connections.
 // Reads     wait for the requests before them, and are answered before the client's next write is applied. So a read
 //           sees every earlier write of its session, and no later one. It never sees a half-applied transaction.
 // Barriers  are syncs, and reads that must not be stale. They also wait for their group (syncs.hpp). In an ensemble the
@@ -17,21 +17,15 @@
 #include "base/ids.hpp"
 #include "core/audit.hpp"
 #include "core/clients/availability.hpp"
-#include "core/clients/backlog.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/client_watches.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/disconnector.hpp"
-#include "core/clients/event_history.hpp"
-#include "core/clients/event_queues.hpp"
 #include "core/clients/lost_writes.hpp"
-#include "core/clients/pacing.hpp"
-#include "core/clients/read_only_mode.hpp"
+#include "core/clients/reader.hpp"
 #include "core/clients/replies.hpp"
+#include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
-#include "core/inspect/loads.hpp"
 #include "core/outputs.hpp"
 #include "core/request.hpp"
 #include "wire/error_codes.hpp"
@@ -43,25 +37,19 @@ namespace zabd::core {
 
 class RequestOrder {
 public:
-    /// They outlive this.
-    struct Parts {
-        Member& member;
-        ConnectionTable& connections;
-        Disconnector& disconnector;
-        const ReadOnlyMode& read_only;
-        Availability& availability;
-        Backlog& backlog;
-        Pacing& pacing;
-        Tenants& tenants;
-        ClientWatches& watches;
-        EventQueues& events;
-        const EventHistory& event_history;
-        Replies& replies;
-        Audit& audit;
-        Loads& loads;
-    };
-    RequestOrder(const CoreContext& core, const Parts& parts)
-        : core_(core), parts_(parts), lost_writes_(core.options.sends_max) {}
+    /// The references outlive this.
+    RequestOrder(const CoreContext& core, Member& member, ConnectionTable& connections, Availability& availability,
+                 Tenants& tenants, Reader& reader, Replies& replies, Scheduler& scheduler)
+        : core_(core),
+          member_(member),
+          connections_(connections),
+          availability_(availability),
+          tenants_(tenants),
+          reader_(reader),
+          replies_(replies),
+          scheduler_(scheduler),
+          audit_(core),
+          lost_writes_(core.options.sends_max) {}
 
     // --- a client's next request ---
     void add_read(Client& client, const Request& request, Outputs& out);
@@ -92,17 +80,39 @@ public:
     /// that the lost leader has committed.
     void drop_suspect(Outputs& out);
 
+    /// The connection has ended.
+    void release(Client& client, Outputs& out);
+    /// Requests of all clients, and the bytes of the frames that are kept of them.
+    [[nodiscard]] std::size_t pending() const { return pending_; }
+    [[nodiscard]] std::size_t pending_bytes() const { return pending_bytes_; }
+    [[nodiscard]] bool is_full() const {
+        return pending_ >= core_.options.outstanding_max || pending_bytes_ >= core_.options.in_flight_bytes_max;
+    }
+
 private:
+    void push(Client& client, Waiting&& waiting);
+    Waiting pop(Client& client);
+    /// nullptr also if its connection is being closed.
+    [[nodiscard]] Client* owner_of(SessionId session);
+
     void submit(const Client& client, const wire::RequestHeader& header, std::string_view body, Outputs& out);
     void submit_create_session(const Client& client, Outputs& out);
     /// False: the rest has to wait.
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
     void answer_turn(Client& client, Outputs& out);
-    void answer_read(Client& client, const Request& request, Outputs& out);
 
     CoreContext core_;
-    Parts parts_;
+    Member& member_;
+    ConnectionTable& connections_;
+    Availability& availability_;
+    Tenants& tenants_;
+    Reader& reader_;
+    Replies& replies_;
+    Scheduler& scheduler_;
+    Audit audit_;
     LostWrites lost_writes_;
+    std::size_t pending_ = 0;
+    std::size_t pending_bytes_ = 0;
 };
 
 }  // namespace zabd::core

@@ -6,7 +6,7 @@
 //      history has a record of that, it has done so while applying it. If records may be missing, because a leader
 //      since wrote none or a snapshot has skipped them, it closes all.
 //   2. It asks the leader about every other session that is connected here (or itself, if it leads). The question takes
-//      a session from nobody.
+//      a session from nobody. For a dormant session it waits until the client is heard again.
 //   3. For each session that is still open and ours it submits the writes again, in order, that it had submitted and
 //      not seen applied. Such a write is in no history and never will be: this server has the new leader's whole
 //      history; what reached the same leader over an earlier link was committed before it answered (2); and it takes
@@ -19,9 +19,8 @@
 #include "base/time.hpp"
 #include "core/clients/availability.hpp"
 #include "core/clients/connection_table.hpp"
-#include "core/clients/disconnector.hpp"
 #include "core/clients/handshakes.hpp"
-#include "core/clients/read_only_mode.hpp"
+#include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
@@ -31,17 +30,16 @@ namespace zabd::core {
 
 class Resuming {
 public:
-    /// They outlive this.
-    struct Parts {
-        const Member& member;
-        ConnectionTable& connections;
-        Disconnector& disconnector;
-        ReadOnlyMode& read_only;
-        Availability& availability;
-        Handshakes& handshakes;
-        RequestOrder& order;
-    };
-    Resuming(const CoreContext& core, const Parts& parts) : core_(core), parts_(parts) {}
+    /// The references outlive this.
+    Resuming(const CoreContext& core, const Member& member, ConnectionTable& connections, Availability& availability,
+             Handshakes& handshakes, RequestOrder& order, Replies& replies)
+        : core_(core),
+          member_(member),
+          connections_(connections),
+          availability_(availability),
+          handshakes_(handshakes),
+          order_(order),
+          replies_(replies) {}
 
     /// The member has just stopped serving. Afterwards no client is in the phase kOpen.
     void leader_lost();
@@ -61,7 +59,12 @@ private:
     void end_read_only(Outputs& out);
 
     CoreContext core_;
-    Parts parts_;
+    const Member& member_;
+    ConnectionTable& connections_;
+    Availability& availability_;
+    Handshakes& handshakes_;
+    RequestOrder& order_;
+    Replies& replies_;
     Instant turn_away_at_{};  // when to look for clients that have waited enough
 };
 

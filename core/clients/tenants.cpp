@@ -177,7 +177,7 @@ bool Tenants::lets_pass(const Client& client, const Request& request, std::size_
     join(client);
     const auto now = core_.now.monotonic;
     auto& membership = memberships_[client.id];
-    const bool overdue = membership.passes_at && client.paused && now >= membership.wakes_at;
+    const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
     if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
     if (now >= *membership.passes_at || overdue) return wave_through(client.id), true;
     if (now >= membership.wakes_at) {

@@ -4,8 +4,8 @@
 // Counting  each member counts what is connected to it, so no request waits for another member, and any leader will do.
 //           Only the ephemerals of a subtree are counted in the tree, with this member's writes in flight.
 // Rates     slow a client down: its request waits. A tenant may use a second's worth at once. Each operation of a multi
-//           is a request. Pings, logins, setWatches and the end of a session are free. A client that is paused sends no
-//           pings that we could hear, so one of its requests passes in each third of its timeout, whatever the rate.
+//           is a request. Pings, logins, setWatches and the end of a session are free. A client that is paused gets no
+//           answers to its pings, so one of its requests passes in each third of its timeout, whatever the rate.
 // Counts    refuse: a request for one more watch or ephemeral fails. What is there when a rule comes stays.
 // Sessions  are judged at their first request after any logins, because only then is it known who they are. One that
 //           reconnects is always let in: the loss of a member must not cost sessions.

@@ -1,5 +1,5 @@
-// The order in which clients are served whose work has been put off: weighted fair queuing with equal weights (Demers,
-// Keshav, Shenker, SIGCOMM 1989).
+// The order in which clients are served that wait for the processor or for credit: weighted fair queuing with equal
+// weights (Demers, Keshav, Shenker, SIGCOMM 1989).
 //
 // Rule      imagine that all clients in the queue were served at once, each with an equal share. The one that would
 //           finish its next piece of work first goes first. So a small request passes any number of large ones, and
@@ -26,6 +26,8 @@ public:
         queue_.push({start + cost, connection, start});
     }
     [[nodiscard]] bool empty() const { return queue_.empty(); }
+
+    [[nodiscard]] std::size_t size() const { return queue_.size(); }
 
     struct Turn {
         std::uint64_t finish;  // by estimate

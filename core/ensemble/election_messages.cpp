@@ -1,14 +1,19 @@
 #include "core/ensemble/election_messages.hpp"
 
+#include "wire/alive.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/member_report.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::core {
 
 void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     auto payload = frame.payload;
+    if (payload.starts_with(wire::kHeartbeatMark))
+        return core_.pipeline.step_zab(zab::HeartbeatReceived{frame.from, payload.substr(wire::kHeartbeatMark.size())},
+                                       out);
     if (const auto report = wire::cut_report(payload))
         core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
     auto notification = wire::decode_notification(payload);
@@ -24,6 +29,13 @@ void ElectionMessages::send(const zab::SendNotification& send, Outputs& out) con
     for (const auto to : send.to) send_frame(to, notification, out);
 }
 
+void ElectionMessages::send(const zab::SendHeartbeat& send, Outputs& out) {
+    const auto begin = out.bytes.size();
+    out.bytes.append(wire::kHeartbeatMark).append(send.data.view());
+    out.items.emplace_back(
+        SendElection{.to = send.to, .begin = begin, .size = out.bytes.size() - begin, .if_idle = true});
+}
+
 void ElectionMessages::send_frame(ServerId to, std::string_view notification, Outputs& out) const {
     const auto begin = out.bytes.size();
     out.bytes.append(notification).append(wire::report_trailer(core_.zab().review().report_for(to)));
@@ -33,10 +45,12 @@ void ElectionMessages::send_frame(ServerId to, std::string_view notification, Ou
 void ElectionMessages::review_if_due(Outputs& out) {
     if (core_.pipeline.alone() || core_.now.monotonic < review_at_) return;
     review_at_ = core_.now.monotonic + zab::kReviewRound;
-    const auto& machine = core_.pipeline.machine();
-    const auto& samples = machine.digests().samples();
-    zab::OwnData own{{samples.begin(), samples.end()}, damaged_, core_.pipeline.proposer().state_room().shares()};
-    own.digests.push_back({core_.zxid_applied(), machine.figures().digest});
+    // The others remember this state, and take a member that restarts with less for a stale copy.
+    const auto durable = core_.pipeline.durable_state();
+    const auto& samples = core_.pipeline.machine().digests().samples();
+    const auto end = std::ranges::upper_bound(samples, durable.zxid, {}, &DigestSample::zxid);
+    zab::OwnData own{{samples.begin(), end}, damaged_, core_.pipeline.proposer().state_room().shares()};
+    own.digests.push_back(durable);
     core_.pipeline.step_zab(own, out);
 }
 

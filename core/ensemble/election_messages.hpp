@@ -1,7 +1,7 @@
-// What members tell each other on the election links: zab's notifications, and reports about their own data.
+// What members tell each other on the election links: zab's notifications and heartbeats, and reports about their data.
 //
-// Frames    a frame holds a notification, a report, or a notification and then a report. Each frame that is sent has a
-//           report. Of a frame that is received, zab gets the report first.
+// Frames    a frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
+//           that is sent has a report. Of a frame that is received, zab gets the report first.
 // Own data  once in each zab::kReviewRound zab gets this server's digests, which it reports and compares with those of
 //           the others. A standalone server has nobody to compare with.
 // Errors    a notification that does not decode is ignored. One from a ZooKeeper that is too old gives an event.
@@ -26,6 +26,7 @@ public:
     void on(const FilesChecked& checked) { damaged_ = checked.damaged; }
     void send(const zab::SendNotification& send, Outputs& out) const;
     void send(const zab::SendReport& send, Outputs& out) const { send_frame(send.to, {}, out); }
+    static void send(const zab::SendHeartbeat& send, Outputs& out);
     void review_if_due(Outputs& out);
 
 private:

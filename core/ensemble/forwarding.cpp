@@ -23,6 +23,7 @@ void Forwarding::forward(const Asker& asker, OpCode op, std::string_view body, O
     ZABD_ASSERT(role_.serving() && role_.leader_link() != LinkId::kNone);
     core_.work.add(Work::kRequest + Work::of_bytes(body.size()));
     forwarded_.push_back({asker.session, asker.xid});
+    window_.add(packet.data.size());
     peers_.send(role_.leader_link(), packet, out);
 }
 
@@ -57,8 +58,10 @@ void Forwarding::applied(const wire::TxnHeader& header) {
 }
 
 void Forwarding::pop_forwarded() {
-    do forwarded_.pop_front();
-    while (!forwarded_.empty() && forwarded_.front().first == SessionId::kNone);
+    do {
+        forwarded_.pop_front();
+        window_.complete_oldest();
+    } while (!forwarded_.empty() && forwarded_.front().first == SessionId::kNone);
 }
 
 void Forwarding::handle_refusal(std::string_view txn, Outputs& out) {

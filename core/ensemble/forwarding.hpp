@@ -16,6 +16,7 @@
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
 #include "core/ensemble/syncs.hpp"
+#include "core/ensemble/write_window.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
 #include "wire/quorum.hpp"
@@ -32,7 +33,13 @@ public:
     /// All arguments outlive this.
     Forwarding(const CoreContext& core, const ClientsSide& clients, const MemberRole& role, Peers& peers,
                SharedSessions& sessions, Syncs& syncs)
-        : core_(core), clients_(clients), role_(role), peers_(peers), sessions_(sessions), syncs_(syncs) {}
+        : core_(core),
+          clients_(clients),
+          role_(role),
+          peers_(peers),
+          sessions_(sessions),
+          syncs_(syncs),
+          window_(core.options) {}
 
     void forward(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
     /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
@@ -44,9 +51,10 @@ public:
 
     /// Call it for every transaction, in any role.
     void applied(const wire::TxnHeader& header);
-    void stop_serving() { forwarded_.clear(); }
+    void stop_serving() { forwarded_.clear(), window_.clear(); }
+    void time_passed(int pressure_percent) { window_.time_passed(core_.now.monotonic, pressure_percent); }
 
-    [[nodiscard]] std::size_t in_flight() const { return forwarded_.size(); }
+    [[nodiscard]] const WriteWindow& window() const { return window_; }
     /// The last write in the history was refused for want of room.
     [[nodiscard]] bool leader_refuses() const { return leader_refuses_; }
 
@@ -63,6 +71,7 @@ private:
 
     /// Requests that the leader has and whose transactions have not come. One that will get none has no session.
     Ring<std::pair<SessionId, Xid>> forwarded_;
+    WriteWindow window_;  // of the same requests
     bool leader_refuses_ = false;
 };
 

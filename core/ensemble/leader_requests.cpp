@@ -27,11 +27,12 @@ LeaderRequests::LeaderRequests(const CoreContext& core, const ClientsSide& clien
       attachments_(attachments),
       syncs_(syncs),
       local_sessions_(core.options.tick * core.options.sync_limit),
-      reconfigs_(core) {}
+      reconfigs_(core),
+      queues_(core.options) {}
 
 // --- for our own clients ---------------------------------------------------------------------------------------------
 
-void LeaderRequests::propose(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+void LeaderRequests::submit(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
     ZABD_ASSERT(role_.serving() && role_.leads());
     auto& pipeline = core_.pipeline;
     switch (op) {
@@ -44,11 +45,18 @@ void LeaderRequests::propose(const Asker& asker, OpCode op, std::string_view bod
     }
 }
 
+/// By the size of the transaction, which may be far larger than its request.
+void LeaderRequests::charge(LinkId link) {
+    const auto& in_flight = core_.pipeline.in_flight();
+    if (in_flight.size() == 0) return;  // the role has ended
+    queues_.proposed(link, in_flight.back().zxid, in_flight.back().log_bytes - core_.options.log_overhead_bytes_max);
+}
+
 void LeaderRequests::ask_validity(Bytes question, Outputs& out) {
     ZABD_ASSERT(role_.leads());
-    deferred_.push_back(
-        {LinkId::kNone, core_.options.server, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
-    if (deferred_.size() == 1) handle_deferred(out);
+    const bool first = !queues_.has_next();
+    queues_.push({LinkId::kNone, core_.options.server, {PacketType::kRevalidate, kZxidUnknown, std::move(question)}});
+    if (first) handle_deferred(out);
 }
 
 void LeaderRequests::ask_sync(Outputs& out) {
@@ -68,10 +76,13 @@ void LeaderRequests::on(const zab::Confirmed&, Outputs& out) {
 // --- learners and sessions that come and go --------------------------------------------------------------------------
 
 void LeaderRequests::on(const zab::LearnerChanged& changed) {
-    if (changed.up_to_date) return learners_.add(changed.link, changed.committed_known, changed.zabd);
+    if (changed.up_to_date) {
+        queues_.add(changed.link);
+        return learners_.add(changed.link, changed.committed_known, changed.zabd);
+    }
     learners_.remove(changed.link);
-    sessions_.miss(changed.link, core_.now.monotonic);
-    std::erase_if(deferred_, [&](const zab::PacketForCore& from) { return from.link == changed.link; });
+    sessions_.miss(changed.link);
+    queues_.remove(changed.link);
 }
 
 void LeaderRequests::note_session_end(SessionId session) {
@@ -87,7 +98,7 @@ void LeaderRequests::stop_serving() {
 void LeaderRequests::forget_learners() {
     ZABD_ASSERT(!role_.serving());
     learners_.clear();
-    deferred_.clear();
+    queues_.clear();
 }
 
 // --- questions -------------------------------------------------------------------------------------------------------
@@ -95,20 +106,21 @@ void LeaderRequests::forget_learners() {
 void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
     if (from.packet.type == PacketType::kPing) return handle_touches(from);
-    if (deferred_.empty() && role_.takes_writes() && core_.work.left()) return handle_question(from, out);
-    deferred_.push_back(std::move(from));
+    if (!learners_.contains(from.link)) return;
+    if (queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.left()) return handle_question(from, out);
+    if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the question waits
+        const auto question = wire::decode_revalidation(from.packet.data.view());
+        if (question && question->touch.timeout_ms > 0)
+            sessions_.extend(question->touch.session, Millis(question->touch.timeout_ms));
+    }
+    queues_.push(std::move(from));
 }
 
 void LeaderRequests::handle_deferred(Outputs& out) {
-    while (has_deferred() && core_.work.left()) {
-        const auto from = std::move(deferred_.front());
-        deferred_.pop_front();
-        handle_question(from, out);
-    }
+    while (has_deferred() && core_.work.left()) handle_question(queues_.take_next(), out);
 }
 
 void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& out) {
-    if (from.link != LinkId::kNone && !learners_.contains(from.link)) return;
     ZABD_ASSERT(role_.serving() && role_.leads());
     if (from.packet.type == PacketType::kRevalidate) return handle_revalidation(from, out);
     handle_forwarded(from, out);
@@ -116,10 +128,10 @@ void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& ou
 
 void LeaderRequests::handle_touches(const zab::PacketForCore& from) {
     if (!role_.serving()) return;  // every session is about to get its full timeout
-    sessions_.note_report(from.link, core_.now.monotonic);
+    sessions_.note_report(from.link);
     for (const auto& touched : wire::decode_touches(from.packet.data.view())) {
         if (touched.timeout_ms > 0 && core_.pipeline.accepts(touched.session))
-            sessions_.touch_through(from.link, touched.session, Millis(touched.timeout_ms), core_.now.monotonic);
+            sessions_.touch_through(from.link, touched.session, Millis(touched.timeout_ms));
     }
 }
 
@@ -131,11 +143,11 @@ void LeaderRequests::handle_revalidation(const zab::PacketForCore& from, Outputs
     const bool open = core_.pipeline.accepts(session);
     const bool granted = open && grant(*question, from.from, out);
     if (from.link == LinkId::kNone) {
-        if (granted) sessions_.touch(session, Millis(timeout_ms), core_.now.monotonic);
+        if (granted) sessions_.touch(session, Millis(timeout_ms));
         return sessions_.answer(session, granted, core_.zab().zxid_proposed());
     }
     ++core_.status.counters.revalidations;
-    if (granted && timeout_ms > 0) sessions_.touch_through(from.link, session, Millis(timeout_ms), core_.now.monotonic);
+    if (granted && timeout_ms > 0) sessions_.touch_through(from.link, session, Millis(timeout_ms));
     // A ZooKeeper server would tell its client that the session has expired. Without an answer, the client tries again.
     if (open && !granted && learners_.is_zookeeper(from.link)) return;
     learners_.queue_answer(from.link, {core_.zab().zxid_proposed(), session, granted});
@@ -175,9 +187,10 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
     if (error == ErrorCode::kOk) {
         if (request->op == OpCode::kCreateSession) {
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
-            sessions_.expect_through(from.link, request->session, timeout, core_.now.monotonic);
+            sessions_.expect_through(from.link, request->session, timeout);
         }
-        return propose(asker, request->op, request->body, out);
+        submit(asker, request->op, request->body, out);
+        return charge(from.link);
     }
     if (error == ErrorCode::kSystemError) {
         ++core_.status.writes_refused;
@@ -187,6 +200,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
     if (!core_.pipeline.has_room(LogUse::kRefusal))
         return peers_.fail(from.link, "the disk is full, even for refusals", out);
     core_.pipeline.submit(asker, Proposer::Refusal{error}, out);
+    charge(from.link);
 }
 
 ErrorCode LeaderRequests::refusal_of(const wire::ForwardedRequest& request, const zab::PacketForCore& from) {

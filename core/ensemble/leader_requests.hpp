@@ -4,8 +4,9 @@
 // Writes    each forwarded write becomes one transaction, if need be an error: the learner waits for it.
 // Sessions  a session belongs to the member where its client has last reconnected (attachments.hpp). Only the leader
 //           moves it, and refuses the writes that any other member forwards for it.
-// Order     questions are handled in the order in which they came. They wait while nothing can be proposed, or the step
-//           has no work left. Those of a learner that is gone are dropped, and all are when the role ends.
+// Order     a member's questions are handled in the order in which they came. They wait while nothing can be proposed,
+//           the step has no work left, or the member has no credit (member_queues.hpp). Those of a learner that is gone
+//           are dropped, and all are when the role ends.
 // Answers   wait until the learner knows of all that was proposed before them (learner_answers.hpp).
 // Errors    a malformed question closes the link. So does a write if the log has no room even for its refusal.
 #pragma once
@@ -17,6 +18,7 @@
 #include "core/ensemble/clients_side.hpp"
 #include "core/ensemble/learner_answers.hpp"
 #include "core/ensemble/local_sessions.hpp"
+#include "core/ensemble/member_queues.hpp"
 #include "core/ensemble/member_role.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/reconfig.hpp"
@@ -28,7 +30,6 @@
 #include "zab/events.hpp"
 
 #include <cstddef>
-#include <deque>
 #include <string_view>
 
 namespace zabd::core {
@@ -40,7 +41,11 @@ public:
                    SharedSessions& sessions, Attachments& attachments, Syncs& syncs);
 
     // --- for our own clients; they require that this server leads ---
-    void propose(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void propose(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
+        submit(asker, op, body, out);
+        charge(LinkId::kNone);
+    }
+    [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
     /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
     void ask_validity(Bytes question, Outputs& out);
     /// Asks the quorum to confirm the next group of syncs, unless there is none or a question is on its way.
@@ -54,8 +59,10 @@ public:
     void note_sent(const zab::SendPacket& sent, Outputs& out);
 
     // --- as time goes on ---
+    void time_passed(int pressure_percent) { queues_.time_passed(core_.now.monotonic, pressure_percent); }
+    void applied(Zxid zxid) { queues_.applied(zxid); }
     void handle_deferred(Outputs& out);
-    [[nodiscard]] bool has_deferred() const { return !deferred_.empty() && role_.takes_writes(); }
+    [[nodiscard]] bool has_deferred() const { return queues_.has_next() && role_.takes_writes(); }
     void answer_learners(Outputs& out);
     void note_requests_handled() { reconfigs_.note_requests_handled(); }
     /// The end of a session was applied, in any role.
@@ -68,6 +75,9 @@ public:
     [[nodiscard]] std::size_t syncs_queued() const { return learners_.syncs_queued(); }
 
 private:
+    void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    /// The last proposal counts for this member's window.
+    void charge(LinkId link);
     void handle_question(const zab::PacketForCore& from, Outputs& out);
     void handle_touches(const zab::PacketForCore& from);
     void handle_revalidation(const zab::PacketForCore& from, Outputs& out);
@@ -86,8 +96,8 @@ private:
     LearnerAnswers learners_;
     LocalSessions local_sessions_;
     Reconfigs reconfigs_;
-    std::deque<zab::PacketForCore> deferred_;  // our own have no link
-    Zxid sync_bound_;                          // what was proposed when the quorum was asked for the confirmation
+    MemberQueues queues_;
+    Zxid sync_bound_;  // what was proposed when the quorum was asked for the confirmation
 };
 
 }  // namespace zabd::core

@@ -4,9 +4,9 @@
 //           active clients within their timeouts from then (shared_sessions.hpp).
 // Answers   for a quarter of the timeout. A client trusts an answer for two thirds, so it never trusts an expired session.
 //           The quarter is at least a second, so timeouts below 4 s have no such promise.
-// Waiting   for Options::hold_max after that, or after the leader was lost; but only until half of the timeout is over. The
-//           client has the other half to find another member. An election among ZooKeeper servers may take seconds, so
-//           beside them only the half counts.
+// Waiting   until half of the timeout is over. The client has the other half to find another member. A client that is
+//           still connecting loses nothing by leaving, and one of a member that lags gains by it. They wait only for
+//           Options::hold_max, except that an election among ZooKeeper servers may take seconds.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -29,21 +29,23 @@ public:
 
     /// The client has to be disconnected.
     [[nodiscard]] bool waited_enough(const Client& client) const {
+        const auto& options = core_.options;
         const auto timeout = client.timeout;
-        if (member_.serving() && covers(timeout)) return false;
+        const bool connected = client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kResuming;
+        const bool cannot_connect = !connected && core_.zab().partitioned();
+        if (member_.serving() && covers(timeout) && !cannot_connect) return false;
         const auto confirmed = core_.zab().confirmed_at();
-        auto since = confirmed + length(timeout);
+        auto since = confirmed + (cannot_connect ? options.silence : length(timeout));
         if (!member_.serving()) since = std::min(since, member_.unserved_since());
-        const bool slow = core_.zab().hard_state().mixed() && !core_.options.read_only_enabled;
-        const auto hold = slow ? std::max(core_.options.hold_max, timeout / 2) : core_.options.hold_max;
+        const bool beside_zookeeper = core_.zab().hard_state().mixed() && !options.read_only_enabled;
+        const bool patient = (beside_zookeeper || (connected && options.holds_half_timeout)) && !core_.zab().lagging();
+        const auto hold = patient ? std::max(options.hold_max, timeout / 2) : options.hold_max;
         if (core_.now.monotonic >= since + hold) return true;
         return !client.wants_new_session && core_.now.monotonic >= confirmed + std::max(timeout / 2, length(timeout));
     }
 
 private:
-    static constexpr Millis kLengthMin{1000};
-
-    [[nodiscard]] static Millis length(Millis timeout) { return std::max(kLengthMin, timeout / 4); }
+    [[nodiscard]] static Millis length(Millis timeout) { return std::max(kLeaseMin, timeout / 4); }
 
     CoreContext core_;
     const Member& member_;

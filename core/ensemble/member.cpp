@@ -60,7 +60,8 @@ void Member::carry_out(zab::SendPacket& send, Outputs& out) {
 }
 
 void Member::carry_out(zab::AnswerPing& ping, Outputs& out) {
-    peers_.send(ping.link, {wire::PacketType::kPing, ping.zxid, sessions_.take_touches()}, out);
+    auto touches = core_.zab().reports_touches() ? Bytes::copy_of("") : own_sessions_.take_report();
+    peers_.send(ping.link, {wire::PacketType::kPing, ping.zxid, std::move(touches)}, out);
 }
 
 void Member::carry_out(zab::PacketForCore& from, Outputs& out) {
@@ -116,16 +117,53 @@ void Member::change_role(const zab::RoleChanged& changed, Outputs& out) {
     role_.change(changed, out);
 }
 
-AttachmentsSeen Member::begin_serving() {
-    ZABD_ASSERT(in_flight() == 0);  // those of an earlier role are in the history by now, or lost
+AttachmentsSeen Member::begin_serving(Outputs& out) {
+    ZABD_ASSERT(window().writes() == 0);  // those of an earlier role are in the history by now, or lost
     const auto seen = role_.begin_serving();
     if (!core_.pipeline.alone()) core_.pipeline.set_config(core_.now.wall);
-    if (leads()) {
-        sessions_.begin_leading(core_.pipeline.sessions(), core_.now.monotonic);
-    } else {
-        sessions_.begin_following();
-    }
+    lived_ = core_.zab().lived();  // this may be within a tick, whose time has passed before
+    if (leads()) sessions_.begin_leading(core_.pipeline.sessions());
+    if (seen != AttachmentsSeen::kAll) own_sessions_.clear();
+    report_ages(out);
     return seen;
+}
+
+/// A question that resumes a session sets its timeout, unless the session is another member's. Nobody needs the answer.
+/// A leader of 0.3.0 would set that short timeout again whenever it misses us.
+void Member::report_ages(Outputs& out) {
+    if (!leads() && !core_.zab().reports_touches()) return;
+    for (const auto& left : own_sessions_.dormant(sessions_.clock())) {
+        if (leads()) {
+            sessions_.touch(left.session, Millis(left.timeout_ms));
+        } else {
+            ask_validity({left, wire::Revalidation::Claim{.resumes = true}}, ConnectionId::kNone, out);
+        }
+    }
+}
+
+bool Member::sessions_age() const {
+    const auto& zab = core_.zab();
+    if (!serving()) return false;
+    return leads() ? zab.hears_quorum() : !zab.partitioned() && core_.now.monotonic - zab.confirmed_at() <= kLeaseMin;
+}
+
+void Member::update_windows() {
+    forwarding_.time_passed(pressure_percent_);
+    leader_requests_.time_passed(pressure_percent_);
+}
+
+Millis Member::time_passed(Outputs& out) {
+    const auto& zab = core_.zab();
+    update_windows();
+    election_messages_.review_if_due(out);
+    if (serving() && zab.reports_touches() && core_.now.monotonic >= report_at_) {
+        report_at_ = core_.now.monotonic + core_.options.tick / 2;
+        core_.pipeline.step_zab(zab::ReportTouches{own_sessions_.take_report()}, out);
+    }
+    const auto lived = zab.lived() - std::exchange(lived_, zab.lived());
+    if (lived == Millis(0) || !sessions_age()) return Millis(0);
+    sessions_.advance_clock(lived);
+    return lived;
 }
 
 void Member::stop_serving() {
@@ -143,6 +181,12 @@ void Member::stop_serving() {
 void Member::submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
     if (leads()) return leader_requests_.propose(asker, op, body, out);
     forwarding_.forward(asker, op, body, out);
+}
+
+void Member::touch(SessionId session, Millis timeout) {
+    if (!leads()) return own_sessions_.renew_and_report(session, timeout, sessions_.clock());
+    sessions_.touch(session, timeout);
+    if (!core_.pipeline.alone()) own_sessions_.renew(session, timeout, sessions_.clock());
 }
 
 bool Member::has_room_for(wire::OpCode op, std::size_t bytes) const {
@@ -168,22 +212,31 @@ void Member::ask_sync(Outputs& out) {
 
 void Member::applied(const wire::TxnHeader& header, Outputs& out) {
     const auto& open = core_.pipeline.sessions();
+    const auto own = [&] { own_sessions_.renew(header.session, open.all().at(header.session), sessions_.clock()); };
     if (header.type == wire::OpCode::kCreateSession) {
         // Its timeout runs from here, not from the answer: the client may have left before that. A learner reports
         // only its own clients, or the leader would miss the session with the wrong learner.
-        if (leads()) touch(header.session, open.all().at(header.session));
+        if (leads()) sessions_.touch(header.session, open.all().at(header.session));
+        if (!core_.pipeline.alone() && began_at(header.session, core_.options.server)) own();
     } else if (header.type == wire::OpCode::kCloseSession) {
         sessions_.remove(header.session);
+        own_sessions_.remove(header.session);
         attachments_.remove(header.session);
         leader_requests_.note_session_end(header.session);
     } else if (header.type == wire::OpCode::kError && open.is_open(header.session)) {
         const auto error = core_.pipeline.changes().results.front().error;
         if (const auto member = wire::attached_member(header, error)) {
             attachments_.apply(header.session, {*member, header.zxid});
-            if (member != core_.options.server) clients_.session_moved(header.session, out);
+            if (member == core_.options.server) {
+                own();
+            } else {
+                own_sessions_.remove(header.session);
+                clients_.session_moved(header.session, out);
+            }
         }
     }
     forwarding_.applied(header);
+    leader_requests_.applied(header.zxid);
     count_applied(core_, role_, header);
 }
 

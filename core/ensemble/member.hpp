@@ -19,6 +19,7 @@
 #include "core/ensemble/forwarding.hpp"
 #include "core/ensemble/leader_requests.hpp"
 #include "core/ensemble/member_role.hpp"
+#include "core/ensemble/own_sessions.hpp"
 #include "core/ensemble/peers.hpp"
 #include "core/ensemble/shared_sessions.hpp"
 #include "core/ensemble/syncs.hpp"
@@ -35,6 +36,9 @@
 
 namespace zabd::core {
 
+/// For so long after its last confirmation a member answers every client (lease.hpp).
+inline constexpr Millis kLeaseMin{1000};
+
 class Member {
 public:
     Member(const CoreContext& core, ClientsSide clients);
@@ -45,6 +49,7 @@ public:
     void on(const PeerClosed& closed, Outputs& out) { peers_.on(closed, out); }
     void on(const ElectionFrame& frame, Outputs& out) { election_messages_.on(frame, out); }
     void on(const FilesChecked& checked, Outputs&) { election_messages_.on(checked); }
+    void on(const Backpressure& pressure, Outputs&) { pressure_percent_ = pressure.percent, update_windows(); }
     void on(const Inherited& inherited, Outputs& out);
 
     // --- outputs of zab, but for the pipeline's share and RoleChanged ---
@@ -57,6 +62,7 @@ public:
     void carry_out(zab::SendPacket& send, Outputs& out);
     void carry_out(zab::SendNotification& send, Outputs& out) { election_messages_.send(send, out); }
     void carry_out(zab::SendReport& send, Outputs& out) { election_messages_.send(send, out); }
+    void carry_out(zab::SendHeartbeat& send, Outputs& out) { ElectionMessages::send(send, out); }
     void carry_out(zab::DistrustData& verdict, Outputs& out) { out.items.emplace_back(std::move(verdict)); }
     void carry_out(zab::ReceiveSnapshot& receive, Outputs& out);
     void carry_out(zab::InstallSnapshot& install, Outputs& out);
@@ -73,7 +79,7 @@ public:
     void start() { role_.start(); }
     void stop_serving();
     void change_role(const zab::RoleChanged& changed, Outputs& out);
-    [[nodiscard]] AttachmentsSeen begin_serving();
+    [[nodiscard]] AttachmentsSeen begin_serving(Outputs& out);
     // See MemberRole for these.
     [[nodiscard]] bool serving() const { return role_.serving(); }
     [[nodiscard]] bool has_served() const { return role_.has_served(); }
@@ -86,15 +92,20 @@ public:
     // --- for clients ---
     /// Proposes a write if we lead, else forwards it to the leader.
     void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
-    /// Writes submitted here and not applied yet, whether or not their clients are still connected.
-    [[nodiscard]] std::size_t in_flight() const {
-        return std::max(core_.pipeline.in_flight().size(), forwarding_.in_flight());
+    /// Of the writes submitted here and not applied yet, whether or not their clients are still connected.
+    [[nodiscard]] const WriteWindow& window() const {
+        return leads() ? leader_requests_.window() : forwarding_.window();
     }
     /// Whether the log has room for a write of so many bytes. A learner leaves that to its leader, until both disks are
     /// full: each refusal of a forwarded write uses up some of their reserves.
     [[nodiscard]] bool has_room_for(wire::OpCode op, std::size_t bytes) const;
 
-    void touch(SessionId session, Millis timeout) { sessions_.touch(session, timeout, core_.now.monotonic); }
+    /// Its client was heard here, in any role or without one.
+    void touch(SessionId session, Millis timeout);
+    /// See OwnSessions.
+    [[nodiscard]] bool is_dormant(SessionId session) const {
+        return own_sessions_.is_dormant(session, sessions_.clock());
+    }
     [[nodiscard]] bool may_follow_zookeeper() const {
         return !leads() && core_.zab().hard_state().mixed() && !records_attachments();
     }
@@ -114,9 +125,10 @@ public:
 
     // --- as time goes on ---
     void applied(const wire::TxnHeader& header, Outputs& out);
-    void state_replaced() { attachments_.clear(); }
+    void state_replaced() { attachments_.clear(), own_sessions_.clear(); }
     void note_election() { role_.note_election(); }
-    void review_if_due(Outputs& out) { election_messages_.review_if_due(out); }
+    /// With each batch of inputs. Returns by how much the session clock has advanced.
+    Millis time_passed(Outputs& out);
     /// Handles requests of learners that came while nothing could be proposed, or while the step had no work left.
     void handle_deferred(Outputs& out) { leader_requests_.handle_deferred(out); }
     [[nodiscard]] bool has_deferred() const { return leader_requests_.has_deferred(); }
@@ -132,14 +144,22 @@ public:
     [[nodiscard]] std::vector<LearnerView> learners() const;
 
 private:
+    void report_ages(Outputs& out);
+    [[nodiscard]] bool sessions_age() const;
+    void update_windows();
+
     CoreContext core_;
     ClientsSide clients_;
     MemberRole role_;
     ElectionMessages election_messages_;
     Peers peers_;
     SharedSessions sessions_;
+    OwnSessions own_sessions_;
+    Instant lived_{};      // zab::Participant::lived(), up to which the session clock is advanced
+    Instant report_at_{};  // when the next report of own_sessions_ is due
     Attachments attachments_;
     Syncs syncs_;
+    int pressure_percent_ = 0;
     // These two refer to the parts above.
     Forwarding forwarding_;
     LeaderRequests leader_requests_;

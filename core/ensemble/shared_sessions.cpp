@@ -11,45 +11,33 @@
 
 namespace zabd::core {
 
-void SharedSessions::begin_leading(const session::Table& open, Instant now) {
+void SharedSessions::begin_leading(const session::Table& open) {
     stop();
-    leading_ = true;
-    for (const auto& [session, timeout] : open.all()) expiry_.touch(session, timeout, now);
+    for (const auto& [session, timeout] : open.all()) touch(session, timeout);
 }
 
 void SharedSessions::stop() {
-    leading_ = false;
     expiry_ = session::Expiry(tick_);
     expired_.clear();
     reported_.clear();
     reported_at_.clear();
-    touched_.clear();
     asked_.clear();
     answers_.clear();
-}
-
-void SharedSessions::touch(SessionId session, Millis timeout, Instant now) {
-    if (leading_) {
-        expiry_.touch(session, timeout, now);
-    } else {
-        touched_.insert_or_assign(session, timeout);
-    }
 }
 
 void SharedSessions::remove(SessionId session) {
     expiry_.remove(session);
     reported_.erase(session);
-    touched_.erase(session);
 }
 
-void SharedSessions::advance(Instant now) {
+void SharedSessions::find_expired() {
     constexpr Millis kOverdueMin{500};  // the core gets the time only so often
     for (auto learner = reported_at_.begin(); learner != reported_at_.end();) {
         const auto [link, reported_at] = *learner++;
-        if (now - reported_at > std::max(tick_, kOverdueMin)) miss(link, now);
+        if (clock_ - reported_at > std::max(tick_, kOverdueMin)) miss(link);
     }
     std::vector<SessionId> expired;
-    expiry_.advance(now, expired);
+    expiry_.advance(clock_, expired);
     for (const auto session : expired) reported_.erase(session);
     expired_.insert(expired_.end(), expired.begin(), expired.end());
 }
@@ -63,37 +51,25 @@ std::optional<SessionId> SharedSessions::next_expired() {
     return std::nullopt;
 }
 
-void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeout, Instant now) {
-    expiry_.touch(session, timeout, now);
-    expect_through(link, session, timeout, now);
+void SharedSessions::touch_through(LinkId link, SessionId session, Millis timeout) {
+    touch(session, timeout);
+    expect_through(link, session, timeout);
 }
 
-void SharedSessions::expect_through(LinkId link, SessionId session, Millis timeout, Instant now) {
-    ZABD_ASSERT(leading_);
+void SharedSessions::expect_through(LinkId link, SessionId session, Millis timeout) {
     auto& reported = reported_[session];
     reported = {link, timeout, reported.link == link ? LinkId::kNone : reported.link};
-    reported_at_.try_emplace(link, now);
+    reported_at_.try_emplace(link, clock_);
 }
 
-void SharedSessions::miss(LinkId link, Instant now) {
+void SharedSessions::miss(LinkId link) {
     if (reported_at_.erase(link) == 0) return;
     for (auto& [session, reported] : reported_) {
         if (reported.link != link && reported.former != link) continue;
-        if (expiry_.contains(session)) expiry_.touch(session, reported.timeout, now);
+        extend(session, reported.timeout);  // that may be the little time that a dormant session had left
         reported = {reported.link == link ? reported.former : reported.link, reported.timeout};
     }
     erase_if(reported_, [](const auto& entry) { return entry.second.link == LinkId::kNone; });
-}
-
-Bytes SharedSessions::take_touches() {
-    std::vector<std::pair<SessionId, Millis>> touched(touched_.begin(), touched_.end());
-    touched_.clear();
-    std::ranges::sort(touched);
-    std::string table;
-    wire::Encoder out(table);
-    for (const auto& [session, timeout] : touched)
-        wire::encode(out, wire::SessionTouch{session, static_cast<std::int32_t>(timeout.count())});
-    return Bytes::copy_of(std::string_view(table));
 }
 
 void SharedSessions::answer(SessionId session, bool valid, Zxid bound) {

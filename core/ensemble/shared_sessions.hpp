@@ -1,11 +1,11 @@
 // What the members of an ensemble tell each other about sessions: which are alive, and which are open.
 //
-// Leader    it alone expires sessions. It hears of them from its own clients and in its learners' answers to pings. When
+// Leader    it alone expires sessions. It hears of them from its own clients and in its learners' reports. When
 //           it begins to lead, every session gets its full timeout (hazard Z-64). So do the sessions of a learner that is
-//           gone or has not answered for a tick: it may have answered their clients without telling us (lease.hpp). That
-//           happens once for each sign of life, so a learner that comes and goes keeps no session alive.
-// Learner   collects the sessions that were active between two pings, and asks the leader before a client may take up a
-//           session again (hazard Z-65).
+//           gone or has not reported for a tick: it may have answered their clients without telling us (lease.hpp).
+//           That happens once for each sign of life, so a learner that comes and goes keeps no session alive.
+// Learner   asks the leader before a client may take up a session again (hazard Z-65).
+// Clock     sessions age by the session clock, which runs only while their clients could be heard.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -26,33 +26,33 @@ class SharedSessions {
 public:
     explicit SharedSessions(Millis tick) : tick_(tick), expiry_(tick) {}
 
-    void begin_leading(const session::Table& open, Instant now);
-    void begin_following() { leading_ = false; }
+    void begin_leading(const session::Table& open);
     void stop();
 
-    /// Its client sent something, or its createSession was applied.
-    void touch(SessionId session, Millis timeout, Instant now);
+    [[nodiscard]] Instant clock() const { return clock_; }
+    void advance_clock(Millis time) { clock_ += time; }
     void remove(SessionId session);
 
     // --- leader ---
+    /// The session lives for so long from now, whether that is longer or shorter than before.
+    void touch(SessionId session, Millis timeout) { expiry_.touch(session, timeout, clock_); }
+    void extend(SessionId session, Millis timeout) { expiry_.extend(session, timeout, clock_); }
     /// Finds the sessions that have been silent for too long.
-    void advance(Instant now);
+    void find_expired();
     /// Returns each of them once, unless it has been heard since.
     [[nodiscard]] std::optional<SessionId> next_expired();
     [[nodiscard]] bool has_expired() const { return !expired_.empty(); }
     [[nodiscard]] const session::Expiry& expiry() const { return expiry_; }
     /// The learner on this link has heard the session's client.
-    void touch_through(LinkId link, SessionId session, Millis timeout, Instant now);
+    void touch_through(LinkId link, SessionId session, Millis timeout);
     /// The same for a session that is being opened, whose timeout does not run yet.
-    void expect_through(LinkId link, SessionId session, Millis timeout, Instant now);
+    void expect_through(LinkId link, SessionId session, Millis timeout);
     /// It has told us all that it had heard.
-    void note_report(LinkId link, Instant now) { reported_at_[link] = now; }
+    void note_report(LinkId link) { reported_at_[link] = clock_; }
     /// No report may come from it any more.
-    void miss(LinkId link, Instant now);
+    void miss(LinkId link);
 
     // --- learner ---
-    /// For the answer to a ping: sessions touched since the last one, ordered by id. Never null.
-    [[nodiscard]] Bytes take_touches();
 
     /// The leader is being asked whether the session is open, on behalf of that connection.
     void ask(SessionId session, ConnectionId connection) { asked_.push_back({session, connection}); }
@@ -74,7 +74,7 @@ private:
     };
 
     Millis tick_;
-    bool leading_ = false;
+    Instant clock_{};
     session::Expiry expiry_;
     std::deque<SessionId> expired_;
     struct Reported {
@@ -86,7 +86,6 @@ private:
     };
     boost::unordered_flat_map<SessionId, Reported> reported_;
     std::map<LinkId, Instant> reported_at_;  // has every link of reported_
-    boost::unordered_flat_map<SessionId, Millis> touched_;
     std::deque<Asked> asked_;
     std::deque<Answer> answers_;
 };

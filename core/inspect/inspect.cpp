@@ -115,7 +115,8 @@ SessionsStatus Inspector::sessions() const {
     const auto& core = *core_.impl_;
     SessionsStatus status;
     for (const auto& [deadline, sessions] : core.member_.sessions().expiry().buckets()) {
-        const auto wall_ms = static_cast<std::int64_t>(core.now_.wall) + (deadline - core.now_.monotonic).count();
+        const auto wall_ms =
+            static_cast<std::int64_t>(core.now_.wall) + (deadline - core.member_.sessions().clock()).count();
         status.by_expiry_ms[wall_ms].assign(sessions.begin(), sessions.end());
     }
     status.with_ephemerals = core.pipeline_.state().tree.ephemerals().usages().sessions();

@@ -118,7 +118,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} requests wait on {{ $labels.instance }}"
-          description: At globalOutstandingLimit (1000) the server pauses reading from clients.
+          description: Clients write faster than disks or links allow, and get backpressure.
       - alert: ZabdConnectionsRejected
         expr: increase(connection_rejected[5m]) > 0 and ignoring (version, zookeeper_version) zabd_info
         labels: {severity: warning}

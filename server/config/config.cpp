@@ -107,6 +107,7 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
         config.log_dir = config.data_dir;
     }
     config.hold_max = draft.hold_max.value_or(config.tick);
+    config.holds_half_timeout = !draft.hold_max;
     config.txn_bytes_extra = draft.txn_bytes_extra.value_or(config.frame_bytes_max);
     // ZooKeeper takes jute.maxbuffer only from a flag, and its extrasize from the file too.
     if (draft.java_properties.contains("jute.maxbuffer")) config.zookeeper_frame_bytes_max = config.frame_bytes_max;

@@ -149,7 +149,7 @@ struct Config {
     milliseconds tick{2000};
     milliseconds session_timeout_min{4000};
     milliseconds session_timeout_max{40'000};
-    std::size_t outstanding_max = 1000;  // requests in flight at which the server pauses reading from clients
+    std::size_t outstanding_max = 16'000;           // writes that this server has in flight
     std::size_t event_history_bytes_max = 8 << 20;  // watch events kept for clients that reconnect; 0: none
     std::uint64_t memory_bytes_max = 0;             // of the process; 0: as the system limits it
     znode::LimitRules limit_rules;                  // of tenants
@@ -182,6 +182,7 @@ struct Config {
     bool may_form_ensemble = true;     // may start a new ensemble with other empty servers
     milliseconds silence{700};         // after which zabd members miss each other; 0: only syncLimit counts
     milliseconds hold_max{2000};       // how long clients' requests wait for a leader
+    bool holds_half_timeout = true;    // zabd.holdMs is not set
     bool ssl_quorum = false;           // TLS to the other servers
     bool quorum_port_unified = false;  // other servers may connect with TLS or without
     tls::Options quorum_tls;

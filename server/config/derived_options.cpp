@@ -61,6 +61,7 @@ core::Options core_options(const Config& config, WallTime start) {
     options.may_form_ensemble = config.may_form_ensemble;
     options.silence = config.silence;
     options.hold_max = config.hold_max;
+    options.holds_half_timeout = config.holds_half_timeout;
     options.packet_bytes_max = std::max(options.packet_bytes_max, options.prepare.txn_bytes_max + kPacketOverheadBytes);
     options.read_only_enabled = config.read_only_enabled;
     options.zookeeper_passwords = config.zookeeper_passwords;

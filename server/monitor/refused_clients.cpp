@@ -71,7 +71,7 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kDisk: return "it is refused, because the disk is full";
         case kInFlight: break;
     }
-    return "its new session is refused for now, because too many writes are in flight (globalOutstandingLimit)";
+    return "its connect request waits, because too many sessions are being opened or closed (globalOutstandingLimit)";
 }
 
 }  // namespace

@@ -110,7 +110,7 @@ void TakeoverShell::on_successor(Successor successor) {
     departure_.emplace(std::move(successor), parts_.config, parts_.core, parts_.server);
     parts_.feed.give(core::FlushImages{});
     parts_.feed.settle();
-    parts_.storage.hurry_checkpoint();
+    parts_.storage.hurry_checkpoint(parts_.core.zxid_applied());
 }
 
 void TakeoverShell::advance_departure() {

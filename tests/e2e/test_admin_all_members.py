@@ -187,6 +187,9 @@ def test_a_slow_disk_is_named_with_its_server_and_its_slow_requests(ensemble, cl
     ensemble.spoil_disk(slow, "slow")
     try:
         ensemble.eventually(is_named, "its disk is not named")
+        for member in ensemble.members:     # a request is slow only if the quorum is
+            ensemble.spoil_disk(member, "slow")
+        clients[slow].set("/slowed", b"y")
     finally:
         ensemble.mend_disks()
     stages = {row["stage"]: row for row in ensemble.admin(slow).get("/api/v1/stages")[1]["stages"]}

@@ -34,7 +34,8 @@ def scene(tmp_path_factory):
         ben.Lock(f"/vault/{SECRET}/lock").acquire()
         for path in ("/a", f"/vault/{SECRET}", f"/vault/{SECRET}/missing", f"/razed/{SECRET}", "/z"):
             ben.exists(path, watch=lambda _: None)
-        ensemble.spoil_disk(2, "slow")
+        for member in ensemble.members:
+            ensemble.spoil_disk(member, "slow")
         ben.set(f"/vault/{SECRET}", b"slowly")
         ensemble.mend_disks()
         yield ensemble, session_of(ben)

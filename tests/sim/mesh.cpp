@@ -1,5 +1,7 @@
 #include "tests/sim/mesh.hpp"
 
+#include "wire/alive.hpp"
+
 #include <algorithm>
 
 namespace zabd::sim {
@@ -305,9 +307,11 @@ void Mesh::send_election(ServerId from, ServerId to, std::string payload) {
 void Mesh::offer_election(ServerId from, ServerId to, std::string payload) {
     const auto number = elections_[pair_of(from, to)].link;
     if (number == 0) return;
+    if (path(from, to).held && payload.starts_with(wire::kHeartbeatMark))
+        return;  // it would carry a commit past hold()
     const auto& ends = links_.at(number).ends;
     const std::size_t at = ends[0].server == from ? 0 : 1;
-    const bool room = ends[at].sent.pieces.empty() || ends[at].sent.bytes < buffers_.election_socket_bytes;
+    const bool room = ends[at].sent.bytes < buffers_.election_socket_bytes;
     if (ends[at].open && room) push(number, at, std::move(payload), false);
 }
 

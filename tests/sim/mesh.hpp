@@ -90,7 +90,7 @@ public:
         std::uint64_t socket_bytes = 0;
         std::uint64_t congested_bytes = 256 << 10;
         std::uint64_t relieved_bytes = 128 << 10;
-        std::uint64_t election_socket_bytes = 0;  // 0: room for one message
+        std::uint64_t election_socket_bytes = 64 << 10;
     };
     void set_buffers(const Buffers& buffers) { buffers_ = buffers; }
     void set_congested_bytes(std::uint64_t bytes) {

@@ -246,10 +246,12 @@ void Oracle::closed(ConnectionId id) {
 void Oracle::batch_end(const core::Core& core, const DiskFacts& disk, Now now, std::size_t frames) {
     const auto status = core.status();
     // What nobody is told of is not judged, until it is said to be committed.
-    if (provisional_ && !status.serving) return;
+    if (provisional_ && !has_role(status)) return;
     provisional_ = false;
     advance_to(status.zxid_applied);
-    if (!set_back_ && zxid_ > disk.log_durable)
+    // A learner applies on commit. All that it passes on as its own must be durable all the same.
+    const bool leads = status.state == core::ServerState::kLeading || status.state == core::ServerState::kStandalone;
+    if (!set_back_ && (leads ? zxid_ : status.zxid_logged) > disk.log_durable)
         violated("I-DUR", fmt::format("server {} has applied {:#x}, its log is durable up to {:#x}", number(server_),
                                       zxid_.value, disk.log_durable.value));
     if (!set_back_) log_.erase(log_.begin(), log_.upper_bound(zxid_));

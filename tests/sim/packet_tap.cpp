@@ -1,6 +1,7 @@
 #include "tests/sim/packet_tap.hpp"
 
 #include "tests/sim/workload.hpp"
+#include "wire/alive.hpp"
 #include "wire/jute.hpp"
 #include "wire/opcodes.hpp"
 #include "zab/configuration.hpp"
@@ -44,9 +45,9 @@ QuorumPacket claim_for(const QuorumPacket& request) {
 }
 
 QuorumPacket echo_of(const QuorumPacket& alive) {
-    const auto own = wire::decoded<wire::Alive>(alive.data.view()).value();
+    const auto own = wire::decode_alive(alive.data.view()).value();
     const wire::Alive echo{.clock_ms = own.echo_ms, .echoes = true, .echo_ms = own.clock_ms};
-    return {.type = PacketType::kAlive, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded(echo))};
+    return {.type = PacketType::kAlive, .zxid = Zxid{}, .data = Bytes::copy_of(wire::encoded_alive(echo))};
 }
 
 QuorumPacket expiry_of(SessionId session) {

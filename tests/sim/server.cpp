@@ -460,6 +460,9 @@ void Server::carry_out(core::PutCheckpoint& output) {
             [this, images = std::move(output.images)] { store_.checkpoint().add(images, now().monotonic); });
         return;
     }
+    if (!recovering_ && output.images.zxid > disk_facts_.log_durable)
+        violated("I-DUR", fmt::format("server {} checkpoints {:#x}, its log is durable up to {:#x}", number(id()),
+                                      output.images.zxid.value, disk_facts_.log_durable.value));
     if (stage_.planted.is(Bug::kReleasedEarly)) store_.log().release_through(output.images.zxid);
     if (busy(Job::kCommit)) {
         images_meanwhile_.push_back(std::move(output.images));

@@ -29,6 +29,7 @@ void set_default_times(core::Options& options) {
     for (const auto time : {&core::Options::tick, &core::Options::session_timeout_min,
                             &core::Options::session_timeout_max, &core::Options::hold_max})
         options.*time = defaults.*time;
+    options.holds_half_timeout = defaults.holds_half_timeout;
     options.init_limit = defaults.init_limit;
     options.sync_limit = defaults.sync_limit;
 }
@@ -63,6 +64,8 @@ ServerOptions drawn_server(Random& random) {
     core.init_limit = static_cast<int>(drawn(random, {5, 10}));
     core.sync_limit = static_cast<int>(drawn(random, {3, 5}));
     core.hold_max = Millis(drawn(random, {100, 2000, 10'000}));
+    core.holds_half_timeout = core.hold_max == Millis(2000);
+    core.write_window_bytes = core.client_queue_bytes_max < 1000 ? 300 : core.write_window_bytes;
     core.window_bytes_max = static_cast<std::size_t>(drawn(random, {500, 20'000, 32 << 20}));
     if (random.per_mille(250)) set_default_times(core);
     return options;

@@ -9,7 +9,7 @@ void MissedLeader::on(Instant now, const ElectionMessage& message) {
     const auto& said = message.notification;
     const bool settled = said.state == wire::PeerState::kFollowing || said.state == wire::PeerState::kLeading;
     const bool misses = said.zabd && said.zabd->misses_leader;
-    answers_[message.from] = {now, settled && !misses ? server_id(said.leader) : std::nullopt};
+    answers_[message.from] = {now, settled ? server_id(said.leader) : std::nullopt, misses};
 }
 
 bool MissedLeader::asks(Instant now) {
@@ -19,10 +19,24 @@ bool MissedLeader::asks(Instant now) {
 }
 
 bool MissedLeader::by_quorum(Instant now, ServerId leader) const {
+    const bool outage = unreachable_at_ && now - *unreachable_at_ <= 2 * kFresh;
+    const bool missing_counts = leader != self_ && !outage;
     std::set<ServerId> without{self_};
     for (const auto& [voter, answer] : answers_)
-        if (now - answer.at <= kFresh && answer.hears != leader) without.insert(voter);
+        if (now - answer.at <= kFresh && (answer.follows != leader || (answer.misses && missing_counts)))
+            without.insert(voter);
     return membership_.has_quorum(without);
+}
+
+Millis MissedLeader::quorum_reachable_for(Instant now) {
+    std::set<ServerId> reachable{self_};
+    for (const auto& [voter, answer] : answers_)
+        if (now - answer.at <= kFresh) reachable.insert(voter);
+    if (!reach_) reach_ = {now, now};
+    if (membership_.has_quorum(reachable)) return now - reach_->answered_since;
+    if (now - reach_->asked_since > kFresh) unreachable_at_ = now;
+    reach_->answered_since = now;
+    return Millis(0);
 }
 
 }  // namespace zabd::zab

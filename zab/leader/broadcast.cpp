@@ -15,7 +15,7 @@ void Broadcast::begin(Instant now, Outputs& out) {
     replica_.members().commit_announced();
     replica_.save_members(out);
     replica_.commit(epoch_.history_initial(), out);
-    follow_members(now);
+    follow_members();
     replica_.deliver(out);
     for (auto& [link, learner] : learners_)
         if (learner.phase() == LearnerHandler::Phase::kAcked) add(now, learner, out);
@@ -54,7 +54,7 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     slow_commits_.proposed(now, submit.zxid);
     const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());
-    if (replica_.members().proposed()) follow_members(now);
+    if (replica_.members().proposed()) follow_members();
     for (auto& [link, learner] : learners_) learner.send_records(now, out);
 }
 
@@ -84,7 +84,7 @@ void Broadcast::commit(Instant now, Outputs& out) {
     if (reached > replica_.committed()) {
         const bool changes = members.proposed() && members.proposed()->version() <= reached;
         replica_.commit(reached, out);
-        if (changes) activate(now, out);
+        if (changes) activate(out);
         if (auto line = slow_commits_.committed(now, reached)) out.emplace_back(Note{std::move(*line), true});
         for (auto& [link, learner] : learners_) {
             learner.send_commits(out);
@@ -96,16 +96,16 @@ void Broadcast::commit(Instant now, Outputs& out) {
 
 // --- changes of the members ------------------------------------------------------------------------------------------
 
-void Broadcast::follow_members(Instant now) {
+void Broadcast::follow_members() {
     for (auto& [link, learner] : learners_) {
-        learner.follow_members(now);
+        learner.follow_members();
         if (learner.votes() && learner.up_to_date()) durable_[learner.server()] = learner.feed().acked();
     }
 }
 
 /// A quorum of the new members has our whole history, so one of them can lead if we may not.
-void Broadcast::activate(Instant now, Outputs& out) {
-    follow_members(now);
+void Broadcast::activate(Outputs& out) {
+    follow_members();
     learners_.end_mixed_if_all_are_zabd(out);
     const auto self = replica_.options().self;
     // If all disks are full there is no successor, and an election decides.

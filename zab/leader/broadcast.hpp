@@ -43,8 +43,8 @@ public:
     void commit(Instant now, Outputs& out);
 
 private:
-    void follow_members(Instant now);
-    void activate(Instant now, Outputs& out);
+    void follow_members();
+    void activate(Outputs& out);
 
     Replica& replica_;
     LeaderEpoch& epoch_;

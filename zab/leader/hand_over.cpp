@@ -10,7 +10,6 @@ namespace zabd::zab {
 namespace {
 
 constexpr Millis kHandOverPause{10'000};  // after an attempt to step down by ourselves
-constexpr Millis kProbation{3000};  // of a follower with a higher priority, which may be restarting again and again
 
 }  // namespace
 
@@ -39,7 +38,9 @@ bool HandOver::wanted_for_priority(Instant now, Outputs& out) {
         const auto priority = learner.info().priority;
         if (priority <= replica_.options().priority || !learner.could_succeed() || learner.pulse().disk_full())
             continue;
-        if (now - learner.up_to_date_at() < kProbation || !learner.why_not_ready(now).empty()) continue;
+        if (learner.lag().recent() > std::max(Lag::kNegligible, replica_.lag().recent()) ||
+            !learner.why_not_ready(now).empty())
+            continue;
         attempt_at_ = now + kHandOverPause;
         priority_wanted_ = priority;
         out.emplace_back(Note{learner.name() + " has a higher zabd.leaderPriority: stepping down"});

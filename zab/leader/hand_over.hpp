@@ -5,7 +5,7 @@
 // Successor A leader steps down only in favour of a follower that has its whole history. If there is none within a
 //           tick, it continues to lead.
 // Full disk It wants to step down as soon as a follower is up to date whose disk is not full.
-// Priority  It also wants to if a follower with a higher priority has been up to date for a while.
+// Priority  It also wants to if a follower with a higher priority is up to date, and has not lagged recently.
 // Pause     After one such attempt it makes no other for ten seconds.
 #pragma once
 

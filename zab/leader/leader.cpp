@@ -17,8 +17,6 @@ using wire::PacketType;
 
 namespace {
 
-constexpr Millis kDiskPatience{1000};  // with our own disk, while others could go on without us
-
 /// Why no leader can take a learner with this FOLLOWERINFO; empty: it is valid.
 std::string why_invalid(const wire::LearnerInfo& info, Epoch accepted, ServerId self) {
     const auto server = server_id(info.server);
@@ -66,7 +64,8 @@ void Leader::on(Instant now, const LinkClosed& closed, Outputs& out) {
     epoch_.forget(learner->server());
     if (learner->up_to_date()) out.emplace_back(LearnerChanged{.link = closed.link, .server = learner->server()});
     if (epoch_.established()) {
-        check_quorum(now);
+        learners_.check_quorum(now);
+        if (learner->votes() && learners_.partitioned()) fail(learners_.why_partitioned(now));
         if (!learner->info().zabd) learners_.end_mixed_if_all_are_zabd(out);  // it was no member
     }
     confirmations_.check(out);
@@ -102,6 +101,19 @@ void Leader::on(Instant now, const Packet& packet, Outputs& out) {
     handle(now, *learner, packet.packet, out);
 }
 
+void Leader::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
+    const auto* sender = learners_.find(received.from);
+    if (!sender || failure_) return;
+    auto& learner = *learners_.find(sender->link());
+    learner.pulse().on_heartbeat(received.data);
+    take_alives(now, learner, out);
+}
+
+void Leader::take_alives(Instant now, LearnerHandler& learner, Outputs& out) {
+    learner.take_alives(now, out);
+    learners_.count_confirmations(now);
+}
+
 void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPacket& packet, Outputs& out) {
     switch (packet.type) {
         case PacketType::kFollowerInfo:
@@ -109,9 +121,7 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
         case PacketType::kAckEpoch:
             return carry_out(now, discovery_.handle_ack_epoch(now, learner, packet, out), learner, out);
         case PacketType::kAck: return handle_ack(now, learner, packet.zxid, out);
-        case PacketType::kAlive:
-            if (learner.pulse().on_alive(now, packet.data.view())) learners_.count_confirmations(now);
-            return;
+        case PacketType::kAlive: learner.pulse().on_alive(packet.data.view()); return take_alives(now, learner, out);
         case PacketType::kPing:
             // Before that it is no answer: the learner reports that it is still loading.
             if (!learner.up_to_date()) return epoch_.note_progress(now);
@@ -141,7 +151,7 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
         return drop(now, learner, why, out);
     if (const auto* older = learners_.find(*server_id(info->server)))
         drop(now, *older, "has connected again: closing its older link", out);
-    learner.introduce(now, *info, packet.type == PacketType::kObserverInfo);
+    learner.introduce(*info, packet.type == PacketType::kObserverInfo);
     carry_out(now, discovery_.admit(now, learner, accepted, out), learner, out);
 }
 
@@ -175,7 +185,7 @@ void Leader::on(Instant now, const LogRead& read, Outputs& out) {
 void Leader::handle_newleader_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs& out) {
     if (learner.phase() != LearnerHandler::Phase::kNewLeader || zxid != start_of(epoch_.number()))
         return;  // the ACK of UPTODATE, for example
-    learner.acknowledge_newleader(now);
+    learner.acknowledge_newleader();
     epoch_.note_progress(now);
     if (learner.votes()) epoch_.count_newleader_ack(learner.server());
     if (!epoch_.established()) return establish(now, out);
@@ -208,7 +218,7 @@ void Leader::handle_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs
     if (learner.phase() < LearnerHandler::Phase::kCatchingUp)
         return drop(now, learner, "sent ACK " + hex(zxid) + " before it was sent a record", out);
     if (zxid.counter() == 0) return handle_newleader_ack(now, learner, zxid, out);
-    if (!learner.acknowledge(now, zxid))
+    if (!learner.acknowledge(zxid))
         return drop(now, learner, "acknowledged " + hex(zxid) + ", which it was not sent", out);
     if (!learner.up_to_date() || !learner.votes()) return;
     broadcast_.count_ack(now, learner);
@@ -248,10 +258,12 @@ void Leader::on(Instant now, const StepDown&) {
 
 void Leader::tick(Instant now, Outputs& out) {
     if (epoch_.alone()) return;
+    learners_.check_quorum(now);
     learners_.keep_alive(now, out);
     discovery_.tick(now, out);
     check_learners(now, out);
-    check_disk(now, out);
+    check_lag();
+    check_disk_space(now, out);
     if (!epoch_.established()) {
         const auto limit = replica_.ticks(replica_.options().init_limit);
         if (now - epoch_.progress_at() > limit)
@@ -259,7 +271,6 @@ void Leader::tick(Instant now, Outputs& out) {
                  " ms (initLimit)");
         return;
     }
-    check_quorum(now);
     if (accepts() && !hand_over_.pauses(now) && hand_over_.wanted_for_priority(now, out)) on(now, StepDown{});
     hand_over_.tick(now, out);
     confirmations_.include_newcomers(out);
@@ -267,21 +278,21 @@ void Leader::tick(Instant now, Outputs& out) {
 
 void Leader::check_learners(Instant now, Outputs& out) {
     std::vector<std::pair<const LearnerHandler*, std::string>> lost;
-    for (const auto& [link, learner] : learners_)
+    for (auto& [link, learner] : learners_) {
+        learner.measure_lag();
         if (auto why = learner.why_lost(now); !why.empty()) lost.emplace_back(&learner, std::move(why));
+    }
     for (const auto& [learner, why] : lost) drop(now, *learner, why, out);
 }
 
-void Leader::check_quorum(Instant now) {
-    const auto limit = replica_.ticks(replica_.options().sync_limit);
-    if (!learners_.hears_quorum(now, limit)) fail("lost the quorum: not heard:" + learners_.unheard(now, limit));
+void Leader::check_lag() {
+    const auto lag = replica_.lag().current();
+    if (lag > replica_.ticks(replica_.options().sync_limit) ||
+        (lag > Lag::kSlow && learners_.quorum_lags_less(lag / 2)))
+        fail(replica_.lag_text());
 }
 
-void Leader::check_disk(Instant now, Outputs& out) {
-    const auto stalled = replica_.stalled();
-    const auto limit = replica_.ticks(replica_.options().sync_limit);
-    if (stalled > limit || (stalled > kDiskPatience && learners_.go_on_without_us()))
-        return fail("our disk has not finished a write for " + std::to_string(stalled.count()) + " ms");
+void Leader::check_disk_space(Instant now, Outputs& out) {
     if (!replica_.disk().full() || !accepts() || hand_over_.pauses(now)) return;
     if (hand_over_.wanted_for_room(now, out)) return on(now, StepDown{});
     if (replica_.disk().log_short() && epoch_.recorded().first != 0)
@@ -289,7 +300,7 @@ void Leader::check_disk(Instant now, Outputs& out) {
 }
 
 std::string Leader::why_not_serving() const {
-    if (!replica_.settled() && replica_.stalled() > kDiskPatience)
+    if (replica_.stalled() > Lag::kSlow)
         return "elected as leader, but our disk has not finished a write for " + seconds_text(replica_.stalled()) + ".";
     if (epoch_.established()) return "leading, and still applying what was committed before.";
     return "elected as leader, but no quorum follows yet." + learners_.waiting_for();

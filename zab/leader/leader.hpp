@@ -6,10 +6,10 @@
 //           Confirm. HandOver ends the epoch in good order.
 // Sync      Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is
 //           committed and we begin to serve.
-// End       failure() is set if we have not heard a quorum for sync_limit ticks, or for Options::silence if they are
-//           zabd; or if our disk has made no progress for kDiskPatience although a quorum without us has, else for
-//           sync_limit ticks (hazards Z-34, Z-48). It is also set when a hand-over is complete. The first reason stays,
-//           and no packet is handled after it.
+// End       failure() is set if a voter's link ends and we hear no quorum without it; a silent learner's link ends
+//           after sync_limit ticks. It is set if we lag by as much, or are slow while a quorum without us is not
+//           (hazards Z-34, Z-48), and when a hand-over is complete. The first reason stays, and no packet is handled
+//           after it.
 #pragma once
 
 #include "base/ids.hpp"
@@ -44,6 +44,7 @@ public:
     void on(Instant now, const LinkActive& active);
     void on(Instant now, const LinkCongested& congested, Outputs& out);
     void on(Instant now, const Packet& packet, Outputs& out);
+    void on(Instant now, const HeartbeatReceived& received, Outputs& out);
     void on(Instant now, const SnapshotOpened& opened, Outputs& out);
     void on(Instant now, const SnapshotStreamed& streamed, Outputs& out);
     void on(Instant now, const LogRead& read, Outputs& out);
@@ -77,8 +78,9 @@ private:
     void commit(Instant now, Outputs& out);
 
     void check_learners(Instant now, Outputs& out);
-    void check_quorum(Instant now);
-    void check_disk(Instant now, Outputs& out);
+    void take_alives(Instant now, LearnerHandler& learner, Outputs& out);
+    void check_lag();
+    void check_disk_space(Instant now, Outputs& out);
 
     void carry_out(Instant now, std::optional<Objection> objection, const LearnerHandler& learner, Outputs& out);
     /// Closes the learner's link and forgets the learner. `why` continues a sentence that begins with its name.

@@ -20,10 +20,6 @@ void LearnerFeed::introduce(const wire::LearnerInfo& info, bool observes) {
     observes_ = observes;
 }
 
-void LearnerFeed::promote(Instant now) {
-    if (reconfigures_ && std::exchange(observes_, false)) acked_at_ = now;
-}
-
 void LearnerFeed::place(Zxid cursor) {
     ZABD_ASSERT(stage_ == Stage::kIdle);
     ZABD_ASSERT(cursor <= epoch_.committed_for_learners());
@@ -44,11 +40,10 @@ void LearnerFeed::go_live() {
 
 // --- records ---------------------------------------------------------------------------------------------------------
 
-bool LearnerFeed::send_records(Instant now, Outputs& out) {
+bool LearnerFeed::send_records(Outputs& out) {
     if (stage_ == Stage::kIdle || reading_ != 0 || waits_for_change()) return false;
     const bool waits = observes_ && stage_ == Stage::kAnnounced;
     const auto up_to = target();
-    if (acked_ == cursor_) acked_at_ = now;
     while (!waits && !congested_ && cursor_ < up_to) {
         const auto* record = replica_.history().next(cursor_);
         if (record == nullptr) {
@@ -148,26 +143,18 @@ void LearnerFeed::send(PacketType type, Zxid zxid, Bytes data, Outputs& out) con
 
 // --- acks ------------------------------------------------------------------------------------------------------------
 
-bool LearnerFeed::acknowledge(Instant now, Zxid zxid) {
+bool LearnerFeed::acknowledge(Zxid zxid) {
     ZABD_ASSERT(stage_ != Stage::kIdle);
     const auto held = replica_.history().greatest_up_to(zxid);
     if (zxid > cursor_ || (held && held != zxid)) return false;
-    if (zxid > acked_) {
-        acked_ = zxid;
-        acked_at_ = now;
-    }
+    acked_ = std::max(acked_, zxid);
     return true;
 }
 
-void LearnerFeed::acknowledge_newleader(Instant now) {
+void LearnerFeed::acknowledge_newleader() {
     ZABD_ASSERT(stage_ == Stage::kAnnounced);
     acked_ = std::max(acked_, newleader_at_);
     ZABD_ASSERT(acked_ <= cursor_);
-    acked_at_ = now;
-}
-
-bool LearnerFeed::ack_overdue(Instant now, Millis limit) const {
-    return !observes_ && acked_ < cursor_ && now - acked_at_ > limit;
 }
 
 Zxid LearnerFeed::committed_known() const {

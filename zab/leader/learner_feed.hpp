@@ -28,13 +28,13 @@ namespace zabd::zab {
 class LearnerFeed {
 public:
     /// `replica` and `epoch` outlive this.
-    LearnerFeed(Replica& replica, const LeaderEpoch& epoch, LinkId link, Instant now)
-        : replica_(replica), epoch_(epoch), link_(link), acked_at_(now) {}
+    LearnerFeed(Replica& replica, const LeaderEpoch& epoch, LinkId link)
+        : replica_(replica), epoch_(epoch), link_(link) {}
 
     /// Its FOLLOWERINFO or OBSERVERINFO says what it understands.
     void introduce(const wire::LearnerInfo& info, bool observes);
     /// It has become a voter. If it observes and can follow a change of the members, it gets proposals from here on.
-    void promote(Instant now);
+    void promote() { observes_ = observes_ && !reconfigures_; }
     /// After DIFF, TRUNC or the snapshot it has all records up to this one.
     void place(Zxid cursor);
     /// Records may follow on the link from here on.
@@ -44,7 +44,7 @@ public:
     void set_congested(bool congested) { congested_ = congested; }
 
     /// Sends the records after the cursor, or asks the log for them. True: it has caught up, and was sent NEWLEADER.
-    [[nodiscard]] bool send_records(Instant now, Outputs& out);
+    [[nodiscard]] bool send_records(Outputs& out);
     /// Sends the records that the log was asked for. False: the log no longer has them.
     [[nodiscard]] bool send_read(const LogRead& read, Outputs& out);
     /// Sends COMMITs for what is committed by now.
@@ -53,8 +53,8 @@ public:
     void send_members(Outputs& out) const;
 
     /// False: it was not sent this record, and the ACK does not count.
-    [[nodiscard]] bool acknowledge(Instant now, Zxid zxid);
-    void acknowledge_newleader(Instant now);
+    [[nodiscard]] bool acknowledge(Zxid zxid);
+    void acknowledge_newleader();
 
     /// The last record that it was sent, or had before.
     [[nodiscard]] Zxid cursor() const { return cursor_; }
@@ -63,8 +63,6 @@ public:
     [[nodiscard]] bool observes() const { return observes_; }
     /// The tag of a ReadLog for it; 0: none is pending.
     [[nodiscard]] std::uint64_t reading() const { return reading_; }
-    /// We have waited for its next ACK for longer than that.
-    [[nodiscard]] bool ack_overdue(Instant now, Millis limit) const;
     /// It knows that all up to here is committed. COMMITs follow for the rest.
     [[nodiscard]] Zxid committed_known() const;
 
@@ -98,7 +96,6 @@ private:
     Zxid newleader_at_;             // NEWLEADER followed this record; its ACK makes all up to here durable
     Zxid members_sent_;             // the version in its NEWLEADER
     Zxid acked_;
-    Instant acked_at_;  // when acked_ last rose, or had reached the cursor
     std::uint64_t reading_ = 0;
 };
 

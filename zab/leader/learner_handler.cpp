@@ -33,12 +33,12 @@ LearnerHandler::LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Insta
       epoch_(epoch),
       link_(opened.link),
       exposed_(opened.exposed),
-      feed_(replica, epoch, opened.link, now),
-      pulse_(replica, now) {}
+      feed_(replica, epoch, opened.link),
+      pulse_(replica, opened.link, now) {}
 
 // --- discovery -------------------------------------------------------------------------------------------------------
 
-void LearnerHandler::introduce(Instant now, const wire::LearnerInfo& info, bool observes) {
+void LearnerHandler::introduce(const wire::LearnerInfo& info, bool observes) {
     ZABD_ASSERT(phase_ == Phase::kNew);
     ZABD_ASSERT(server_id(info.server));
     ZABD_ASSERT(server_id(info.server) != replica_.options().self);
@@ -46,13 +46,13 @@ void LearnerHandler::introduce(Instant now, const wire::LearnerInfo& info, bool 
     info_ = info;
     feed_.introduce(info, observes);
     pulse_.introduce(info);
-    follow_members(now);
+    follow_members();
 }
 
-void LearnerHandler::follow_members(Instant now) {
+void LearnerHandler::follow_members() {
     if (phase_ == Phase::kNew) return;
     const bool voter = replica_.members().joint().votes(server());
-    if (voter) feed_.promote(now);
+    if (voter) feed_.promote();
     votes_ = voter && !feed_.observes();
 }
 
@@ -69,7 +69,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     if (info_.recorded) ours.recorded = epoch_.recorded();
     phase_ = Phase::kPromised;
     send(PacketType::kLeaderInfo, start_of(epoch_.number()), encoded_info(ours), out);
-    send_alive(now, confirmed_at, out);  // so that it misses us if we stop now
+    send_alive(now, {confirmed_at}, out);  // so that it misses us if we stop now
 }
 
 void LearnerHandler::send_key(Outputs& out) const {
@@ -129,7 +129,7 @@ void LearnerHandler::on(Instant now, const SnapshotStreamed&, Outputs& out) {
 }
 
 void LearnerHandler::send_records(Instant now, Outputs& out) {
-    if (!feed_.send_records(now, out)) return;
+    if (!feed_.send_records(out)) return;
     ZABD_ASSERT(phase_ == Phase::kCatchingUp);
     phase_ = Phase::kNewLeader;
     pulse_.note_progress(now);
@@ -148,17 +148,18 @@ void LearnerHandler::on(Instant now, const LinkCongested& congested, Outputs& ou
     send_records(now, out);
 }
 
-void LearnerHandler::acknowledge_newleader(Instant now) {
+void LearnerHandler::acknowledge_newleader() {
     ZABD_ASSERT(phase_ == Phase::kNewLeader);
     phase_ = Phase::kAcked;
-    feed_.acknowledge_newleader(now);
+    feed_.acknowledge_newleader();
 }
 
 void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kAcked);
     phase_ = Phase::kUpToDate;
-    up_to_date_at_ = now;
-    send_alive(now, confirmed_at, out);  // so that it may answer its clients at once
+    finished_at_ = replica_.lived();
+    lag_.note_peak(replica_.lived(), Lag::kUnproven);
+    send_alive(now, {confirmed_at}, out);  // so that it may answer its clients at once
     send(PacketType::kUpToDate, kZxidUnknown, {}, out);
     feed_.go_live();
     feed_.send_commits(out);
@@ -175,9 +176,28 @@ void LearnerHandler::ping(Outputs& out) {
     if (up_to_date()) pulse_.count_ping();  // the others do not answer
 }
 
-void LearnerHandler::send_alive(Instant now, Instant confirmed_at, Outputs& out) const {
+void LearnerHandler::send_alive(Instant now, const QuorumContact& quorum, Outputs& out) {
     if (!info_.knows_alive || phase_ == Phase::kStreaming) return;
-    send(PacketType::kAlive, Zxid{}, pulse_.alive(now, confirmed_at), out);
+    pulse_.send_alive(now, quorum, up_to_date() ? std::optional(server()) : std::nullopt, out);
+}
+
+void LearnerHandler::take_alives(Instant now, Outputs& out) {
+    while (const auto alive = pulse_.next_alive(now)) {
+        lag_.note_peak(replica_.lived(), Millis(alive->lag_ms));
+        if (alive->touches && up_to_date())
+            out.emplace_back(
+                PacketForCore{link_, server(), {PacketType::kPing, Zxid{}, Bytes::copy_of(*alive->touches)}});
+    }
+}
+
+/// An observer sends no ACKs, so only its link shows here.
+void LearnerHandler::measure_lag() {
+    if (!up_to_date()) return;
+    const auto now = replica_.lived();
+    const auto before =
+        std::exchange(finished_, feed_.observes() ? feed_.cursor() : std::max(finished_, feed_.acked()));
+    if (finished_ != before || finished_ == feed_.cursor()) finished_at_ = now;
+    lag_.measure(now, {replica_.committed(), finished_, now - finished_at_});
 }
 
 void LearnerHandler::send(PacketType type, Zxid zxid, Bytes data, Outputs& out) const {
@@ -210,8 +230,7 @@ std::string LearnerHandler::why_lost(Instant now) const {
     const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
     if (pulse_.silent_for(now) > limit) return "has been silent" + for_too_long();
-    if (up_to_date() && feed_.ack_overdue(now, limit))
-        return "has not acknowledged the records after " + hex(feed_.acked()) + for_too_long();
+    if (lag_.current() > limit) return "has not acknowledged the records after " + hex(finished_) + for_too_long();
     return "";
 }
 
@@ -219,7 +238,7 @@ std::string LearnerHandler::why_not_ready(Instant now) const {
     if (!up_to_date()) return "is still synchronising";
     if (!pulse_.heard_within(now, replica_.ticks(2))) return "is silent";
     if (feed_.observes() && !info_.reconfigures) return "is a ZooKeeper observer, which acknowledges nothing";
-    if (feed_.ack_overdue(now, replica_.ticks(2)) || feed_.reading() != 0) return "lags at " + hex(status().acked);
+    if (lag_.current() > replica_.ticks(2) || feed_.reading() != 0) return "lags at " + hex(status().acked);
     return "";
 }
 

@@ -46,7 +46,7 @@ public:
 
     // From one phase to the next. `confirmed_at`: when a quorum last confirmed us.
     /// `info` names a server other than ourselves.
-    void introduce(Instant now, const wire::LearnerInfo& info, bool observes);
+    void introduce(const wire::LearnerInfo& info, bool observes);
     void send_leader_info(Instant now, Instant confirmed_at, Outputs& out);
     /// Its ACKEPOCH says that its log ends at `last`. See promised_before().
     void acknowledge_epoch(Zxid last, bool promised_before);
@@ -55,7 +55,7 @@ public:
     [[gnu::cold]] void begin_sync(Instant now, std::optional<Zxid> unreadable_after, Outputs& out);
     void on(Instant now, const SnapshotOpened& opened, Outputs& out);
     void on(Instant now, const SnapshotStreamed& streamed, Outputs& out);
-    void acknowledge_newleader(Instant now);
+    void acknowledge_newleader();
     /// Sends UPTODATE, and then the COMMITs that had to wait for it.
     void finish_sync(Instant now, Instant confirmed_at, Outputs& out);
 
@@ -66,20 +66,25 @@ public:
     /// The answer to its ReadLog. False: the log no longer has the records that it needs.
     [[nodiscard]] bool on(Instant now, const LogRead& read, Outputs& out);
     /// False: it was not sent this record.
-    [[nodiscard]] bool acknowledge(Instant now, Zxid zxid) { return feed_.acknowledge(now, zxid); }
+    [[nodiscard]] bool acknowledge(Zxid zxid) { return feed_.acknowledge(zxid); }
     void ping(Outputs& out);
 
     void on(Instant now, const LinkCongested& congested, Outputs& out);
     /// The members may be others now.
-    void follow_members(Instant now);
-    void send_alive(Instant now, Instant confirmed_at, Outputs& out) const;
+    void follow_members();
+    void send_alive(Instant now, const QuorumContact& quorum, Outputs& out);
+    /// Takes the ALIVEs that pulse() has received, and passes their reports on to the core.
+    void take_alives(Instant now, Outputs& out);
+    /// At every tick.
+    void measure_lag();
     /// A second LEADERINFO carries the renewed key.
     void send_key(Outputs& out) const;
 
     [[nodiscard]] LinkId link() const { return link_; }
     [[nodiscard]] Phase phase() const { return phase_; }
     [[nodiscard]] bool up_to_date() const { return phase_ == Phase::kUpToDate; }
-    [[nodiscard]] Instant up_to_date_at() const { return up_to_date_at_; }
+    /// From kUpToDate on: by its ACKs, and by what it reports.
+    [[nodiscard]] const Lag& lag() const { return lag_; }
     /// From kInfo on.
     [[nodiscard]] ServerId server() const { return static_cast<ServerId>(info_.server); }
     [[nodiscard]] const wire::LearnerInfo& info() const { return info_; }
@@ -115,7 +120,9 @@ private:
     bool votes_ = false;
     bool promised_before_ = false;
     Zxid last_;  // of its log. kZxidUnknown: it has none that it may keep
-    Instant up_to_date_at_{};
+    Lag lag_;
+    Zxid finished_;          // by it, at the last tick
+    Instant finished_at_{};  // when that last rose, or was all that it was sent; in Replica::lived()
     LearnerFeed feed_;
     LearnerPulse pulse_;
 };

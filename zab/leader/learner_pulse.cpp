@@ -20,11 +20,21 @@ void LearnerPulse::hear(Instant now) {
     heard_lived_ = replica_.lived();
 }
 
-bool LearnerPulse::on_alive(Instant now, std::string_view data) {
-    const auto said = wire::decoded<wire::Alive>(data);
-    disk_full_ = said ? said->disk_full : data == kDiskFull;
-    if (said) contact_.on(now, *said);
-    return said.has_value();
+void LearnerPulse::on_alive(std::string_view data) {
+    if (auto alive = wire::decode_alive(data)) return heartbeats_.receive(std::move(*alive));
+    disk_full_ = data == kDiskFull;
+}
+
+void LearnerPulse::on_heartbeat(std::string_view data) {
+    if (auto alive = wire::decode_alive(data)) heartbeats_.receive_copy(std::move(*alive));
+}
+
+std::optional<wire::Alive> LearnerPulse::next_alive(Instant now) {
+    auto alive = heartbeats_.next();
+    if (!alive) return std::nullopt;
+    disk_full_ = alive->disk_full;
+    contact_.on(now, *alive);
+    return alive;
 }
 
 void LearnerPulse::count_answer() { pings_answered_ = std::min(pings_answered_ + 1, pings_sent_); }
@@ -34,10 +44,14 @@ bool LearnerPulse::has_answered(std::uint64_t ping) const {
     return pings_answered_ >= ping;
 }
 
-Bytes LearnerPulse::alive(Instant now, Instant vouched_until) const {
+void LearnerPulse::send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to, Outputs& out) {
     ZABD_ASSERT(knows_alive_);
-    ZABD_ASSERT(vouched_until <= now);
-    return echoes_ ? Bytes::copy_of(wire::encoded(contact_.next(now, vouched_until))) : Bytes{};
+    ZABD_ASSERT(quorum.confirmed_at <= now);
+    if (!echoes_) return void(out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, {}}}));
+    auto alive = contact_.next(now, quorum.confirmed_at);
+    alive.committed = replica_.committed();
+    alive.partitioned = quorum.partitioned;
+    heartbeats_.send(std::move(alive), copy_to, out);
 }
 
 bool LearnerPulse::heard_within(Instant now, Millis within) const {

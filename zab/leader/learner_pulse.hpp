@@ -11,6 +11,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/contact.hpp"
+#include "zab/heartbeats.hpp"
 #include "zab/replica.hpp"
 
 #include <cstdint>
@@ -19,10 +20,19 @@
 
 namespace zabd::zab {
 
+/// What a leader tells each learner of its quorum.
+struct QuorumContact {
+    Instant confirmed_at{};    // when a quorum last followed us. No echo confirms a later time
+    bool partitioned = false;  // we do not hear one now
+};
+
 class LearnerPulse {
 public:
     /// The link has just opened. `replica` outlives this.
-    LearnerPulse(const Replica& replica, Instant now) : replica_(replica) { hear(now); }
+    LearnerPulse(const Replica& replica, LinkId link, Instant now)
+        : replica_(replica), link_(link), heartbeats_(now, link) {
+        hear(now);
+    }
 
     /// Its FOLLOWERINFO says what it understands.
     void introduce(const wire::LearnerInfo& info);
@@ -30,13 +40,16 @@ public:
     void hear(Instant now);
     /// It has sent nothing, but its synchronisation has got further.
     void note_progress(Instant now) { heard_ = now; }
-    /// The data of its ALIVE. True: they have a clock, so confirmed_at() may have risen.
-    bool on_alive(Instant now, std::string_view data);
+    /// The data of its ALIVE, from the quorum link or from the election link. Call next_alive() afterwards.
+    void on_alive(std::string_view data);
+    void on_heartbeat(std::string_view data);
+    /// Takes its next ALIVE, so confirmed_at() may rise.
+    [[nodiscard]] std::optional<wire::Alive> next_alive(Instant now);
     void count_ping() { ++pings_sent_; }
     void count_answer();
 
-    /// The data of our next ALIVE. They confirm no later time than `vouched_until`.
-    [[nodiscard]] Bytes alive(Instant now, Instant vouched_until) const;
+    /// See Heartbeats::send().
+    void send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to, Outputs& out);
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
     [[nodiscard]] bool heard_within(Instant now, Millis within) const;
     /// The latest time at which it still followed us. nullopt: that is not known yet.
@@ -49,6 +62,8 @@ public:
 
 private:
     const Replica& replica_;
+    LinkId link_;
+    Heartbeats heartbeats_;
     bool knows_alive_ = false;  // we send it ALIVE, and it answers
     bool echoes_ = false;       // it also understands the clocks in ALIVE
     bool disk_full_ = false;

@@ -64,7 +64,7 @@ void Learners::keep_alive(Instant now, Outputs& out) {
     if (now - alive_at_ >= kAliveEvery) {
         alive_at_ = now;
         count_confirmations(now);
-        for (const auto& [link, learner] : by_link_) learner.send_alive(now, confirmed_at_, out);
+        for (auto& [link, learner] : by_link_) learner.send_alive(now, quorum_, out);
     }
 }
 
@@ -79,7 +79,7 @@ void Learners::count_confirmations(Instant now) {
     std::set<ServerId> voters;
     for (const auto& [time, server] : times) {
         voters.insert(server);
-        if (membership().has_quorum(voters)) return void(confirmed_at_ = std::max(confirmed_at_, time));
+        if (membership().has_quorum(voters)) return void(quorum_.confirmed_at = std::max(quorum_.confirmed_at, time));
     }
 }
 
@@ -87,7 +87,14 @@ bool Learners::hears_quorum(Instant now, Millis within) const {
     return epoch_.alone() || membership().has_quorum(voters_heard(now, within));
 }
 
-std::string Learners::unheard(Instant now, Millis within) const { return voters_other_than(voters_heard(now, within)); }
+void Learners::check_quorum(Instant now) {
+    quorum_.partitioned = epoch_.established() && !hears_quorum(now, replica_.ticks(replica_.options().sync_limit));
+}
+
+std::string Learners::why_partitioned(Instant now) const {
+    return "lost the quorum: not heard:" +
+           voters_other_than(voters_heard(now, replica_.ticks(replica_.options().sync_limit)));
+}
 
 std::set<ServerId> Learners::voters_heard(Instant now, Millis within) const {
     std::set<ServerId> heard{self()};
@@ -146,18 +153,19 @@ void Learners::end_mixed_if_all_are_zabd(Outputs& out) {
 
 // --- who could lead --------------------------------------------------------------------------------------------------
 
-bool Learners::go_on_without_us() const {
+bool Learners::quorum_lags_less(Millis lag) const {
     std::set<ServerId> ahead;
     for (const auto& [link, learner] : by_link_)
-        if (learner.could_succeed() && learner.feed().acked() > replica_.durable()) ahead.insert(learner.server());
+        if (learner.could_succeed() && learner.lag().recent() < lag) ahead.insert(learner.server());
     return epoch_.established() && membership().has_quorum(ahead);
 }
 
-/// Room on the disk counts first, then the priority, then the server id.
+/// Room on the disk counts first, then being fast, then the priority, then the server id.
 std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) const {
     const LearnerHandler* best = nullptr;
     const auto rank = [](const LearnerHandler& learner) {
-        return std::tuple(!learner.pulse().disk_full(), learner.info().priority, learner.server());
+        return std::tuple(!learner.pulse().disk_full(), learner.lag().recent() <= Lag::kSlow, learner.info().priority,
+                          learner.server());
     };
     for (const auto& [link, learner] : by_link_) {
         if (!learner.could_succeed() || learner.feed().acked() != replica_.history().last()) continue;

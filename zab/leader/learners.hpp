@@ -53,6 +53,8 @@ public:
     void note_unreadable(Zxid after);
     /// Sends the PINGs and ALIVEs that are due.
     void keep_alive(Instant now, Outputs& out);
+    /// Finds out whether we are partitioned().
+    void check_quorum(Instant now);
     /// Raises confirmed_at() to the latest time at which a quorum still followed us.
     void count_confirmations(Instant now);
     /// Zabd learners learn of the change before they get the transactions that follow it.
@@ -60,17 +62,18 @@ public:
     void end_mixed_if_all_are_zabd(Outputs& out);
 
     /// See Participant::confirmed_at().
-    [[nodiscard]] Instant confirmed_at() const { return confirmed_at_; }
+    [[nodiscard]] Instant confirmed_at() const { return quorum_.confirmed_at; }
+    /// Our epoch is established, and no quorum is heard.
+    [[nodiscard]] bool partitioned() const { return quorum_.partitioned; }
+    [[nodiscard, gnu::cold]] std::string why_partitioned(Instant now) const;
     /// We have heard a quorum within that time.
     [[nodiscard]] bool hears_quorum(Instant now, Millis within) const;
-    /// The names of the voters that we have not heard within that time, each after a space.
-    [[nodiscard, gnu::cold]] std::string unheard(Instant now, Millis within) const;
     /// Ourselves, and the voters that are connected, are not silent, and can help to establish our epoch.
     [[nodiscard]] std::set<ServerId> voters_connected(Instant now) const;
     /// Members, old or new, that are not connected.
     [[nodiscard]] std::vector<ServerId> absent() const;
-    /// A quorum of followers has on disk what our own disk has not finished.
-    [[nodiscard]] bool go_on_without_us() const;
+    /// A quorum of followers, without us, has less recent lag than this.
+    [[nodiscard]] bool quorum_lags_less(Millis lag) const;
     /// Of the followers with our whole history, and at least that priority, the one that would win an election.
     [[nodiscard]] std::optional<ServerId> best_successor(std::uint8_t priority_min) const;
     /// Before the epoch is established: who is missing, and who is loading. Whole sentences, each after a space.
@@ -96,7 +99,7 @@ private:
     std::optional<Zxid> unreadable_after_;
     Instant ping_at_;
     Instant alive_at_{};
-    Instant confirmed_at_{};
+    QuorumContact quorum_;
 };
 
 }  // namespace zabd::zab

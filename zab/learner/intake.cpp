@@ -138,6 +138,12 @@ void Intake::handle_commit(Zxid zxid, Outputs& out) {
     replica_.deliver(out);
 }
 
+/// Our log is a prefix of the leader's. Only COMMITANDACTIVATE commits a reconfig, because it names the next leader.
+void Intake::follow_alive(Outputs& out) {
+    const auto committed = std::min(link_.last_alive().committed, replica_.history().last());
+    if (up_to_date() && committed > commit_seen_ && !replica_.members().proposed()) handle_commit(committed, out);
+}
+
 void Intake::commit(Outputs& out) {
     ZABD_ASSERT(up_to_date());
     replica_.commit(commit_seen_, out);

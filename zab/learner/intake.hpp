@@ -5,7 +5,7 @@
 //           its ACK (hazards Z-01, Z-02).
 // Commits   Nothing received before UPTODATE counts as committed, whatever COMMITs say, because a ZooKeeper leader
 //           sends its uncommitted tail with COMMITs. The log and the commit index are the same in every phase; only
-//           COMMIT moves the index (hazard Z-03).
+//           COMMIT and ALIVE move the index (hazard Z-03).
 // Role      A server that is not a member follows without a vote. Under a zabd leader an observer becomes a follower on
 //           the same link, by getting proposals. Under a ZooKeeper leader it connects again.
 // Errors    A packet that does not fit our phase or our history fails the link.
@@ -52,6 +52,8 @@ public:
     /// PROPOSAL or INFORM.
     void handle_proposal(const wire::QuorumPacket& packet, Outputs& out);
     void handle_commit(Zxid zxid, Outputs& out);
+    /// An ALIVE says what is committed. On a thin link it comes long before the COMMIT, which waits after proposals.
+    void follow_alive(Outputs& out);
     /// The commit of a reconfig, which names the leader of the new members.
     void handle_activation(const wire::QuorumPacket& packet, Outputs& out);
     /// MEMBERS has the committed ones, NEWLEADER the latest that the leader knows.

@@ -16,6 +16,7 @@ void LeaderLink::open(Instant now, LinkId link) {
     ZABD_ASSERT(id_ == LinkId::kNone);
     ZABD_ASSERT(leader_ != replica_.options().self);
     id_ = link;
+    heartbeats_.emplace(now, link);
     hear(now);
 }
 
@@ -30,8 +31,23 @@ void LeaderLink::hear(Instant now) {
 }
 
 void LeaderLink::on_alive(Instant now, std::string_view data, Outputs& out) {
-    if (const auto alive = wire::decoded<wire::Alive>(data)) contact_.on(now, *alive);
     pulses_ = true;
+    if (auto alive = wire::decode_alive(data)) heartbeats_->receive(std::move(*alive));
+    take_alives(now, out);
+}
+
+void LeaderLink::on_heartbeat(Instant now, std::string_view data, Outputs& out) {
+    auto alive = wire::decode_alive(data);
+    if (!alive || !heartbeats_) return;
+    heartbeats_->receive_copy(std::move(*alive));
+    take_alives(now, out);
+}
+
+void LeaderLink::take_alives(Instant now, Outputs& out) {
+    while (auto alive = heartbeats_->next()) {
+        last_alive_ = std::move(*alive);
+        contact_.on(now, last_alive_);
+    }
     send_alive(now, out);
 }
 
@@ -40,9 +56,21 @@ void LeaderLink::send_alive(Instant now, Outputs& out) {
     alive_sent_ = now;
     if (!contact_.exists())
         return send(PacketType::kAlive, Zxid{}, replica_.disk().full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
+    heartbeats_->send(next_alive(now), leader_, out);
+}
+
+void LeaderLink::send_touches(Instant now, std::string_view touches, Outputs& out) {
+    ZABD_ASSERT(takes_touches());
+    auto alive = next_alive(now);
+    alive.touches.emplace(touches);
+    heartbeats_->send(std::move(alive), leader_, out);
+}
+
+wire::Alive LeaderLink::next_alive(Instant now) const {
     auto alive = contact_.next(now, now);
     alive.disk_full = replica_.disk().full();
-    send(PacketType::kAlive, Zxid{}, Bytes::copy_of(wire::encoded(alive)), out);
+    alive.lag_ms = static_cast<std::int32_t>(replica_.lag().recent().count());
+    return alive;
 }
 
 void LeaderLink::report_progress(Instant now, Outputs& out) {

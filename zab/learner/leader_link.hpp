@@ -11,6 +11,7 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/contact.hpp"
+#include "zab/heartbeats.hpp"
 #include "zab/replica.hpp"
 
 #include <optional>
@@ -35,6 +36,10 @@ public:
     void excuse(Instant now) { heard_ = now; }
     /// The data of the leader's ALIVE.
     void on_alive(Instant now, std::string_view data, Outputs& out);
+    /// The same, from the election link. It says nothing about this link, so it does not end the silence.
+    void on_heartbeat(Instant now, std::string_view data, Outputs& out);
+    /// Requires takes_touches().
+    void send_touches(Instant now, std::string_view touches, Outputs& out);
     /// These two send only what is due.
     void send_alive(Instant now, Outputs& out);
     [[gnu::cold]] void report_progress(Instant now, Outputs& out);
@@ -50,6 +55,9 @@ public:
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
     /// The leader sends ALIVE.
     [[nodiscard]] bool pulses() const { return pulses_; }
+    [[nodiscard]] bool takes_touches() const { return heartbeats_ && heartbeats_->peer_is_current(); }
+    /// Its newest ALIVE, which may have overtaken proposals.
+    [[nodiscard]] const wire::Alive& last_alive() const { return last_alive_; }
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
     /// The last packet, in Replica::lived().
     [[nodiscard]] Instant heard_lived() const { return heard_lived_; }
@@ -57,6 +65,9 @@ public:
     [[nodiscard]] Instant confirmed_at(Instant now) const;
 
 private:
+    void take_alives(Instant now, Outputs& out);
+    [[nodiscard]] wire::Alive next_alive(Instant now) const;
+
     const Replica& replica_;
     ServerId leader_;
     LinkId id_ = LinkId::kNone;
@@ -66,6 +77,8 @@ private:
     Instant alive_sent_{};
     Instant progress_sent_;
     Contact contact_;
+    std::optional<Heartbeats> heartbeats_;  // once the link is open
+    wire::Alive last_alive_;
     std::optional<std::string> failure_;
 };
 

@@ -16,8 +16,7 @@ Learner::Learner(Replica& replica, ServerId leader, Promise::Standing standing, 
     : replica_(replica),
       link_(replica, leader, now),
       promise_(replica, link_, standing),
-      intake_(replica, link_, promise_),
-      delivered_lived_(replica.lived()) {}
+      intake_(replica, link_, promise_) {}
 
 void Learner::end(Outputs& out) const {
     if (intake_.phase() == Intake::Phase::kReceiving) out.emplace_back(DropSnapshot{});
@@ -80,7 +79,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
             if (promise_.zabd_leader()) replica_.set_mixed(!packet.data.view().empty(), out);
             if (intake_.up_to_date()) out.emplace_back(AnswerPing{link(), packet.zxid});
             return;
-        case PacketType::kAlive: return link_.on_alive(now, packet.data.view(), out);
+        case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return intake_.follow_alive(out);
         case PacketType::kRevalidate:
         case PacketType::kSync:
             if (intake_.up_to_date()) out.emplace_back(PacketForCore{link(), leader(), packet});
@@ -97,6 +96,12 @@ void Learner::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
     intake_.on(progress, out);
 }
 
+void Learner::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
+    if (received.from != leader() || failure()) return;
+    link_.on_heartbeat(now, received.data, out);
+    intake_.follow_alive(out);
+}
+
 void Learner::on_disk(Instant now, Outputs& out) {
     if (failure()) return;
     ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven || intake_.phase() == Intake::Phase::kWaiting);
@@ -108,7 +113,7 @@ void Learner::on_disk(Instant now, Outputs& out) {
 
 // --- timeouts --------------------------------------------------------------------------------------------------------
 
-void Learner::tick(Instant now, Outputs& out) {
+void Learner::tick(Instant now, bool serving, Outputs& out) {
     using enum Intake::Phase;
     const auto& options = replica_.options();
     const auto phase = intake_.phase();
@@ -117,8 +122,9 @@ void Learner::tick(Instant now, Outputs& out) {
     if (promise_.zabd_leader() && phase > kWaiting && syncing) link_.report_progress(now, out);
     const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
     link_.send_alive(now, out);
-    check_link();
-    check_disk(limit);
+    if (!intake_.up_to_date()) check_link();
+    if (replica_.lag().current() > replica_.ticks(serving ? options.sync_limit : options.init_limit))
+        link_.fail(replica_.lag_text());
     if (link_.silent_for(now) > limit)
         link_.fail("the leader " + server_name(leader()) + " has been silent for more than " +
                    std::to_string(limit.count()) + (syncing ? " ms (initLimit)" : " ms (syncLimit)"));
@@ -130,33 +136,30 @@ void Learner::check_link() {
     const auto silence = replica_.options().silence;
     const bool expects_alive = promise_.zabd_leader() && promise_.phase() == Promise::Phase::kInfoSent;
     if (silence == Millis(0) || !(link_.pulses() || expects_alive)) return;
-    auto limit = intake_.up_to_date() ? 2 * silence : replica_.options().election_patience();
+    auto limit = replica_.options().election_patience();
     if (intake_.phase() == Intake::Phase::kReceiving) limit += link_.heard_lived() - intake_.snapshot()->since_lived;
     if (replica_.lived() - link_.heard_lived() > limit)
         link_.blame("has sent nothing for more than " + std::to_string(limit.count()) + " ms");
 }
 
-/// Reports of the log may be delayed for a checkpoint that gets nowhere, so what is delivered counts too.
-void Learner::check_disk(Millis limit) {
-    const auto delivered = replica_.delivered();
-    if (std::exchange(delivered_, delivered) != delivered || delivered == replica_.committed() ||
-        !intake_.up_to_date() || replica_.deliveries_held())
-        delivered_lived_ = replica_.lived();
-    if (replica_.stalled() > limit || replica_.lived() - delivered_lived_ > limit)
-        link_.fail(std::string(replica_.disk().full() ? "our disk is full, and" : "our disk") +
-                   " has not finished a write for more than " + std::to_string(limit.count()) + " ms");
+Zxid Learner::committed_known() const {
+    return std::max(replica_.committed(), intake_.up_to_date() ? link_.last_alive().committed : Zxid{});
 }
+
+bool Learner::may_serve() const { return intake_.may_serve() && !replica_.lags_far(); }
 
 /// While a snapshot is sent, its progress counts instead.
 bool Learner::misses_leader() const {
     const auto silence = replica_.options().silence;
-    return link_.pulses() && !failure() && silence != Millis(0) && intake_.phase() != Intake::Phase::kReceiving &&
-           replica_.lived() - link_.heard_lived() > silence;
+    if (!link_.pulses() || failure() || silence == Millis(0) || intake_.phase() == Intake::Phase::kReceiving)
+        return false;
+    return replica_.lived() - link_.heard_lived() > silence || (intake_.up_to_date() && link_.last_alive().partitioned);
 }
 
-void Learner::leave_silent_leader() {
+void Learner::leave_missed_leader(const std::string& why) {
     ZABD_ASSERT(misses_leader());
-    link_.fail("the leader " + server_name(leader()) + " is silent, and a quorum misses it");
+    link_.fail("the leader " + server_name(leader()) +
+               (link_.last_alive().partitioned ? " hears no quorum, " : " is silent, ") + why);
 }
 
 // --- status ----------------------------------------------------------------------------------------------------------

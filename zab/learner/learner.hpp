@@ -5,10 +5,10 @@
 //           history.
 // Timeouts  Until we ACK NEWLEADER, the leader may be silent for init_limit ticks since the last progress; afterwards
 //           for sync_limit ticks.
-// Silence   misses_leader() says when a zabd leader has stopped sending ALIVE. After twice as long we leave, even if
-//           the others hear the leader: the link is dead, and a new one may work.
-// Disk      We leave if our disk makes no progress for as long as the leader may be silent. A leader cannot see that in
-//           an observer.
+// Silence   misses_leader() says when a zabd leader has stopped sending ALIVE, or misses its quorum. Inquiry decides
+//           whether we leave it before sync_limit.
+// Lag       We leave if we lag by sync_limit ticks, or by init_limit before we serve. We begin to serve only with less
+//           than half of sync_limit.
 #pragma once
 
 #include "base/ids.hpp"
@@ -42,14 +42,21 @@ public:
     void on(Instant now, const SnapshotProgress& progress, Outputs& out);
     /// The log or the hard state made progress.
     void on_disk(Instant now, Outputs& out);
-    void tick(Instant now, Outputs& out);
+    void on(Instant now, const HeartbeatReceived& received, Outputs& out);
+    void on(Instant now, const ReportTouches& report, Outputs& out) {
+        link_.send_touches(now, report.touches.view(), out);
+    }
+    void tick(Instant now, bool serving, Outputs& out);
     /// Bytes of an unfinished packet came from the leader.
     void on(Instant now, const LinkActive& active);
 
-    /// We have not heard our leader for Options::silence. It may be our own connection that is broken.
+    /// We have not heard our leader for Options::silence, or it has not heard a quorum.
     [[nodiscard]] bool misses_leader() const;
-    /// A quorum misses it, too.
-    void leave_silent_leader();
+    /// `why` continues a sentence that says that we miss the leader.
+    void leave_missed_leader(const std::string& why);
+    /// What the ensemble has committed, even if we have not received it yet.
+    [[nodiscard]] Zxid committed_known() const;
+    [[nodiscard]] bool may_serve() const;
 
     /// Why we cannot follow this leader any more; nullopt while we can.
     [[nodiscard]] const std::optional<std::string>& failure() const { return link_.failure(); }
@@ -65,19 +72,16 @@ public:
     [[nodiscard]] Epoch epoch() const { return promise_.epoch(); }
     [[nodiscard]] bool has_leaders_key() const { return promise_.has_leaders_key(); }
     [[nodiscard]] std::optional<ServerId> designated() const { return intake_.designated(); }
-    [[nodiscard]] bool may_serve() const { return intake_.may_serve(); }
+    [[nodiscard]] bool reports_touches() const { return link_.takes_touches(); }
 
 private:
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
     void check_link();
-    void check_disk(Millis limit);
 
     Replica& replica_;
     LeaderLink link_;
     Promise promise_;
     Intake intake_;
-    Zxid delivered_;           // at the last tick
-    Instant delivered_lived_;  // when that last rose, or was all that is committed
 };
 
 }  // namespace zabd::zab

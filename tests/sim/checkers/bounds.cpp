@@ -18,10 +18,10 @@ void BoundsChecker::on_reply(const Reply& reply, const Model&) {
 void BoundsChecker::on_batch_end(const BatchEnd& end, const Model&) {
     // A connection is paused when a batch of its is over, so each may be over the bound by the frames of one.
     frames_in_batch_max_ = std::max(frames_in_batch_max_, end.frames);
-    // Frames that are held count for their connection alone.
+    // Frames that are held count for their connection alone. Writes, sessions and the reads after them share limits.
     const auto held_max = std::min<std::size_t>(options_.outstanding_max, 128);
     const auto outstanding_max =
-        options_.outstanding_max + end.connections * (held_max + std::max<std::size_t>(frames_in_batch_max_, 1));
+        3 * options_.outstanding_max + end.connections * (held_max + std::max<std::size_t>(frames_in_batch_max_, 1));
     const auto outstanding = end.status.outstanding;
     if (outstanding > outstanding_max)
         violated("I-BOUND", fmt::format("{} requests outstanding, at most {} may be", outstanding, outstanding_max));

@@ -157,4 +157,7 @@ public:
     virtual void on_quiet(const Model&) {}
 };
 
+/// It serves, or would if it were not partitioned.
+[[nodiscard]] inline bool has_role(const core::Status& status) { return status.serving || status.partitioned; }
+
 }  // namespace zabd::sim

@@ -19,7 +19,7 @@ void FenceChecker::on_reply(const Reply& reply, const Model&) {
 }
 
 void FenceChecker::on_batch_end(const BatchEnd& end, const Model&) {
-    const bool served = std::exchange(serves_, end.status.serving);
+    const bool served = std::exchange(serves_, has_role(end.status));
     const auto told = std::exchange(told_, {});
     wrote_.clear();
     if (!told.empty() && !served && !serves_)

@@ -5,7 +5,7 @@
 namespace zabd::sim {
 
 void LeadersChecker::on_batch_end(const BatchEnd& end, const Model&) {
-    if (end.status.state != core::ServerState::kLeading || !end.status.serving) {
+    if (end.status.state != core::ServerState::kLeading || !has_role(end.status)) {
         leads_.erase(end.server);
         return;
     }

@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kOnItsWay = milliseconds(300);
 
 bool leads(const core::Status& status) {
-    return status.serving &&
+    return has_role(status) &&
            (status.state == core::ServerState::kLeading || status.state == core::ServerState::kStandalone);
 }
 
@@ -43,8 +43,9 @@ void SessionsChecker::judge_expiry(const History::Record& record, const Session&
                  fmt::format("session {:#x} expires after {} ms of silence, its timeout is {} ms",
                              number(record.header.session), silent.count() / 1000, session.timeout.count() / 1000));
     };
+    // Less than a timeout after an election, no server may have heard it within that timeout.
     if (const auto since = leads_since_.find(record.proposer); since != leads_since_.end())
-        judge(since->second, milliseconds(1));
+        for (const auto& [server, heard] : session.heard) judge(std::min(heard, since->second), milliseconds(1));
     if (const auto here = session.heard.find(record.proposer); here != session.heard.end())
         judge(here->second, milliseconds(1));
     if (!settled_) return;
@@ -105,7 +106,7 @@ void SessionsChecker::on_closed(ConnectionId connection) { served_.erase(connect
 void SessionsChecker::on_batch_end(const BatchEnd& end, const Model& model) {
     // A state that came from elsewhere may lack sessions: they are asked about once the server serves again.
     for (const auto id : std::exchange(closed_now_, {}))
-        if (end.status.serving && serves(end.server, id))
+        if (has_role(end.status) && serves(end.server, id))
             violated("I-SESS", fmt::format("session {:#x} is over, but its connection is not", number(id)));
     if (end.status.sessions != model.sessions().size())
         violated("I-SESS", fmt::format("{} sessions are open, not {}", end.status.sessions, model.sessions().size()));

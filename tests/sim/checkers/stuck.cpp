@@ -9,7 +9,7 @@ namespace zabd::sim {
 void StuckChecker::on_batch_end(const BatchEnd& end, const Model&) {
     const bool progress = std::exchange(durable_, end.disk.log_durable) != end.disk.log_durable;
     const bool member = end.status.state != core::ServerState::kStandalone;
-    if (progress || !member || !end.status.serving || durable_ >= end.status.zxid_proposed)
+    if (progress || !member || !has_role(end.status) || durable_ >= end.status.zxid_proposed)
         return stalled_since_.reset();
     if (!stalled_since_) stalled_since_ = end.now.monotonic;
     if (const auto stalled = end.now.monotonic - *stalled_since_; stalled > 2 * sync_limit_ + Millis(1000))

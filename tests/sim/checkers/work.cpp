@@ -21,7 +21,7 @@ void WorkChecker::on_committed(const Committed& committed, const Model&) {
 void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
     auto batch = std::exchange(batch_, {});
     const bool was_whole = std::exchange(was_whole_, end.core.is_whole());
-    if (!std::exchange(judged_, end.status.serving) || !end.status.serving) return;
+    if (!std::exchange(judged_, has_role(end.status)) || !has_role(end.status)) return;
     const auto check = [&](std::size_t count, std::uint64_t cost, std::string_view what) {
         constexpr std::size_t kBegunAnyway = 3;  // each grant allows one piece
         if (count > work_max_ / cost + kBegunAnyway)

@@ -58,6 +58,12 @@ void thin_links(Plan& plan, Random&) {
     add_at_each_member(plan, {.timeout = seconds(4)});
 }
 
+void thin_shares(Plan& plan, Random&) {
+    plan.link_bytes_per_s = 16 * kMegabit;
+    plan.equal_shares = true;
+    add_at_each_member(plan, {.load = Load::kSaturating, .pipeline = 100, .write_bytes = 500});
+}
+
 void dead_client(Plan& plan, Random& random) {
     plan.course = seconds(60);
     for (const bool silently : {false, true})
@@ -76,6 +82,7 @@ void bare_quorum(Plan& plan, Random& random) {
 }
 
 void short_outage(Plan& plan, Random& random) {
+    plan.keeps_epoch = true;
     add_at_each_member(plan, {});
     add_at_each_member(plan, {.load = Load::kWriter});
     plan.interruptions = {{kOutage, random.between(seconds(1), seconds(11)), seconds(4)}};
@@ -128,7 +135,7 @@ void add_light_clients(Plan& plan, Random& random) {
     add_at_each_member(plan, {.load = Load::kReader});
     add({.load = Load::kWriter, .timeout = seconds(40)});
     for (const bool silently : {false, true}) {
-        add({.load = Load::kMixed, .timeout = seconds(40), .pipeline = 4});
+        add({.load = Load::kMixed, .timeout = seconds(40), .pipeline = 4, .write_bytes = 9000});  // its largest
         add({.timeout = seconds(random.pick({4, 6, 10, 30}))});
         add({.timeout = seconds(40), .joins = random.between(seconds(1), plan.course / 2)});
         const seconds timeout(random.pick({4, 6, 10}));
@@ -175,6 +182,7 @@ constexpr Case kCases[] = {
     {"busy-leader", busy_leader},
     {"new-sessions", new_sessions},
     {"thin-links", thin_links},
+    {"thin-shares", thin_shares},
     {"dead-client", dead_client},
     {"bare-quorum", bare_quorum},
     {"short-outage", short_outage},

@@ -78,6 +78,13 @@ bool Course::serves(const Server& member) const {
     return std::ranges::any_of(members_, [](const auto* one) { return serves_as(*one, core::ServerState::kLeading); });
 }
 
+Duration Course::lasting_lag() const {
+    Duration lag{0};
+    if (plan_.link_bytes_per_s == 0 || !plan_.saturated()) return lag;
+    for (const auto& incident : incidents_) lag += incident.length + plan_.drain_time();
+    return lag;
+}
+
 Time Course::calm_since() const {
     return incidents_.empty() ? *began_ : incidents_.back().end() + plan_.recovery_time();
 }

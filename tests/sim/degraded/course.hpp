@@ -37,6 +37,9 @@ public:
     /// When the ensemble has recovered from the last incident, which may be in the future. Requires running().
     [[nodiscard]] Time calm_since() const;
 
+    /// A member that falls behind on saturated links cannot catch up. So the incidents so far may have left this lag.
+    [[nodiscard]] Duration lasting_lag() const;
+
 private:
     void interrupt(const Interruption& interruption);
     void heal();

@@ -25,6 +25,14 @@ Duration Plan::disk_at(Place place) const {
     return place == 0 ? leader_disk : learner_disk;
 }
 
+bool Plan::saturated() const { return std::ranges::count(clients, Load::kSaturating, &ClientPlan::load) != 0; }
+
+/// A first leader with the slowest disk becomes a straggler when it is replaced.
+bool Plan::keeps_up(Place place) const {
+    if (place == 0) return leader_disk <= learner_disk || interruptions.empty() || !saturated();
+    return !straggler || straggler->place != place || straggler->keeps_up;
+}
+
 Duration Plan::drain_time() const {
     const auto latency = sync_latency(*this);
     auto bytes_per_s = kSyncBytesMax * 1'000'000 / static_cast<std::uint64_t>(latency.count());

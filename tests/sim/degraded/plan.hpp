@@ -65,11 +65,11 @@ struct Plan {
 
     std::vector<ClientPlan> clients;  // by ClientId
     bool keeps_epoch = false;         // an election is a violation
+    bool equal_shares = false;        // all clients saturate alike
 
     [[nodiscard]] Duration disk_at(Place place) const;
-    [[nodiscard]] bool keeps_up(Place place) const {
-        return !straggler || straggler->place != place || straggler->keeps_up;
-    }
+    [[nodiscard]] bool keeps_up(Place place) const;
+    [[nodiscard]] bool saturated() const;
     /// The time in which the quorum commits the windows of all members, and a write of each saturating client.
     [[nodiscard]] Duration drain_time() const;
     /// The longest wait for an answer, if nothing interrupts the ensemble.

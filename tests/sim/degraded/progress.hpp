@@ -2,6 +2,7 @@
 //
 // I-STARVE  a client of a member that keeps up gets its next answer within Plan::wait_max(), counted from the recovery
 //           after the last incident. That limit depends on the quorum's disks, not on a straggler's.
+// I-FAIR    of equal clients at different members (Plan::equal_shares), none gets twice the answers of another.
 // I-STABLE  there is no new epoch where an election is of no use (Plan::keeps_epoch).
 #pragma once
 
@@ -27,10 +28,12 @@ private:
         Time since{0};  // the last answer, or the first request after it
     };
     void check_waits();
+    void check_shares();
 
     const Course& course_;
     Findings& findings_;
     std::map<ClientId, Wait> waits_;
+    std::map<ClientId, std::size_t> answers_;  // during the faults
     Time sampled_{0};
     Epoch epoch_ = 0;  // before the faults
 };

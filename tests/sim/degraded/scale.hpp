@@ -13,10 +13,8 @@ inline constexpr std::uint64_t kScale = 64;
 /// The smallest window of writes in flight, per member.
 inline constexpr std::uint64_t kWriteWindowBytes = (256 << 10) / kScale;
 inline constexpr std::uint64_t kSyncBytesMax = (4 << 20) / kScale;
-inline constexpr Mesh::Buffers kLinkBuffers{.socket_bytes = (4 << 20) / kScale,
-                                            .congested_bytes = (1 << 20) / kScale,
-                                            .relieved_bytes = (256 << 10) / kScale,
-                                            .election_socket_bytes = 64 << 10};
+inline constexpr Mesh::Buffers kLinkBuffers{
+    .socket_bytes = (4 << 20) / kScale, .congested_bytes = (1 << 20) / kScale, .relieved_bytes = (256 << 10) / kScale};
 
 inline constexpr Duration kTickTime = seconds(2);
 inline constexpr Duration kSyncLimit = 5 * kTickTime;
@@ -29,6 +27,7 @@ inline constexpr Duration kSilence = milliseconds(700);
     ZABD_ASSERT(core.tick == kTickTime);
     ZABD_ASSERT(core.tick * core.sync_limit == kSyncLimit);
     ZABD_ASSERT(core.silence == kSilence);
+    core.write_window_bytes = kWriteWindowBytes;
     core.outstanding_max /= kScale;
     core.client_queue_bytes_max /= kScale;
     core.in_flight_bytes_max /= kScale;

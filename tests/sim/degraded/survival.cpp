@@ -18,7 +18,7 @@ void SurvivalChecker::on_client_disconnected(ClientId client) {
     const auto server = number(course_.member_of(client).id());
     const auto found = connected_.find(client);
     if (found == connected_.end()) {
-        if (course_.now() > course_.calm_since())
+        if (course_.now() > course_.calm_since() + 2 * course_.lasting_lag())
             findings_.add("I-ADMIT", fmt::format("client {} gets no session from server {}", client, server));
         return;
     }
@@ -51,7 +51,7 @@ bool SurvivalChecker::judged(ClientId client) const {
 
 bool SurvivalChecker::excused(ClientId client, Duration length) const {
     const auto& plan = course_.plan();
-    const auto recovery = plan.recovery_time();
+    const auto recovery = plan.recovery_time() + course_.lasting_lag();
     const auto aftermath = recovery + plan.clients[client].timeout + kTickTime + plan.drain_time();
     return std::ranges::any_of(course_.incidents(), [&](const Incident& incident) {
         return incident.length + recovery >= length && course_.now() <= incident.end() + aftermath;

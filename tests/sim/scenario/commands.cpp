@@ -10,7 +10,8 @@
 
 namespace zabd::sim::scenario {
 
-const std::string_view kGrammar = R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short log] [counter max N]
+const std::string_view kGrammar =
+    R"(  ensemble N [observers N] [tick TIME] [hold TIME] [short log] [counter max N] [applies late]
              [java N [java N...] [before 3.8.5] [window N] [node TIME]] [up]
   start|crash N... or all; power cut N... or all; wipe N; take image N; put image back N
   cut A B; cut A->B; isolate A; break A B; heal
@@ -90,6 +91,9 @@ void ensemble(Scene& scene, Words& words) {
             up = true;
         } else if (words.take("tick")) {
             setup.tick = std::chrono::duration_cast<Millis>(words.time());
+        } else if (words.take("applies")) {
+            words.expect("late");
+            setup.applies_late = true;
         } else if (words.take("hold")) {
             setup.hold_max = std::chrono::duration_cast<Millis>(words.time());
         } else if (words.take("counter")) {

@@ -45,7 +45,8 @@ void Scene::set_up(const Setup& setup) {
     core.tick = setup.tick;
     core.session_timeout_min = setup.tick * 2;
     core.session_timeout_max = setup.tick * 20;
-    core.hold_max = setup.hold_max;
+    core.hold_max = setup.hold_max.value_or(core.hold_max);
+    core.holds_half_timeout = !setup.hold_max;
     core.counter_max = setup.counter_max;
     core.prepare.extended_types = true;
     core.log_overhead_bytes_max = storage::kRecordOverheadBytesMax;
@@ -53,6 +54,7 @@ void Scene::set_up(const Setup& setup) {
         core.config_text += fmt::format("server.{}=127.0.0.1:{}\n", n, 2888 + n);
     core.config_text += "version=0";
     options.store.member = true;
+    if (setup.applies_late) core.window_bytes_max = 0;
     if (setup.short_log) {
         options.store.checkpoint.transactions = 1;
         core.window_bytes_max = 500;

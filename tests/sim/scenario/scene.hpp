@@ -30,8 +30,9 @@ public:
         std::size_t voters = 3;
         std::size_t observers = 0;
         Millis tick{2000};
-        Millis hold_max{2000};   // of clients' requests without a leader
-        bool short_log = false;  // it lets go of what the checkpoint has, as soon as it can
+        std::optional<Millis> hold_max;  // zabd.holdMs
+        bool applies_late = false;       // learners wait for their disks, as when those lack much
+        bool short_log = false;          // it lets go of what the checkpoint has, as soon as it can
         Counter counter_max = zab::kCounterMax;
         std::set<ServerId> javas;    // voters that are not zabd
         bool java_early = false;     // of a release that acknowledges NEWLEADER early

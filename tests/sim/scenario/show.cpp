@@ -14,6 +14,8 @@ namespace {
 
 std::string role_of(const core::Status& status) {
     const auto leader = status.leader ? number(*status.leader) : 0;
+    if (status.partitioned)
+        return status.state == core::ServerState::kLeading ? "misses its quorum" : "misses its leader";
     if (!status.serving) return "looks";
     switch (status.state) {
         case core::ServerState::kLeading: return "leads";

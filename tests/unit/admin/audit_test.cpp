@@ -2,12 +2,15 @@
 #include "tests/catch.hpp"
 
 #include <nlohmann/json.hpp>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace zabd::admin {
@@ -287,6 +290,23 @@ TEST_CASE("lines that are not ours are passed over", "[admin][audit]") {
     const auto log = AuditLog::open(config);
     REQUIRE(log);
     CHECK(paths((*log)->search({})) == std::vector<std::string>{"/2", "/1"});
+}
+
+TEST_CASE("a file that blocks asks for backpressure before any record is dropped", "[admin][audit]") {
+    const Directory directory;
+    const auto config = config_in(directory.path());
+    std::filesystem::create_directories(config.audit.file.parent_path());
+    REQUIRE(::mkfifo(config.audit.file.c_str(), 0600) == 0);
+    std::fstream pipe(config.audit.file);  // keeps it open, and reads nothing
+    auto log = AuditLog::open(config).value();
+    CHECK(log->pressure_percent() == 0);
+    while (log->pressure_percent() < 100 && log->dropped_count() == 0) log->write(set_data("/a"));
+    CHECK(log->dropped_count() == 0);
+
+    std::ifstream in(config.audit.file);
+    const std::jthread reader([&] { in.ignore(std::numeric_limits<std::streamsize>::max()); });
+    pipe.close();
+    log.reset();
 }
 
 TEST_CASE("what there is no room for is counted and told", "[admin][audit]") {

@@ -97,8 +97,26 @@ TEST_CASE("a forwarded write is judged by its client's identities", "[core][ense
     CHECK(follower.next(owner).header.error == ErrorCode::kOk);
 }
 
-TEST_CASE("Z-35: a sync through a follower is answered once that has applied what the leader had", "[core][ensemble]") {
+TEST_CASE("Z-14: a follower answers before its own sync, and its checkpoint waits for the log", "[core][ensemble]") {
     Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& follower = ensemble[ensemble.follower()];
+    const auto session = follower.connect();
+    const auto before = follower.core().status();
+    follower.set_disk_syncs(false);
+    CHECK(follower.create(session, "/a") == ErrorCode::kOk);
+    follower.step(core::FlushImages{});
+    CHECK(follower.checkpoints().back().zxid <= before.zxid_applied);
+    CHECK(follower.core().status().zxid_logged == before.zxid_applied);
+    CHECK(follower.core().status().digest_logged == before.digest);
+    follower.sync_disk();
+    CHECK(follower.checkpoints().back().zxid == follower.core().zxid_applied());
+}
+
+TEST_CASE("Z-35: a sync through a follower is answered once that has applied what the leader had", "[core][ensemble]") {
+    auto options = default_options();
+    options.window_bytes_max = 0;  // so that a follower waits for its disk
+    Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();
     auto& follower = ensemble[at];
@@ -106,7 +124,7 @@ TEST_CASE("Z-35: a sync through a follower is answered once that has applied wha
     const auto reader = follower.connect();
     const auto writer = leader.connect();
     REQUIRE(leader.create(writer, "/a", {}, "0") == ErrorCode::kOk);
-    // The follower's disk lags: it has the commit, and may not apply what it could lose.
+    // The follower's disk lags: it has the commit, and has not applied it.
     follower.set_disk_syncs(false);
     leader.ask(writer, 1, OpCode::kSetData, wire::SetDataRequest{"/a", "1", -1});
     CHECK(leader.next(writer).header.error == ErrorCode::kOk);

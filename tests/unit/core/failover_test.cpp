@@ -153,22 +153,40 @@ TEST_CASE("a session that was being opened when the leader was lost is opened by
 
 TEST_CASE("without a leader clients are held for a while, then let go; new ones are turned away",
           "[core][ensemble][failover]") {
-    Ensemble ensemble(3);
+    auto options = default_options();
+    options.holds_half_timeout = GENERATE(true, false);
+    Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();
     auto& follower = ensemble[at];
     const auto session = follower.connect(20'000);
     ensemble.isolate(at);
     follower.ask(session, 1, OpCode::kExists, wire::ReadRequest{"/", false});
-    ensemble.pass(1900ms);
+    ensemble.pass(options.holds_half_timeout ? 9700ms : 1900ms);
+    CHECK(follower.closed(follower.connect()) == options.holds_half_timeout);
     CHECK_FALSE(follower.closed(session));
     CHECK(follower.pending(session) == 0);
-    ensemble.pass(200ms);
+    ensemble.pass(options.holds_half_timeout ? 400ms : 200ms);
     CHECK(follower.closed(session));
     CHECK(follower.closed(follower.connect()));
     ensemble.rejoin(at);
     REQUIRE(ensemble.elect());
     CHECK(follower.reattach(session).id == session.id);
+}
+
+TEST_CASE("a member that hears nobody keeps its role, unless it can serve read-only", "[core][ensemble][failover]") {
+    auto options = default_options();
+    options.read_only_enabled = GENERATE(false, true);
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto at = GENERATE(false, true) ? ensemble.leader() : ensemble.follower();
+    REQUIRE(ensemble[at].connect().id != SessionId::kNone);
+    for (Ensemble::Number other = 1; other <= 3; ++other)
+        if (other != at) ensemble.delay(at, other, true), ensemble.delay(other, at, true);
+    ensemble.pass(4s);
+    const auto status = ensemble[at].core().status();
+    CHECK(status.partitioned == !options.read_only_enabled);
+    CHECK((status.state == core::ServerState::kReadOnly) == options.read_only_enabled);
 }
 
 TEST_CASE("what is held of a client is bounded", "[core][ensemble][failover][bounds]") {

@@ -21,11 +21,11 @@ TEST_CASE("a forwarded write is in flight until it is applied or refused", "[cor
                              parts.out);
     CHECK(parts.refused == std::vector<Xid>{2});
     forwarding.applied(header(8, 1));  // of another server's client
-    CHECK(forwarding.in_flight() == 3);
+    CHECK(forwarding.window().writes() == 3);
     forwarding.applied(header(7, 1));
-    CHECK(forwarding.in_flight() == 1);
+    CHECK(forwarding.window().writes() == 1);
     forwarding.stop_serving();
-    CHECK(forwarding.in_flight() == 0);
+    CHECK(forwarding.window().writes() == 0);
 }
 
 TEST_CASE("a learner has one question about syncs under way", "[core][forwarding]") {

@@ -199,7 +199,9 @@ TEST_CASE("Z-62: a session closed through a follower goes everywhere, with all i
 }
 
 TEST_CASE("Z-65: that a session has ended is told once its end can be seen there", "[core][ensemble][session]") {
-    Ensemble ensemble(3);
+    auto options = default_options();
+    options.window_bytes_max = 0;  // so that a follower waits for its disk
+    Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
     const auto at = ensemble.follower();
     auto& leader = ensemble[ensemble.leader()];

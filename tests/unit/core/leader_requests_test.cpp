@@ -12,7 +12,7 @@ struct LeaderWithLearners : MemberParts {
 
     LeaderWithLearners() {
         serve_as(zab::Role::kLeading);
-        sessions.begin_leading({}, now.monotonic);
+        sessions.begin_leading({});
         for (const auto link : {kLink, kOtherLink})
             requests.on(zab::LearnerChanged{.link = link, .up_to_date = true, .zabd = true});
     }

@@ -160,6 +160,8 @@ TEST_CASE("a client that asks for too much at once is paused until it is answere
     CHECK(server.paused(session));
     server.sync_disk();
     CHECK_FALSE(server.paused(session));
+    CHECK(server.pending(session) == 10);
+    server.sync_disk();
     CHECK(server.pending(session) == 11);
 }
 

@@ -15,6 +15,7 @@ struct RenewalRig {
     ConnectionTable table;
     PasswordRenewal renewal{options, now, table};
     Outputs out;
+    bool (*is_busy)(const Client&) = [](const Client&) { return false; };
 
     RenewalRig() {
         for (std::uint64_t id = 1; id <= 4; ++id) {
@@ -27,7 +28,7 @@ struct RenewalRig {
     std::string due_at(int ms, bool available = true) {
         now.monotonic = Instant{Millis(ms)};
         std::string ids;
-        for (const auto* client : renewal.take_due(available))
+        for (const auto* client : renewal.take_due(available, is_busy))
             ids += std::to_string(static_cast<std::uint64_t>(client->id));
         return ids;
     }
@@ -37,7 +38,7 @@ struct RenewalRig {
 
 TEST_CASE_METHOD(RenewalRig, "clients with keyed passwords reconnect one after the other, busy ones last",
                  "[core][passwords]") {
-    table.at(ConnectionId{1}).held.push_back({});
+    is_busy = [](const Client& client) { return client.id == ConnectionId{1}; };
     renewal.key_renewed({}, out);
     CHECK(due_at(999).empty());
     CHECK(due_at(2000) == "2");

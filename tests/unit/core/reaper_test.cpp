@@ -73,6 +73,23 @@ TEST_CASE("a TTL node goes at its deadline, or with its last child after that", 
     CHECK_FALSE(server.data_of(session, "/parent").has_value());
 }
 
+TEST_CASE("after an outage, older TTL nodes are spared for as long as it lasted", "[core][reaper]") {
+    const auto [outage, grace] = GENERATE(table<Millis, Millis>({{10s, 10s}, {600s, 60s}}));
+    auto options = default_options();
+    options.prepare.extended_types = true;
+    Server server(options);
+    const auto session = server.connect(40'000);
+    server.advance(100ms);
+    create_ttl(server, session, "/old", 8s);
+    server.pause(outage);
+    create_ttl(server, session, "/new", 1s);
+    pass(server, session, grace - 1s);
+    CHECK(server.data_of(session, "/old").has_value());
+    CHECK_FALSE(server.data_of(session, "/new").has_value());
+    pass(server, session, 2s);
+    CHECK_FALSE(server.data_of(session, "/old").has_value());
+}
+
 TEST_CASE("TTL nodes are paced only if that is asked for", "[core][reaper]") {
     auto options = default_options();
     options.reaps_per_minute_max = 60;
@@ -137,7 +154,7 @@ TEST_CASE("deletions by the reaper are paced and are seen by watches", "[core][r
     }
     server.ask(session, 3, OpCode::kExists, wire::ReadRequest{"/a", true});
     server.next_reply(session);
-    server.advance(60'000ms - 1ms);
+    server.pause(60'000ms - 1ms);
     server.ask(session, -2, OpCode::kPing);
     server.next_reply(session);
     const auto nodes = server.core().status().nodes;

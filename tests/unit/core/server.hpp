@@ -77,7 +77,14 @@ public:
     Server& operator=(const Server&) = delete;
 
     // --- time and disk ---
+    /// In steps, as the shell tells the time.
     void advance(Millis by) {
+        constexpr Millis kStep{100};
+        for (; by > kStep; by -= kStep) pause(kStep);
+        pause(by);
+    }
+    /// In one step.
+    void pause(Millis by) {
         now_.monotonic += by;
         now_.wall = WallTime{static_cast<std::int64_t>(now_.wall) + by.count()};
         step(TimeIs{now_});

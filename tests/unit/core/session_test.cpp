@@ -118,7 +118,7 @@ TEST_CASE("an expired session's connection is closed without a frame", "[core][s
 TEST_CASE("Z-60: a machine that stood still ends no session", "[core][session]") {
     Server server;
     const auto session = server.connect(4000);
-    server.advance(1h);
+    server.pause(1h);
     CHECK_FALSE(server.closed(session));
     CHECK(server.create(session, "/a") == ErrorCode::kOk);
 }

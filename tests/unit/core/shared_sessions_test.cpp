@@ -13,15 +13,15 @@ TEST_CASE("a learner that is lost renews the sessions that it may still answer",
         {{1, 2, 2}, false},
     }));
     CAPTURE(reporters);
-    const auto at = [](int ms) { return Instant{Millis(ms)}; };
     SharedSessions sessions(Millis(100));
-    sessions.begin_leading({}, at(0));
-    for (const auto link : reporters) sessions.touch_through(LinkId{link}, SessionId{7}, Millis(4000), at(0));
+    sessions.begin_leading({});
+    for (const auto link : reporters) sessions.touch_through(LinkId{link}, SessionId{7}, Millis(4000));
     int now = 0;
-    for (; sessions.advance(at(now)), !sessions.next_expired(); now += 50) {
-        sessions.note_report(LinkId{2}, at(now));
-        if (now <= 1000) sessions.note_report(LinkId{1}, at(now));
-        if (now == 1000) sessions.miss(LinkId{1}, at(now));
+    for (; sessions.find_expired(), !sessions.next_expired(); now += 50) {
+        sessions.note_report(LinkId{2});
+        if (now <= 1000) sessions.note_report(LinkId{1});
+        if (now == 1000) sessions.miss(LinkId{1});
+        sessions.advance_clock(Millis(50));
     }
     CHECK(now == (renewed ? 5100 : 4100));
 }

@@ -108,19 +108,21 @@ TEST_CASE("S-14: without room for a session's end no new one is opened", "[core]
     CHECK(server.closed(session));
 }
 
-TEST_CASE("clients that come again and again while the disk hangs are held back, then turned away", "[core][space]") {
+TEST_CASE("clients that come again and again while the disk hangs are held back, and none is refused",
+          "[core][space]") {
     auto options = default_options();
     options.outstanding_max = 10;
     Server server(options);
     server.set_disk_syncs(false);
     for (int n = 0; n < 100; ++n) {
         const auto session = server.connect();
-        if (!server.closed(session)) server.disconnect(session.connection);
+        REQUIRE_FALSE(server.closed(session));
+        server.disconnect(session.connection);
     }
-    CHECK(server.log().size() == 2 * options.outstanding_max + 1);
-    server.sync_disk();
+    CHECK(server.log().size() == 2 * options.outstanding_max);
+    const auto patient = server.connect();
     server.set_disk_syncs(true);
-    CHECK(server.connect().id != SessionId::kNone);
+    CHECK(server.connect_reply(patient.connection).value().session != SessionId::kNone);
 }
 
 TEST_CASE("a new session is accepted while many others expire at once", "[core][space]") {

@@ -16,14 +16,12 @@ TEST_CASE("half of a session's end shows neither in the figures nor in the check
     CHECK(machine.figures().ephemerals == 3);
     CHECK(machine.zxid_applied() == Zxid{4});
     CHECK(machine.sessions().is_open(LoneState::kSession));
-    machine.put_checkpoint({}, lone.out);
-    CHECK(lone.out.items.empty());
+    CHECK_FALSE(machine.take_images({}));
 
     lone.apply_all();
     CHECK(machine.figures().ephemerals == 0);
     CHECK_FALSE(machine.sessions().is_open(LoneState::kSession));
-    machine.put_checkpoint({}, lone.out);
-    CHECK(std::get<PutCheckpoint>(lone.out.items.at(0)).images.zxid == Zxid{5});
+    CHECK(machine.take_images({}).value().zxid == Zxid{5});
 }
 
 TEST_CASE("a snapshot replaces the state only when it is durable, even an older snapshot", "[core][state_machine]") {
@@ -31,11 +29,11 @@ TEST_CASE("a snapshot replaces the state only when it is durable, even an older 
     lone.open_with_ephemerals();
     auto& machine = lone.machine;
     machine.begin_replacement({.state{}, .sessions{}, .zxid = Zxid{2}}, lone.out);
-    machine.put_checkpoint({}, lone.out);
+    CHECK_FALSE(machine.take_images({}));
     CHECK(machine.state().tree.find("/a"));
 
     machine.finish_replacement();
-    machine.put_checkpoint({}, lone.out);
+    CHECK_FALSE(machine.take_images({}));
     CHECK_FALSE(machine.state().tree.find("/a"));
     CHECK(machine.zxid_applied() == Zxid{2});
     CHECK(machine.replacements() == 1);

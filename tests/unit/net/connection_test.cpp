@@ -327,14 +327,15 @@ TEST_CASE("no more is read from a paused connection until it is resumed", "[net]
     REQUIRE(loop.until([&] { return loop.latest().frames.size() == 1; }));
 }
 
-TEST_CASE("a paused connection that is reset does not keep the loop busy", "[net]") {
+TEST_CASE("a paused connection that is reset is closed, and does not keep the loop busy", "[net]") {
     Loopback loop;
     auto client = loop.open();
     loop.server.set_reading(loop.recorder.last, false);
+    loop.write(client, kHello);
+    loop.run_for(10ms);
     client.set_option(boost::asio::socket_base::linger(true, 0));
     client.close();
     CHECK(loop.io.run_for(50ms) < 20);
-    loop.server.set_reading(loop.recorder.last, true);
     REQUIRE(loop.until([&] { return loop.server.connection_count() == 0; }));
 }
 

@@ -39,7 +39,7 @@ TEST_CASE("what a file does not say has ZooKeeper's default", "[server][config]"
     CHECK(config.connections_max == 0);
     CHECK(config.frame_bytes_max == 0xfffff);
     CHECK(config.first_frame_timeout == 10s);
-    CHECK(config.outstanding_max == 1000);
+    CHECK(config.outstanding_max == 16'000);
     CHECK(config.epoch_counter_max == zab::kCounterMax);
     CHECK(config.words == std::set<std::string>{"srvr"});
     CHECK_FALSE(config.ttl_nodes);
@@ -122,8 +122,8 @@ TEST_CASE("keys that zabd acts on", "[server][config]") {
          [](auto& got) { return got.enforced_schemes == Strings{"digest", "ip"}; }},
         {"enforce.auth.schemes=digest", [](auto& got) { return got.enforced_schemes.empty(); }},
         {"readonlymode.enabled=true", [](auto& got) { return got.read_only_enabled && got.words.contains("isro"); }},
-        {"tickTime=100", [](auto& got) { return got.hold_max == 100ms; }},
-        {"zabd.holdMs=0", [](auto& got) { return got.hold_max == 0ms; }},
+        {"tickTime=100", [](auto& got) { return got.hold_max == 100ms && got.holds_half_timeout; }},
+        {"zabd.holdMs=0", [](auto& got) { return got.hold_max == 0ms && !got.holds_half_timeout; }},
         {"zabd.linearizableReads=true", [](auto& got) { return got.linearizable_reads; }},
         {"zabd.eventHistoryMiB=0", [](auto& got) { return got.event_history_bytes_max == 0; }},
         {"zabd.ioUring=false", [](auto& got) { return !got.io_uring; }},

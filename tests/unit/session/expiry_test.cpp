@@ -102,84 +102,17 @@ TEST_CASE("what has ended is appended to the list", "[session][expiry]") {
     CHECK(expired == Sessions{kBob, kAlice});
 }
 
-TEST_CASE("a jump of more than half a timeout puts every deadline off by the jump", "[session][expiry]") {
-    struct Case {
-        const char* name;
-        std::int64_t jump_ms;
-        std::int64_t alice_ends_ms, bob_ends_ms;
-    };
-    const auto c = GENERATE(values<Case>({
-        {"half the least timeout is no jump", 2000, 6000, 22'000},
-        {"more is one", 2001, 8000, 24'000},
-        {"a pause longer than all timeouts", 60'000, 66'000, 82'000},
-        {"between two ticks it is rounded up, but gives no more than a touch does", 60'001, 66'000, 82'000},
-    }));
-    CAPTURE(c.name);
-    Expiry expiry(kTick);
-    expiry.touch(kAlice, Millis(4000), at(0));
-    expiry.touch(kBob, Millis(20'000), at(0));
-    CHECK(expired_at(expiry, at(0)).empty());
-    CHECK(expired_at(expiry, at(c.jump_ms)).empty());
-    CHECK(expiry.buckets() ==
-          std::map<Instant, std::set<SessionId>>{{at(c.alice_ends_ms), {kAlice}}, {at(c.bob_ends_ms), {kBob}}});
-    CHECK(first_end(expiry, at(c.jump_ms), at(100'000)) == at(c.alice_ends_ms));
-    CHECK(first_end(expiry, at(c.alice_ends_ms), at(100'000)) == at(c.bob_ends_ms));
-}
-
-TEST_CASE("what a session had left when the clock stood still it has left afterwards", "[session][expiry]") {
-    Expiry expiry(kTick);
-    expiry.touch(kAlice, Millis(20'000), at(0));
-    CHECK(first_end(expiry, at(0), at(15'000)) == Instant::max());
-    CHECK(expired_at(expiry, at(75'000)).empty());
-    CHECK(first_end(expiry, at(75'000), at(200'000)) == at(82'000));
-}
-
-TEST_CASE("one jump behind another does not put deadlines ever farther off", "[session][expiry]") {
-    Expiry expiry(kTick);
-    expiry.touch(kAlice, Millis(4000), at(0));
-    Instant now = at(0);
-    for (int jumps = 0; jumps < 100; ++jumps, now += Millis(2001)) CHECK(expired_at(expiry, now).empty());
-    CHECK(first_end(expiry, now, now + Millis(20'000)) <= now + Millis(4000) + kTick);
-}
-
-TEST_CASE("only the timeouts of sessions that are there say what jump is too long", "[session][expiry]") {
-    Expiry expiry(kTick);
-    expiry.touch(kBob, Millis(20'000), at(0));
-    expiry.touch(kAlice, Millis(4000), at(0));
-    SECTION("removed") { expiry.remove(kAlice); }
-    SECTION("renegotiated") { expiry.touch(kAlice, Millis(30'000), at(0)); }
-    CHECK(expired_at(expiry, at(0)).empty());
-    CHECK(expired_at(expiry, at(10'000)).empty());
-    CHECK(first_end(expiry, at(10'001), at(100'000)) == at(22'000));
-}
-
-TEST_CASE("the first call of advance has nothing to compare with, so it is no jump", "[session][expiry]") {
-    Expiry expiry(kTick);
-    expiry.touch(kAlice, Millis(4000), at(0));
-    CHECK(expired_at(expiry, at(6000)) == Sessions{kAlice});
-}
-
 /// The contract as plainly as it can be written.
 class NaiveExpiry {
 public:
     explicit NaiveExpiry(Millis tick) : tick_(tick) {}
 
-    void touch(SessionId session, Millis timeout, Instant now) {
-        sessions_[session] = {timeout, next_tick_after(now + timeout)};
-    }
+    void touch(SessionId session, Millis timeout, Instant now) { sessions_[session] = next_tick_after(now + timeout); }
     void remove(SessionId session) { sessions_.erase(session); }
     Sessions advance(Instant now) {
-        const auto jump = now - before_.value_or(now);
-        before_ = now;
-        const bool late = std::ranges::any_of(sessions_, [&](const auto& s) { return jump > s.second.timeout / 2; });
         std::vector<std::pair<Instant, SessionId>> due;
-        for (auto& [session, lease] : sessions_) {
-            if (late) {
-                lease.end =
-                    std::min(next_tick_after(lease.end + jump - Millis(1)), next_tick_after(now + lease.timeout));
-            }
-            if (lease.end <= now) due.emplace_back(lease.end, session);
-        }
+        for (const auto& [session, end] : sessions_)
+            if (end <= now) due.emplace_back(end, session);
         std::ranges::sort(due);
         Sessions expired;
         for (const auto& [end, session] : due) expired.push_back(session), sessions_.erase(session);
@@ -187,15 +120,11 @@ public:
     }
     [[nodiscard]] std::map<Instant, std::set<SessionId>> buckets() const {
         std::map<Instant, std::set<SessionId>> buckets;
-        for (const auto& [session, lease] : sessions_) buckets[lease.end].insert(session);
+        for (const auto& [session, end] : sessions_) buckets[end].insert(session);
         return buckets;
     }
 
 private:
-    struct Lease {
-        Millis timeout;
-        Instant end;
-    };
     [[nodiscard]] Instant next_tick_after(Instant time) const {
         Instant multiple{};
         while (multiple <= time) multiple += tick_;
@@ -203,11 +132,10 @@ private:
     }
 
     Millis tick_;
-    std::map<SessionId, Lease> sessions_;
-    std::optional<Instant> before_;
+    std::map<SessionId, Instant> sessions_;
 };
 
-TEST_CASE("random touches, removals, steps and pauses do what the contract says", "[session][expiry]") {
+TEST_CASE("random touches, removals and steps do what the contract says", "[session][expiry]") {
     const auto seed = GENERATE(range(1u, 101u));
     CAPTURE(seed);
     std::mt19937 random(seed);

@@ -59,7 +59,7 @@ struct LeaderBench : Bench {
     LearnerHandler& connect(const wire::LearnerInfo& info, bool observes = false) {
         const LinkId link{static_cast<std::uint64_t>(info.server)};
         learners.add(now, {.link = link});
-        learners.find(link)->introduce(now, info, observes);
+        learners.find(link)->introduce(info, observes);
         return *learners.find(link);
     }
     std::optional<Objection> promise(LearnerHandler& learner, std::int32_t current_epoch, Zxid last) {
@@ -75,7 +75,7 @@ struct LeaderBench : Bench {
         discovery.on_disk(now, out);
         (void)promise(learner, 1, kHistoryEnd);
         finish_saves();
-        learner.acknowledge_newleader(now);
+        learner.acknowledge_newleader();
         epoch.count_newleader_ack(learner.server());
         if (epoch.establish()) {
             broadcast.begin(now, out);
@@ -91,7 +91,7 @@ struct LeaderBench : Bench {
         return zxid;
     }
     void ack(LearnerHandler& learner, Zxid zxid) {
-        if (learner.acknowledge(now, zxid)) broadcast.count_ack(now, learner);
+        if (learner.acknowledge(zxid)) broadcast.count_ack(now, learner);
         broadcast.commit(now, out);
     }
     void log(Zxid zxid) {

@@ -27,13 +27,18 @@ TEST_CASE("a leader steps down when all is delivered, for the follower that has 
     }
 }
 
-TEST_CASE("a follower with a higher priority takes over after its probation", "[zab][leader]") {
+TEST_CASE("a follower with a higher priority takes over when it has kept up for 3 s", "[zab][leader]") {
     LeaderBench bench;
-    bench.join({.server = 2, .zabd = true, .priority = 1});
+    auto& follower = bench.join({.server = 2, .zabd = true, .priority = 1});
     HandOver hand_over(bench.replica, bench.epoch, bench.learners);
-    CHECK_FALSE(hand_over.wanted_for_priority(bench.now + Millis(2999), bench.out));
-    CHECK(hand_over.wanted_for_priority(bench.now + Millis(3000), bench.out));
-    CHECK(hand_over.pauses(bench.now + Millis(12'000)));
+    const auto wanted_after = [&](Millis time) {
+        bench.wait(time);
+        follower.measure_lag();
+        return hand_over.wanted_for_priority(bench.now, bench.out);
+    };
+    CHECK_FALSE(wanted_after(Millis(2950)));
+    CHECK(wanted_after(Millis(50)));
+    CHECK(hand_over.pauses(bench.now + Millis(9000)));
 }
 
 }  // namespace

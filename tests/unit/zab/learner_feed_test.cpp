@@ -11,11 +11,11 @@ TEST_CASE("a learner gets no COMMIT between NEWLEADER and UPTODATE", "[zab][lead
     const bool zabd = GENERATE(true, false);
     LeaderBench bench;
     auto& follower = bench.join({.server = 2, .zabd = true});
-    LearnerFeed feed(bench.replica, bench.epoch, LinkId{3}, bench.now);
+    LearnerFeed feed(bench.replica, bench.epoch, LinkId{3});
     feed.introduce({.zabd = zabd}, false);
     feed.place(Bench::kHistoryEnd);
     feed.start();
-    CHECK(feed.send_records(bench.now, bench.out));
+    CHECK(feed.send_records(bench.out));
     CHECK(bench.sent() == Types{kNewLeader});
 
     bench.propose();
@@ -23,7 +23,7 @@ TEST_CASE("a learner gets no COMMIT between NEWLEADER and UPTODATE", "[zab][lead
     bench.log(second);
     bench.ack(follower, second);
     bench.out.clear();
-    CHECK_FALSE(feed.send_records(bench.now, bench.out));
+    CHECK_FALSE(feed.send_records(bench.out));
     feed.send_commits(bench.out);
     CHECK(bench.sent() == Types{kProposal, kProposal});
 
@@ -39,10 +39,10 @@ TEST_CASE("a congested learner is sent no record, and cannot acknowledge it", "[
     follower.on(bench.now, LinkCongested{follower.link(), true}, bench.out);
     const auto zxid = bench.propose();
     CHECK(bench.sent().empty());
-    CHECK_FALSE(follower.acknowledge(bench.now, zxid));
+    CHECK_FALSE(follower.acknowledge(zxid));
     follower.on(bench.now, LinkCongested{follower.link(), false}, bench.out);
     CHECK(follower.feed().cursor() == zxid);
-    CHECK(follower.acknowledge(bench.now, zxid));
+    CHECK(follower.acknowledge(zxid));
 }
 
 }  // namespace

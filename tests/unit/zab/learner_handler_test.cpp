@@ -18,7 +18,7 @@ TEST_CASE("a learner that is behind the log gets a snapshot, with no ALIVE insid
     CHECK(bench.sent() == Types{kLeaderInfo, kAlive});
 
     late.on(bench.now, SnapshotOpened{late.link(), Bench::kHistoryEnd}, bench.out);
-    late.send_alive(bench.now, bench.now, bench.out);
+    late.send_alive(bench.now, {bench.now}, bench.out);
     late.on(bench.now, SnapshotStreamed{late.link()}, bench.out);
     CHECK(bench.sent() == Types{kSnap, kNewLeader});
     CHECK(late.why_not_ready(bench.now) == "is still synchronising");
@@ -28,10 +28,15 @@ TEST_CASE("a follower that speaks and acknowledges nothing is lost after syncLim
     LeaderBench bench;
     auto& follower = bench.join({.server = 2, .zabd = true});
     bench.propose();
-    const auto limit = bench.now + Millis(10'000);
-    follower.pulse().hear(limit);
-    CHECK(follower.why_lost(limit).empty());
-    CHECK(follower.why_lost(limit + Millis(1)).starts_with("has not acknowledged the records after 0x100000005"));
+    const auto why_lost_after = [&](Millis time) {
+        bench.wait(time);
+        follower.pulse().hear(bench.now);
+        follower.measure_lag();
+        return follower.why_lost(bench.now);
+    };
+    CHECK(why_lost_after(Millis(0)).empty());
+    CHECK(why_lost_after(Millis(10'000)).empty());
+    CHECK(why_lost_after(Millis(50)).starts_with("has not acknowledged the records after 0x100000005"));
 }
 
 }  // namespace

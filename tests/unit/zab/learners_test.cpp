@@ -11,7 +11,7 @@ TEST_CASE("only a voter that has ACKed NEWLEADER is heard", "[zab][leader]") {
     const auto link = bench.join({.server = 2, .zabd = true}).link();
     bench.connect({.server = 3, .zabd = true});
     CHECK(bench.learners.hears_quorum(bench.now, Millis(0)));
-    CHECK(bench.learners.unheard(bench.now, Millis(0)) == " server=3");
+    CHECK(bench.learners.why_partitioned(bench.now) == "lost the quorum: not heard: server=3");
     CHECK(bench.learners.absent().empty());
 
     CHECK(bench.learners.remove(link).has_value());

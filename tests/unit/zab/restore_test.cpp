@@ -59,7 +59,9 @@ Zxid write_to_all(Ensemble& ensemble, int members, const std::string& txn) {
                all([&](const auto& server) { return server.role.serving && server.role.epoch == leader->role.epoch; });
     }));
     const auto zxid = ensemble.submit(*ensemble.leader(), txn);
-    REQUIRE(ensemble.run_until([&] { return all([&](const auto& server) { return has_txn(server.state, txn); }); }));
+    REQUIRE(ensemble.run_until([&] {
+        return all([&](const auto& server) { return has_txn(server.state, txn) && has_txn(server.log, txn); });
+    }));
     return zxid;
 }
 

@@ -1,0 +1,177 @@
+#include "core/clients/admission.hpp"
+
+#include "core/clients/reads.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+constexpr std::size_t kHeldMax = 128;
+constexpr std::size_t kHeldBytesMax = 128 << 10;
+/// Turns divides each cost by the number of clients, and that must not round to nothing.
+constexpr std::uint64_t kUnitsPerByte = 1024;
+
+/// A pause takes effect one read late. If that much counted too, many clients with small writes would use up the memory
+/// that the shell needs to read a large one.
+std::size_t excess_of(std::size_t held_bytes) { return held_bytes - std::min(held_bytes, 3 * kHeldBytesMax); }
+
+bool takes_frames(const Client& client) {
+    return (client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kNew) && !client.pending.has_lost();
+}
+
+}  // namespace
+
+// --- frames ----------------------------------------------------------------------------------------------------------
+
+bool Admission::admit(Client& client, std::string_view frame, Outputs& out) {
+    return client.held.empty() && !client.unsent.has_events() &&
+           (core_.work.left() || client.phase == Client::Phase::kNew) && may_execute(client, frame, out);
+}
+
+void Admission::hold(Client& client, std::string_view frame) {
+    auto& held = client.held;
+    held.queue_.push_back({core_.now.monotonic, std::string(frame)});
+    set_held_bytes(held, held.bytes_ + frame.size());
+    ++frames_held_;
+    if (held.size() == 1) scheduler_.wake(client);
+}
+
+std::optional<Held> Admission::admit_held(Client& client, Outputs& out) {
+    auto& held = client.held;
+    if (held.empty() || !may_execute(client, held.front().frame, out)) return std::nullopt;
+    set_held_bytes(held, held.bytes_ - held.front().frame.size());
+    --frames_held_;
+    return held.queue_.pop_front();
+}
+
+void Admission::release(Client& client) {
+    set_awaits_credit(client, false);
+    frames_held_ -= client.held.size();
+    client.held = {};
+    paused_.erase(client.id);
+    awaiting_buffers_.erase(client.id);
+}
+
+// --- what a frame waits for ------------------------------------------------------------------------------------------
+
+bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out) {
+    if (!takes_frames(client)) return false;
+    if (!availability_.answers(client)) return availability_.wait(client), false;
+    if (client.phase == Client::Phase::kNew) return may_connect(client, out);
+    if (client.login == Client::Login::kChecking) return false;  // it may need the identity
+    if (!replies_.ask_for_room(client, out)) return false;
+
+    const auto request = parse_request(frame, {});
+    if (!request) return true;
+    std::size_t answer = 0;
+    if (is_write(request->header.op)) {
+        if (!may_write(client, request->header.op, frame.size())) return false;
+    } else if (!client.pending.empty() || replies_.buffers_full() || tenants_.any()) {
+        answer = answer_bytes(*request, core_.pipeline.state(), client.session);
+        if (!may_answer(client, *request, answer)) return false;
+    }
+    if (!tenants_.any()) return true;
+    if (handing_over_) return tenants_.wave_through(client.id), true;
+    return tenants_.lets_pass(client, *request, answer, out);
+}
+
+bool Admission::writes_suspended() const {
+    return !core_.pipeline.may_prepare() && member_.available() && !member_.takes_writes();
+}
+
+bool Admission::may_connect(Client& client, Outputs& out) {
+    const bool waited = client.held.awaits_credit_;
+    if (may_write(client, wire::OpCode::kCreateSession, 0)) return true;
+    if (client.held.awaits_credit_ && !waited) out.items.emplace_back(client.hit(Limit::kInFlight));
+    return false;
+}
+
+bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
+    if (writes_suspended()) return availability_.wait(client), false;
+    // A write after a sync that is not confirmed yet could be applied first, and the read before it would see it.
+    if (client.pending.has_barrier() && !core_.pipeline.alone()) return false;
+    if (handing_over_) return true;
+    const bool priority = WriteWindow::has_priority(op);
+    const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
+    const bool is_next = priority || credit_line_.empty() || (grant_ && grant_->spent <= grant_->share);
+    if (!is_next || !member_.window().admits(op)) return await_credit(client, cost), false;
+    if (grant_) grant_->spent += cost;
+    return true;
+}
+
+bool Admission::may_answer(const Client& client, const Request& request, std::size_t answer_bytes) {
+    const auto large = core_.options.large_answer_bytes;
+    const auto& pending = client.pending;
+    const bool promises = !pending.empty() && is_answered_here(request.header.op);
+    if (promises && order_.is_full()) return false;
+    if (promises && pending.promised_bytes() + answer_bytes + pending.write_bytes_max() > large) return false;
+    if (replies_.buffers_full() && answer_bytes > large) return awaiting_buffers_.insert(client.id), false;
+    return true;
+}
+
+void Admission::buffers_relieved() {
+    for (const auto connection : std::exchange(awaiting_buffers_, {})) scheduler_.wake(connection);
+}
+
+// --- credit ----------------------------------------------------------------------------------------------------------
+
+void Admission::await_credit(Client& client, std::uint64_t cost) {
+    if (grant_) {
+        grant_->next_cost = cost;
+    } else if (!client.held.awaits_credit_) {
+        credit_line_.add(client.id, client.held.credit_finish_, cost * kUnitsPerByte);
+    }
+    set_awaits_credit(client, true);
+}
+
+void Admission::set_awaits_credit(Client& client, bool awaits) {
+    if (std::exchange(client.held.awaits_credit_, awaits)) bytes_awaiting_credit_ -= excess_of(client.held.bytes_);
+    if (awaits) bytes_awaiting_credit_ += excess_of(client.held.bytes_);
+}
+
+void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
+    if (held.awaits_credit_)
+        bytes_awaiting_credit_ = bytes_awaiting_credit_ - excess_of(held.bytes_) + excess_of(bytes);
+    held.bytes_ = bytes;
+}
+
+/// A share has several writes, which saves system calls. All shares together are less than the smallest window.
+void Admission::begin_grant(Client& client) {
+    set_awaits_credit(client, false);
+    grant_ = Grant{.share = core_.options.write_window_bytes / 4 / (credit_line_.size() + 1)};
+}
+
+void Admission::end_grant(Client& client, const Turns::Turn& turn) {
+    const auto grant = *std::exchange(grant_, std::nullopt);
+    core_.work.add(Work::kRequest);
+    client.held.credit_finish_ = credit_line_.served(turn, grant.spent * kUnitsPerByte);
+    if (grant.next_cost) credit_line_.add(client.id, client.held.credit_finish_, *grant.next_cost * kUnitsPerByte);
+}
+
+// --- pauses ----------------------------------------------------------------------------------------------------------
+
+/// Large writes may wait long for credit. While there is memory we read on, to answer the pings after them.
+bool Admission::has_too_much(const Client& client) const {
+    const auto& options = core_.options;
+    const auto& held = client.held;
+    const bool reads_on = held.awaits_credit_ && bytes_awaiting_credit_ < options.in_flight_bytes_max / 2;
+    return client.queued() > options.outstanding_max || held.size() > kHeldMax ||
+           (held.bytes_ > kHeldBytesMax && !reads_on) ||
+           held.bytes_ + client.pending.frame_bytes() > options.client_queue_bytes_max;
+}
+
+void Admission::update_pause(Client& client, Outputs& out) {
+    const bool pause = has_too_much(client);
+    if (client.phase == Client::Phase::kClosing || std::exchange(client.held.paused_, pause) == pause) return;
+    if (pause) {
+        paused_.insert(client.id);
+    } else {
+        paused_.erase(client.id);
+    }
+    out.items.emplace_back(PauseClient{client.id, pause});
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,120 @@
+// The first stage: decides when a client's frame may be executed, and holds it until then.
+//
+// Order     A client's frames are admitted in the order of their arrival, each after the client's events.
+// Lease     see availability.hpp.
+// Room      A client's requests wait while its socket has no room (replies.hpp), so they are executed as fast as it
+//           reads. While the buffers of all clients are full, answers above Options::large_answer_bytes wait.
+// Promises  A read after a write must be answered right after that write, whether there is room then or not. So the
+//           answers to such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
+//           while all clients together have Options::outstanding_max requests pending.
+// Credit    A write needs credit in the member's window (write_window.hpp). Clients that wait for it get equal numbers
+//           of bytes, so a client that writes little goes first.
+// Rate      see tenants.hpp.
+// Pause     The shell stops reading from a client of which much waits. No client is paused for what others have sent.
+#pragma once
+
+#include "core/clients/availability.hpp"
+#include "core/clients/client_state.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/clients/replies.hpp"
+#include "core/clients/request_order.hpp"
+#include "core/clients/scheduler.hpp"
+#include "core/clients/tenants.hpp"
+#include "core/clients/turns.hpp"
+#include "core/context.hpp"
+#include "core/ensemble/member.hpp"
+#include "core/request.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string_view>
+
+namespace zabd::core {
+
+class Admission {
+public:
+    /// The references outlive this.
+    Admission(const CoreContext& core, const Member& member, Availability& availability, Tenants& tenants,
+              const RequestOrder& order, Replies& replies, Scheduler& scheduler)
+        : core_(core),
+          member_(member),
+          availability_(availability),
+          tenants_(tenants),
+          order_(order),
+          replies_(replies),
+          scheduler_(scheduler) {}
+
+    /// True: the caller executes the frame that has just arrived.
+    [[nodiscard]] bool admit(Client& client, std::string_view frame, Outputs& out);
+    void hold(Client& client, std::string_view frame);
+    /// In the client's turn: a frame that the caller executes. nullopt: the client is woken when there may be one.
+    [[nodiscard]] std::optional<Held> admit_held(Client& client, Outputs& out);
+    /// Pauses or resumes the client. Call it after each of its frames and turns.
+    void update_pause(Client& client, Outputs& out);
+    /// The connection has ended.
+    void release(Client& client);
+
+    /// A client waits for credit, and there is some.
+    [[nodiscard]] bool has_credit_to_give() const { return !credit_line_.empty() && member_.window().has_credit(); }
+    /// Like Scheduler::give_turn(), for the next of those clients. Its writes are admitted up to its share.
+    void give_credit(ConnectionTable& connections, auto&& serve) {
+        const auto turn = credit_line_.next();
+        auto* client = connections.find(turn.connection);
+        if (!client) return;
+        begin_grant(*client);
+        if (serve(*client)) scheduler_.wake(*client);
+        end_grant(*client, turn);
+    }
+
+    /// The buffers of all clients are full no longer.
+    void buffers_relieved();
+    /// See HandingOver. The caller wakes the clients.
+    void set_handing_over(bool now) { handing_over_ = now; }
+
+    [[nodiscard]] std::size_t frames_held() const { return frames_held_; }
+    [[nodiscard]] bool any_awaits_credit() const { return !credit_line_.empty(); }
+    /// Of the frames of those clients, beyond what any client may have waiting.
+    [[nodiscard]] std::size_t bytes_awaiting_credit() const { return bytes_awaiting_credit_; }
+    [[nodiscard]] const std::set<ConnectionId>& paused() const { return paused_; }
+
+private:
+    /// For the client's next frame. False: what it waits for will wake the client.
+    [[nodiscard]] bool may_execute(Client& client, std::string_view frame, Outputs& out);
+    [[nodiscard]] bool may_connect(Client& client, Outputs& out);
+    [[nodiscard]] bool may_write(Client& client, wire::OpCode op, std::size_t bytes);
+    [[nodiscard]] bool may_answer(const Client& client, const Request& request, std::size_t answer_bytes);
+    [[nodiscard]] bool writes_suspended() const;
+    [[nodiscard]] bool has_too_much(const Client& client) const;
+
+    void await_credit(Client& client, std::uint64_t cost);
+    void set_awaits_credit(Client& client, bool awaits);
+    void set_held_bytes(HeldFrames& held, std::size_t bytes);
+    void begin_grant(Client& client);
+    void end_grant(Client& client, const Turns::Turn& turn);
+
+    CoreContext core_;
+    const Member& member_;
+    Availability& availability_;
+    Tenants& tenants_;
+    const RequestOrder& order_;
+    Replies& replies_;
+    Scheduler& scheduler_;
+
+    Turns credit_line_;
+    /// During give_credit().
+    struct Grant {
+        std::uint64_t share = 0;  // bytes
+        std::uint64_t spent = 0;
+        std::optional<std::uint64_t> next_cost{};  // of the write at which the client has to wait again
+    };
+    std::optional<Grant> grant_;
+    std::size_t frames_held_ = 0;
+    std::size_t bytes_awaiting_credit_ = 0;
+    bool handing_over_ = false;
+    std::set<ConnectionId> paused_;
+    std::set<ConnectionId> awaiting_buffers_;
+};
+
+}  // namespace zabd::core

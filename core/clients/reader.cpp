@@ -1,0 +1,41 @@
+#include "core/clients/reader.hpp"
+
+#include "base/assert.hpp"
+#include "core/clients/reads.hpp"
+#include "core/clients/set_watches.hpp"
+
+namespace zabd::core {
+
+using wire::ErrorCode;
+using wire::OpCode;
+
+void Reader::answer(Client& client, const Request& request, Outputs& out) {
+    ZABD_ASSERT(core_.pipeline.is_whole());
+    ZABD_ASSERT(!client.unsent.has_events());
+    const auto op = request.header.op;
+    const ReadContext context{core_.pipeline.state(),          watches_, client, core_.work, out,
+                              core_.options.prepare.check_acls};
+    const auto bytes_before = out.bytes.size();
+    const auto work_before = core_.work.done();
+    ReadOutcome outcome;
+    if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
+        outcome.error = set_watches(op, request.body, context, event_history_,
+                                    [&](Zxid zxid, wire::EventType type, std::string_view path) {
+                                        replies_.send_missed_event(client, zxid, type, path, out);
+                                    });
+    }
+    ReplyWriter writer(out.bytes);
+    if (op == OpCode::kSync) {
+        const auto sync = wire::decoded<wire::NullablePathRequest>(request.body);
+        if (sync) wire::encode(writer.encoder(), wire::PathReply{sync->path});
+        outcome.error = sync ? ErrorCode::kOk : ErrorCode::kMarshallingError;
+    } else if (is_read(op)) {
+        outcome = read(op, request.body, context, writer.encoder());
+    }
+    replies_.send_reply(
+        client, writer,
+        {{request.header.xid, core_.zxid_applied(), outcome.error}, request.since, outcome.keep_body, op}, out);
+    loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.done() - work_before});
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,33 @@
+#include "zab/lag.hpp"
+
+#include <algorithm>
+
+namespace zabd::zab {
+namespace {
+
+constexpr Millis kSampleEvery{50};
+constexpr int kDecay = 10;
+constexpr Millis kPeakMax{6000};  // so a member is forgiven within a minute
+
+}  // namespace
+
+void Lag::measure(Instant now, const Progress& progress) {
+    // A new role may know of fewer commits than the last one.
+    while (!unfinished_.empty() && unfinished_.back().zxid > progress.committed) unfinished_.pop_back();
+    while (!unfinished_.empty() && unfinished_.front().zxid <= progress.finished) unfinished_.pop_front();
+    const bool sample = unfinished_.empty() ? progress.committed > progress.finished
+                                            : progress.committed > unfinished_.back().zxid &&
+                                                  now - unfinished_.back().at >= kSampleEvery;
+    if (sample) unfinished_.push_back({now, progress.committed});
+    current_ = std::max(progress.stalled, unfinished_.empty() ? Millis(0) : now - unfinished_.front().at);
+    note_peak(now, current_);
+}
+
+void Lag::note_peak(Instant now, Millis lag) {
+    now_ = now;
+    decayed_at_ = std::max(decayed_at_, now + kDecay * std::clamp(lag, Millis(0), kPeakMax));
+}
+
+Millis Lag::recent() const { return std::max(current_, (decayed_at_ - now_) / kDecay); }
+
+}  // namespace zabd::zab

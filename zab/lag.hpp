@@ -1,0 +1,51 @@
+// How far a member is behind its ensemble, in time. docs/zab.md lists what depends on it.
+//
+// Current   The age of the oldest committed transaction that the member has not finished, or the time for which it has
+//           had work and finished none, whichever is longer. A backlog that the whole quorum shares is not committed,
+//           and so is no lag.
+// Recent    The peak, which decays at a tenth of the speed of time. This is the hysteresis: a slow disk looks fast
+//           whenever it is idle.
+// Effects   none. Time is an argument, in Replica::lived().
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+
+#include <deque>
+
+namespace zabd::zab {
+
+class Lag {
+public:
+    /// A member with more lag should not lead.
+    static constexpr Millis kSlow{1000};
+    /// A member with less recent lag keeps up.
+    static constexpr Millis kNegligible{200};
+    /// Assumed of a learner that has just joined, and may be restarting again and again. It decays within 3 s.
+    static constexpr Millis kUnproven{500};
+
+    struct Progress {
+        Zxid committed;     // by the ensemble
+        Zxid finished;      // by the member
+        Millis stalled{0};  // it has had work for so long, and finished none
+    };
+    /// At every tick.
+    void measure(Instant now, const Progress& progress);
+    /// Lag that is known in another way counts as recent.
+    void note_peak(Instant now, Millis lag);
+
+    [[nodiscard]] Millis current() const { return current_; }
+    [[nodiscard]] Millis recent() const;
+
+private:
+    struct Commit {
+        Instant at;
+        Zxid zxid;
+    };
+    std::deque<Commit> unfinished_;  // samples, ascending
+    Millis current_{0};
+    Instant now_{};
+    Instant decayed_at_{};  // when recent() will be 0
+};
+
+}  // namespace zabd::zab
