@@ -294,8 +294,8 @@ TEST_CASE("lines that are not ours are passed over", "[admin][audit]") {
 
 TEST_CASE("a file that blocks asks for backpressure before any record is dropped", "[admin][audit]") {
     const Directory directory;
-    const auto config = config_in(directory.path());
-    std::filesystem::create_directories(config.audit.file.parent_path());
+    auto config = config_in(directory.path());
+    config.audit.file = directory.path() / "audit.fifo";
     REQUIRE(::mkfifo(config.audit.file.c_str(), 0600) == 0);
     std::fstream pipe(config.audit.file);  // keeps it open, and reads nothing
     auto log = AuditLog::open(config).value();
