@@ -492,6 +492,7 @@ void Runtime::Impl::finish() {
     take_over_->close_door();
     role_door_.reset();
     data_.stop();
+    settle();  // the last turn may not have ended, and a learner has applied what it has yet to append
     storage_.stop_log();
     for (; core_->has_work(); settle()) give(core::GoOn{});
     give(core::FlushImages{});
