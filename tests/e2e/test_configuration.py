@@ -112,6 +112,8 @@ def test_it_reads_what_zookeeper_reads(tmp_path: pathlib.Path) -> None:
     assert len(said) == len(files)
     for lines, file, theirs in zip(READ_ALIKE, files, said):
         expected = dict(word.split("=") for word in theirs.split(" "))
+        if "globalOutstandingLimit" not in lines:       # the one default that differs: the window bounds our writes
+            expected["globalOutstandingLimit"] = "16000"
         with open(file, "a") as more:
             more.write("admin.serverPort=0\n")
         with Started(file) as server:
