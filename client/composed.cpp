@@ -162,7 +162,7 @@ private:
         for (;;) {
             auto [error, found] = co_await self.find(Millis(0));
             if (!error) error = co_await self.remove(found);
-            if (!may_pass(error) || self.engine_->protocol().over()) co_return;
+            if (!is_retryable(error) || self.engine_->protocol().over()) co_return;
             pause.expires_after(kStrayPause);
             co_await pause.async_wait(kAsValue);
         }

@@ -69,11 +69,11 @@ bool may_have_been_applied(const std::error_code& error) noexcept {
            error == Errc::kClosed || error == Errc::kMarshallingError || error == kCancelled;
 }
 
-bool may_pass(const std::error_code& error) noexcept {
-    constexpr std::array kPassing{Errc::kConnectionLoss, Errc::kOperationTimeout, Errc::kSessionExpired,
-                                  Errc::kNotSent,        Errc::kSessionMoved,     Errc::kNotReadOnly,
-                                  Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError};
-    return std::ranges::any_of(kPassing, [&](Errc passing) { return error == passing; });
+bool is_retryable(const std::error_code& error) noexcept {
+    constexpr std::array kRetryable{Errc::kConnectionLoss, Errc::kOperationTimeout, Errc::kSessionExpired,
+                                    Errc::kNotSent,        Errc::kSessionMoved,     Errc::kNotReadOnly,
+                                    Errc::kThrottled,      Errc::kTooManyRequests,  Errc::kSystemError};
+    return std::ranges::any_of(kRetryable, [&](Errc code) { return error == code; });
 }
 
 }  // namespace zabd::client

@@ -60,7 +60,9 @@ bool may_have_been_applied(const std::error_code& error) noexcept;
 
 /// True if the same request may succeed later without a change: the cause was the connection, the session, a missing
 /// quorum, the load, or a full disk or limit of the server.
-bool may_pass(const std::error_code& error) noexcept;
+bool is_retryable(const std::error_code& error) noexcept;
+/// The name of earlier releases.
+inline bool may_pass(const std::error_code& error) noexcept { return is_retryable(error); }
 
 }  // namespace zabd::client
 

@@ -52,7 +52,7 @@ asio::awaitable<void> retry(std::function<asio::awaitable<error_code>()> attempt
     Backoff backoff(kRetryPauseMax);
     for (;;) {
         const auto error = co_await attempt();
-        if (!may_pass(error)) co_return;
+        if (!is_retryable(error)) co_return;
         co_await pause_for(backoff.next());
     }
 }
@@ -75,7 +75,7 @@ asio::awaitable<void> see_through(const asio::any_io_executor& executor, asio::a
     return await_end(std::move(ending));
 }
 
-bool may_pass(const error_code& error) { return client::may_pass(error); }
+bool is_retryable(const error_code& error) { return client::is_retryable(error); }
 
 asio::awaitable<void> pause_for(Millis time) {
     asio::steady_timer timer(co_await asio::this_coro::executor, time);

@@ -16,7 +16,7 @@ namespace zabd::recipes {
 /// Runs `work` and returns its error, or no error. Catches system_error only.
 boost::asio::awaitable<boost::system::error_code> outcome_of(boost::asio::awaitable<void> work);
 
-/// Calls `attempt` until it succeeds or fails with an error that is not may_pass(). Pauses grow up to a second.
+/// Calls `attempt` until it succeeds or fails with an error that is not retryable. Pauses grow up to a second.
 boost::asio::awaitable<void> retry(std::function<boost::asio::awaitable<boost::system::error_code>()> attempt);
 /// As retry(), but also stops when the session has expired. For the removal of the client's own ephemeral nodes, which
 /// the server then deletes itself. Throws if an ACL forbids the removal of `path`.
@@ -28,8 +28,10 @@ boost::asio::awaitable<void> retry_in_session(
 boost::asio::awaitable<void> see_through(const boost::asio::any_io_executor& executor,
                                          boost::asio::awaitable<void> work);
 
-/// client::may_pass(): whether a recipe retries after this error.
-[[nodiscard]] bool may_pass(const boost::system::error_code& error);
+/// client::is_retryable(): whether a recipe retries after this error.
+[[nodiscard]] bool is_retryable(const boost::system::error_code& error);
+/// The name of earlier releases.
+[[nodiscard]] inline bool may_pass(const boost::system::error_code& error) { return is_retryable(error); }
 
 boost::asio::awaitable<void> pause_for(client::Millis time);
 

@@ -62,7 +62,7 @@ bool BlockingGrant::release(Millis limit) {
 
 // --- BlockingLock ----------------------------------------------------------------------------------------------------
 
-BlockingLock::BlockingLock(BlockingClient& client, std::string path, ContestOptions options)
+BlockingLock::BlockingLock(BlockingClient& client, std::string path, LockOptions options)
     : lock_(client.thread(), Lock(client.async(), std::move(path), std::move(options))) {}
 
 BlockingGrant BlockingLock::acquire() {
@@ -84,7 +84,7 @@ std::vector<Participant> BlockingLock::contenders() {
 
 // --- BlockingLeaderLatch ---------------------------------------------------------------------------------------------
 
-BlockingLeaderLatch::BlockingLeaderLatch(BlockingClient& client, std::string path, ContestOptions options)
+BlockingLeaderLatch::BlockingLeaderLatch(BlockingClient& client, std::string path, LockOptions options)
     : latch_(client.thread(), LeaderLatch(client.async(), std::move(path), std::move(options))) {}
 
 BlockingGrant BlockingLeaderLatch::lead() {

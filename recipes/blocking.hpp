@@ -52,7 +52,7 @@ private:
 
 class BlockingLock {
 public:
-    BlockingLock(client::BlockingClient& client, std::string path, ContestOptions options = {});
+    BlockingLock(client::BlockingClient& client, std::string path, LockOptions options = {});
 
     BlockingGrant acquire();
     /// nullopt if the lock was not acquired within `limit`.
@@ -68,7 +68,7 @@ private:
 
 class BlockingLeaderLatch {
 public:
-    BlockingLeaderLatch(client::BlockingClient& client, std::string path, ContestOptions options = {});
+    BlockingLeaderLatch(client::BlockingClient& client, std::string path, LockOptions options = {});
 
     /// Waits for leadership.
     BlockingGrant lead();

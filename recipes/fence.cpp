@@ -1,7 +1,7 @@
 #include "recipes/fence.hpp"
 
 #include "client/answers.hpp"
-#include "recipes/contest.hpp"
+#include "recipes/lock_queue.hpp"
 #include "recipes/waiting.hpp"
 
 #include <string>
@@ -35,12 +35,12 @@ asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle cl
 
 asio::awaitable<std::vector<client::MultiResult>> fenced_multi(client::Handle client, std::string grant_path,
                                                                client::Multi writes, client::CallOptions options) {
-    if (grant_path.empty()) fail(ContestErrc::kFenced);
+    if (grant_path.empty()) fail(LockErrc::kFenced);
     client::Multi multi;
     multi.check(grant_path).append(writes);
     auto [error, results] = co_await client.multi(multi, options, as_value);
     const bool fenced_off = !results.empty() && results.front().error == client::Errc::kNoNode;
-    if (fenced_off) fail(ContestErrc::kFenced, grant_path);
+    if (fenced_off) fail(LockErrc::kFenced, grant_path);
     if (error) fail(error, "write under " + grant_path + which_failed(results));
     results.erase(results.begin());
     co_return std::move(results);

@@ -6,7 +6,7 @@
 //     co_await leadership.release();
 //
 // Layout    <path>/_c_<uuid>-latch-N with the identifier as data: Curator's LeaderLatch. Its twin is for
-//           kazoo's Election. contenders.hpp has the other flavors, and contest.hpp the guarantees.
+//           kazoo's Election. contenders.hpp has the other flavors, and lock_queue.hpp the guarantees.
 // Leader    The leader is the client whose Grant is held. Ask Grant::state(): there is no other flag that could be out
 //           of date. Two clients have a grant in state `held` at the same time only if the clock or the process of one
 //           of them stands still; the fencing token protects against that.
@@ -19,7 +19,7 @@ namespace zabd::recipes {
 
 class LeaderLatch {
 public:
-    LeaderLatch(const client::Handle& client, std::string path, ContestOptions options = {})
+    LeaderLatch(const client::Handle& client, std::string path, LockOptions options = {})
         : lock_(client, std::move(path), std::move(options), Purpose::kLatch) {}
 
     /// Becomes a candidate and waits for leadership. Cancelling the call ends the candidacy.

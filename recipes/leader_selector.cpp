@@ -28,7 +28,7 @@ bool ends_only_turn(const std::exception_ptr& failure, bool stopped) {
     try {
         std::rethrow_exception(failure);
     } catch (const system_error& error) {
-        return error.code() == ContestErrc::kFenced || (stopped && error.code() == asio::error::operation_aborted);
+        return error.code() == LockErrc::kFenced || (stopped && error.code() == asio::error::operation_aborted);
     } catch (...) {
         return false;
     }
@@ -45,7 +45,7 @@ asio::awaitable<void> take_turn(const LeaderCallbacks& callbacks, const Grant& g
 }  // namespace
 
 LeaderSelector::LeaderSelector(const client::Handle& client, std::string path, LeaderCallbacks callbacks,
-                               ContestOptions options)
+                               LockOptions options)
     : client_(client), lock_(client, std::move(path), std::move(options)), callbacks_(std::move(callbacks)) {}
 
 asio::awaitable<void> LeaderSelector::run() {
@@ -56,7 +56,7 @@ asio::awaitable<void> LeaderSelector::run() {
             backoff.reset();
             continue;
         } catch (const system_error& failure) {
-            if (!may_pass(failure.code()) && failure.code() != ContestErrc::kContenderGone) throw;
+            if (!is_retryable(failure.code()) && failure.code() != LockErrc::kContenderGone) throw;
         }
         co_await pause_for(backoff.next());
         const auto [error] = co_await client_.connected({}, as_value);

@@ -37,8 +37,7 @@ struct LeaderCallbacks {
 
 class LeaderSelector {
 public:
-    LeaderSelector(const client::Handle& client, std::string path, LeaderCallbacks callbacks,
-                   ContestOptions options = {});
+    LeaderSelector(const client::Handle& client, std::string path, LeaderCallbacks callbacks, LockOptions options = {});
 
     /// Takes one turn after another, until it is cancelled (operation_aborted) or the client is closed (kClosed).
     boost::asio::awaitable<void> run();

@@ -6,7 +6,7 @@
 //     co_await grant.release();
 //
 // Layout    <path>/_c_<uuid>-lock-N as for Curator's InterProcessMutex and go-zk's Lock, and a twin that kazoo's Lock
-//           respects. contenders.hpp has the other flavors, and contest.hpp the guarantees.
+//           respects. contenders.hpp has the other flavors, and lock_queue.hpp the guarantees.
 // Waiting   acquire() ends with the grant, with an error, or when its coroutine is cancelled (Asio's cancellation
 //           slots). After a cancellation the contender leaves the queue in the background.
 // Revoking  Another client calls request_revocation(client, path + '/' + participant.name). The holder gets the request
@@ -14,13 +14,13 @@
 // Failure   After an error the lock is not held. Nodes that are left are deleted at the latest when the session ends.
 #pragma once
 
-#include "recipes/contest.hpp"
+#include "recipes/lock_queue.hpp"
 
 namespace zabd::recipes {
 
 class Lock {
 public:
-    Lock(const client::Handle& client, std::string path, ContestOptions options = {}, Purpose purpose = Purpose::kLock);
+    Lock(const client::Handle& client, std::string path, LockOptions options = {}, Purpose purpose = Purpose::kLock);
 
     boost::asio::awaitable<Grant> acquire();
     /// nullopt if the lock was not acquired within `limit`, which includes the time of all requests. A limit of zero
@@ -32,7 +32,7 @@ public:
     boost::asio::awaitable<std::vector<Participant>> contenders();
 
 private:
-    Contest contest_;
+    LockQueue queue_;
     Purpose purpose_;
 };
 

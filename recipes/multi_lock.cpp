@@ -42,7 +42,7 @@ asio::awaitable<void> MultiGrant::release() {
     for (auto& grant : grants_) co_await grant.release();
 }
 
-MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> paths, const ContestOptions& options) {
+MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> paths, const LockOptions& options) {
     std::ranges::sort(paths);
     const auto repeated = std::ranges::unique(paths);
     paths.erase(repeated.begin(), repeated.end());

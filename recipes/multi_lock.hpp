@@ -40,7 +40,7 @@ private:
 class MultiLock {
 public:
     /// Ignores repeated paths.
-    MultiLock(const client::Handle& client, std::vector<std::string> paths, const ContestOptions& options = {});
+    MultiLock(const client::Handle& client, std::vector<std::string> paths, const LockOptions& options = {});
 
     boost::asio::awaitable<MultiGrant> acquire();
     /// nullopt if not all locks were acquired within `limit`. A limit of zero means try_acquire().

@@ -121,7 +121,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::set_data(std::string data) {
     while (present_ && !written_) {
         const auto error = co_await outcome_of(write_data());
         if (!error || error == Errc::kNoNode) break;  // run() creates a missing node with the new data
-        if (!may_pass(error)) throw_if(error, path_);
+        if (!is_retryable(error)) throw_if(error, path_);
         co_await pause_for(backoff.next());
     }
     co_await established();
@@ -143,7 +143,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::remove([[maybe_unused]] std::
         if (!unknown) std::tie(error) = co_await client_.remove(path_, {.version = stat->version}, as_value);
         if (!error) co_return;
         if (error == Errc::kNoNode || error == Errc::kBadVersion) continue;
-        if (!may_pass(error)) co_return;
+        if (!is_retryable(error)) co_return;
         co_await pause_for(backoff.next());
     }
 }
@@ -158,7 +158,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::run() {
         if (!error) {
             backoff.reset();
             co_await wait_for_change();
-        } else if (may_pass(error)) {
+        } else if (is_retryable(error)) {
             pause_.expires_after(backoff.next());
             co_await pause_.async_wait(as_value);
         } else {

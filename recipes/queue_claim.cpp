@@ -25,7 +25,7 @@ asio::awaitable<bool> QueueClaim::done() {
             const auto [unknown, entry] = co_await client_.exists(entry_path_, {.linearizable = true}, as_value);
             const bool still_locked = client_.session_id() == session;  // so no other consumer can have deleted it
             if (!unknown && !entry && still_locked) break;
-            if (unknown && !client::may_pass(unknown)) fail(error, entry_path_);
+            if (unknown && !client::is_retryable(unknown)) fail(error, entry_path_);
         } else if (!co_await retry_in_new_session(client_, error)) {
             throw_if(error, entry_path_);
         }

@@ -17,7 +17,7 @@ class Waiting {
 public:
     Waiting(std::set<std::uint64_t>& waiting, std::uint64_t owner) : waiting_(waiting), owner_(owner) {
         const bool fresh = waiting_.insert(owner_).second;
-        if (!fresh) fail(ContestErrc::kOwnerBusy);
+        if (!fresh) fail(LockErrc::kOwnerBusy);
     }
     Waiting(const Waiting&) = delete;
     Waiting& operator=(const Waiting&) = delete;
@@ -42,7 +42,7 @@ asio::awaitable<void> ReentrantLock::Hold::release() {
     if (grant.use_count() == 1) co_await grant->release();
 }
 
-ReentrantLock::ReentrantLock(const client::Handle& client, std::string path, ContestOptions options)
+ReentrantLock::ReentrantLock(const client::Handle& client, std::string path, LockOptions options)
     : lock_(client, std::move(path), std::move(options)) {}
 
 asio::awaitable<ReentrantLock::Hold> ReentrantLock::acquire(Owner owner) {

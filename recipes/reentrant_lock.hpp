@@ -53,7 +53,7 @@ public:
         std::shared_ptr<Grant> grant_;
     };
 
-    ReentrantLock(const client::Handle& client, std::string path, ContestOptions options = {});
+    ReentrantLock(const client::Handle& client, std::string path, LockOptions options = {});
 
     boost::asio::awaitable<Hold> acquire(Owner owner);
     /// nullopt if the lock was not acquired within `limit`. With a limit of zero it is acquired if it is free.

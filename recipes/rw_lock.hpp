@@ -22,7 +22,7 @@ namespace zabd::recipes {
 
 class ReadWriteLock {
 public:
-    ReadWriteLock(const client::Handle& client, const std::string& path, const ContestOptions& options = {})
+    ReadWriteLock(const client::Handle& client, const std::string& path, const LockOptions& options = {})
         : read_(client, path, options, Purpose::kRead), write_(client, path, options, Purpose::kWrite) {}
 
     Lock& read() { return read_; }

@@ -27,15 +27,14 @@ std::string lock_path(const std::string& path, Flavor flavor) {
 }
 
 /// kazoo's semaphore has other paths than Curator's, so twins would exclude nobody.
-ContestOptions without_twins(ContestOptions options) {
+LockOptions without_twins(LockOptions options) {
     if (options.flavor == Flavor::kBoth) options.flavor = Flavor::kCurator;
     return options;
 }
 
 }  // namespace
 
-Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t leases_max,
-                     const ContestOptions& options)
+Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t leases_max, const LockOptions& options)
     : client_(client),
       options_(options),
       leases_max_(leases_max),
@@ -87,7 +86,7 @@ asio::awaitable<bool> Semaphore::is_within_limit(const OwnNode& lease, client::W
     const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
     if (error != Errc::kNoNode) throw_if(error, leases_path_);
     if (std::ranges::find(children.names, lease.name()) == children.names.end()) {
-        fail(ContestErrc::kContenderGone, leases_path_);
+        fail(LockErrc::kContenderGone, leases_path_);
     }
     const auto leases = std::ranges::count_if(children.names, [&](const auto& name) { return is_lease(name); });
     co_return std::cmp_less_equal(leases, leases_max_);
@@ -107,7 +106,7 @@ asio::awaitable<void> Semaphore::check_limit() {
     for (;;) {
         const auto node = co_await client_.get(leases_path_);
         if (node.data == limit) co_return;
-        if (!node.data.empty()) fail(ContestErrc::kLimitDiffers, leases_path_);
+        if (!node.data.empty()) fail(LockErrc::kLimitDiffers, leases_path_);
         const client::VersionOptions unchanged{.version = node.stat.version};
         const auto [error, stat] = co_await client_.set(leases_path_, limit, unchanged, as_value);
         if (error && error != Errc::kBadVersion && !client::may_have_been_applied(error)) fail(error, leases_path_);

@@ -14,7 +14,7 @@
 // Failure   As for lock.hpp: an acquire() that fails or is cancelled leaves neither lock nor lease behind.
 #pragma once
 
-#include "recipes/contest.hpp"
+#include "recipes/lock_queue.hpp"
 
 #include <cstddef>
 
@@ -23,7 +23,7 @@ namespace zabd::recipes {
 class Semaphore {
 public:
     Semaphore(const client::Handle& client, const std::string& path, std::size_t leases_max,
-              const ContestOptions& options = {});
+              const LockOptions& options = {});
 
     boost::asio::awaitable<Grant> acquire();
     /// nullopt if there was no lease within `limit`, which includes the time of all requests. A limit of zero means
@@ -42,10 +42,10 @@ private:
     boost::asio::awaitable<void> check_limit();
 
     client::Handle client_;
-    ContestOptions options_;
+    LockOptions options_;
     std::size_t leases_max_;
     std::string leases_path_;
-    Contest lock_;
+    LockQueue lock_;
 };
 
 }  // namespace zabd::recipes

@@ -143,7 +143,7 @@ asio::awaitable<void> TreeCache::Loader::load() {
         const auto error = co_await outcome_of(follow());
         if (stopping_) co_return;
         set_fresh(false);
-        if (!may_pass(error)) {
+        if (!is_retryable(error)) {
             failure_ = error;
             changed_.notify();
             co_return;

@@ -40,7 +40,7 @@ struct Access {
     static Grant grant(recipes::BlockingGrant grant, Millis release_timeout) {
         return Grant(std::make_unique<Grant::Impl>(std::move(grant), release_timeout));
     }
-    static Lock lock(const Client& client, std::string path, const ContestOptions& options, recipes::Purpose purpose);
+    static Lock lock(const Client& client, std::string path, const LockOptions& options, recipes::Purpose purpose);
 };
 
 [[noreturn]] void rethrow_as_error(const boost::system::system_error& failure);

@@ -11,7 +11,7 @@
 namespace zabd::simple {
 namespace {
 
-recipes::ContestOptions inner_contest(const ContestOptions& options) {
+recipes::LockOptions inner_lock_options(const LockOptions& options) {
     static_assert(std::to_underlying(Flavor::kBoth) == std::to_underlying(recipes::Flavor::kBoth));
     return {.identifier = options.identifier, .flavor = static_cast<recipes::Flavor>(options.flavor)};
 }
@@ -85,13 +85,13 @@ struct Lock::Impl : Owned<recipes::Lock> {
     using Owned::Owned;
 };
 
-Lock Access::lock(const Client& client, std::string path, const ContestOptions& options, recipes::Purpose purpose) {
-    return Lock(std::make_shared<Lock::Impl>(client, std::move(path), inner_contest(options), purpose));
+Lock Access::lock(const Client& client, std::string path, const LockOptions& options, recipes::Purpose purpose) {
+    return Lock(std::make_shared<Lock::Impl>(client, std::move(path), inner_lock_options(options), purpose));
 }
 
 Lock::Lock(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
-Lock::Lock(const Client& client, std::string path, const ContestOptions& options)
+Lock::Lock(const Client& client, std::string path, const LockOptions& options)
     : Lock(Access::lock(client, std::move(path), options, recipes::Purpose::kLock)) {}
 
 Grant Lock::acquire() { return impl_->outer(impl_->call(&recipes::Lock::acquire)); }
@@ -108,11 +108,11 @@ std::vector<std::string> Lock::contenders() {
     return identifiers;
 }
 
-ReadWriteLock::ReadWriteLock(const Client& client, const std::string& path, const ContestOptions& options)
+ReadWriteLock::ReadWriteLock(const Client& client, const std::string& path, const LockOptions& options)
     : read_(Access::lock(client, path, options, recipes::Purpose::kRead)),
       write_(Access::lock(client, path, options, recipes::Purpose::kWrite)) {}
 
-Election::Election(const Client& client, std::string path, const ContestOptions& options)
+Election::Election(const Client& client, std::string path, const LockOptions& options)
     : queue_(Access::lock(client, std::move(path), options, recipes::Purpose::kLatch)) {}
 
 // --- Semaphore -------------------------------------------------------------------------------------------------------
@@ -122,9 +122,9 @@ struct Semaphore::Impl : Owned<recipes::Semaphore> {
 };
 
 Semaphore::Semaphore(const Client& client, const std::string& path, std::size_t leases_max,
-                     const ContestOptions& options) {
+                     const LockOptions& options) {
     if (leases_max == 0) throw Error(Errc::kBadArguments, path + ": a semaphore needs at least one lease");
-    impl_ = std::make_shared<Impl>(client, path, leases_max, inner_contest(options));
+    impl_ = std::make_shared<Impl>(client, path, leases_max, inner_lock_options(options));
 }
 
 Grant Semaphore::acquire() { return impl_->outer(impl_->call(&recipes::Semaphore::acquire)); }

@@ -65,9 +65,11 @@ public:
 
     [[nodiscard]] Errc code() const noexcept { return code_; }
     /// The same call may succeed later: the cause was the connection, the session, or the state of the servers.
-    [[nodiscard]] bool may_pass() const noexcept;
+    [[nodiscard]] bool is_retryable() const noexcept;
     /// The client cannot know whether the write took effect.
     [[nodiscard]] bool may_have_been_applied() const noexcept;
+    /// The name of earlier releases.
+    [[nodiscard]] bool may_pass() const noexcept { return is_retryable(); }
 
 private:
     Errc code_;
@@ -277,15 +279,17 @@ private:
 /// Whose clients respect the nodes. A semaphore cannot suit both, and takes kBoth for kCurator.
 enum class Flavor : std::uint8_t { kCurator, kKazoo, kBoth };
 
-struct ContestOptions {
+struct LockOptions {
     std::string identifier{};  // what others see of this contender; empty: the host's name
     Flavor flavor = Flavor::kBoth;
 };
+/// The name of earlier releases.
+using ContestOptions = LockOptions;
 
 /// Fair, and not re-entrant: each acquire() is a contender of its own.
 class Lock {
 public:
-    Lock(const Client& client, std::string path, const ContestOptions& options = {});
+    Lock(const Client& client, std::string path, const LockOptions& options = {});
 
     [[nodiscard]] Grant acquire();
     /// nullopt if it was not acquired within `limit`. Zero means try_acquire(), also for the classes below.
@@ -305,7 +309,7 @@ private:
 /// Readers share it, and a writer has it alone. Both wait in one queue.
 class ReadWriteLock {
 public:
-    ReadWriteLock(const Client& client, const std::string& path, const ContestOptions& options = {});
+    ReadWriteLock(const Client& client, const std::string& path, const LockOptions& options = {});
 
     Lock& read() { return read_; }
     Lock& write() { return write_; }
@@ -319,7 +323,7 @@ private:
 /// nodes are those of Curator's LeaderLatch; Curator's LeaderSelector respects a Lock instead.
 class Election {
 public:
-    Election(const Client& client, std::string path, const ContestOptions& options = {});
+    Election(const Client& client, std::string path, const LockOptions& options = {});
 
     [[nodiscard]] Grant lead() { return queue_.acquire(); }
     /// nullopt if it does not lead within `limit`; it then is no candidate any more.
@@ -334,8 +338,7 @@ private:
 /// At most `leases_max` grants at a time. All clients of a path must give the same number.
 class Semaphore {
 public:
-    Semaphore(const Client& client, const std::string& path, std::size_t leases_max,
-              const ContestOptions& options = {});
+    Semaphore(const Client& client, const std::string& path, std::size_t leases_max, const LockOptions& options = {});
 
     [[nodiscard]] Grant acquire();
     [[nodiscard]] std::optional<Grant> acquire(Millis limit);

@@ -40,7 +40,7 @@ http::Response interrupted_reply(std::string_view path) {
 
 http::Response queue_failure_reply(const std::error_code& error, std::string_view path) {
     const bool refused = error == client::Errc::kSystemError;
-    const bool interrupted = !refused && (client::may_pass(error) || error == client::Errc::kClosed);
+    const bool interrupted = !refused && (client::is_retryable(error) || error == client::Errc::kClosed);
     return interrupted ? interrupted_reply(path) : failure_reply(error, path);
 }
 

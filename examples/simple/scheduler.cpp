@@ -32,7 +32,7 @@ int main(int argc, char** argv) try {
         try {
             if (run_jobs(client, election.lead(), last_job)) return 0;
         } catch (const Error& error) {
-            if (!error.may_pass() && error.code() != Errc::kFenced) throw;
+            if (!error.is_retryable() && error.code() != Errc::kFenced) throw;
             std::this_thread::sleep_for(100ms);
         }
     }

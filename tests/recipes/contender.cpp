@@ -39,7 +39,7 @@ struct Order {
 /// True if there are more inside than may be.
 asio::awaitable<bool> stay_inside(Client& client, const Order& order) {
     const bool reads = order.kind == "read";
-    const ContestOptions options;
+    const LockOptions options;
     auto own = co_await create_own(client, order.base + "/inside", reads ? "r-" : "w-", options,
                                    client::CreateMode::kEphemeralSequential);
     const auto children = co_await client.children(order.base + "/inside");
@@ -53,7 +53,7 @@ asio::awaitable<bool> stay_inside(Client& client, const Order& order) {
 asio::awaitable<void> contend(Order order) {
     auto client = co_await Client::connect(order.servers);
     const auto path = order.base + "/recipe";
-    const ContestOptions options{.flavor = order.flavor};
+    const LockOptions options{.flavor = order.flavor};
     Lock lock(client, path, options);
     ReadWriteLock read_write_lock(client, path, options);
     Semaphore semaphore(client, path, static_cast<std::size_t>(order.limit), options);

@@ -1,8 +1,8 @@
 #include "recipes/grant.hpp"
 
-#include "recipes/contest.hpp"
 #include "recipes/fence.hpp"
 #include "recipes/lock.hpp"
+#include "recipes/lock_queue.hpp"
 #include "tests/recipes/cable.hpp"
 #include "tests/recipes/expect.hpp"
 #include "tests/recipes/support.hpp"
@@ -225,7 +225,7 @@ TEST_CASE("a holder that wakes up after its session has ended is turned away", "
         while (outcome == client::Errc::kConnectionLoss || outcome == client::Errc::kNotSent) {
             outcome = co_await failure_of(fenced_set(*first.client, early, "/account", "by the first, again"));
         }
-        CHECK(outcome == ContestErrc::kFenced);
+        CHECK(outcome == LockErrc::kFenced);
         const auto account = co_await first.client->get("/account");
         CHECK(account.data == "by the second");
     });

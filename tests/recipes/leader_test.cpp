@@ -238,7 +238,7 @@ TEST_CASE("a selector stands again when its node is deleted under a fenced write
             try {
                 for (;;) co_await fenced_set(client, grant, "/work", "x");
             } catch (const boost::system::system_error& failure) {
-                if (!catches_fenced || failure.code() != ContestErrc::kFenced) throw;
+                if (!catches_fenced || failure.code() != LockErrc::kFenced) throw;
             }
         };
         LeaderCallbacks callbacks;

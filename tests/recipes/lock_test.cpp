@@ -260,7 +260,7 @@ TEST_CASE("who waits when its session ends is told, and may come again", "[lock]
         co_await until_idle(*contestants[1]->client);
         co_await site.expire(*contestants[1]->client);
         co_await tasks.join();
-        CHECK(outcome == ContestErrc::kContenderGone);
+        CHECK(outcome == LockErrc::kContenderGone);
         co_await held.release();
         const auto grant = co_await contestants[1]->lock.acquire();
         CHECK(grant.held());
@@ -383,7 +383,7 @@ TEST_CASE("a lock that Curator and kazoo would share is refused", "[lock]") {
         Lock curator(client, "/lock", {.flavor = Flavor::kCurator});
         Lock kazoo(client, "/lock", {.flavor = Flavor::kKazoo});
         auto held = co_await curator.acquire();
-        co_await expect(failure_of(kazoo.acquire()), ContestErrc::kMixedContenders);
+        co_await expect(failure_of(kazoo.acquire()), LockErrc::kMixedContenders);
         co_await await_queue_length(client, 1);
     });
 }

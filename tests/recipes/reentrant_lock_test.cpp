@@ -52,7 +52,7 @@ TEST_CASE("an owner that waits already may not ask again", "[reentrant_lock]") {
         Tasks tasks(co_await asio::this_coro::executor);
         tasks.start(wait());
         co_await until_idle(client);
-        co_await expect(failure_of(lock.acquire(me)), ContestErrc::kOwnerBusy);
+        co_await expect(failure_of(lock.acquire(me)), LockErrc::kOwnerBusy);
         co_await held.release();
         co_await tasks.join();
     });

@@ -125,7 +125,7 @@ TEST_CASE("kazoo's layout tells when two disagree about the number of leases", "
         Semaphore two(client, "/semaphore", 2, {.flavor = Flavor::kKazoo});
         Semaphore three(client, "/semaphore", 3, {.flavor = Flavor::kKazoo});
         const auto lease = co_await two.acquire();
-        co_await expect(failure_of(three.acquire()), ContestErrc::kLimitDiffers);
+        co_await expect(failure_of(three.acquire()), LockErrc::kLimitDiffers);
     });
 }
 

@@ -252,8 +252,8 @@ bool is_expected(const boost::system::error_code& error, const Use& use, Disturb
     if (disturbance == Disturbance::kCancel) return error == asio::error::operation_aborted;
     if (disturbance == Disturbance::kClose) return error == Errc::kClosed;
     if (use.outlasts) return false;
-    if (error == ContestErrc::kContenderGone || error == ContestErrc::kFenced) return true;
-    if (disturbance == Disturbance::kExpire) return client::may_pass(error);
+    if (error == LockErrc::kContenderGone || error == LockErrc::kFenced) return true;
+    if (disturbance == Disturbance::kExpire) return client::is_retryable(error);
     return error == Errc::kSessionExpired || (disturbance == Disturbance::kDeleteAll && error == Errc::kNoNode);
 }
 

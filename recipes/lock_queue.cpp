@@ -1,4 +1,4 @@
-#include "recipes/contest.hpp"
+#include "recipes/lock_queue.hpp"
 
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
@@ -17,16 +17,16 @@ using client::Handle;
 
 namespace {
 
-class ContestCategory : public std::error_category {
+class LockCategory : public std::error_category {
 public:
     const char* name() const noexcept override { return "zabd.recipes"; }
     std::string message(int code) const override {
-        switch (static_cast<ContestErrc>(code)) {
-            case ContestErrc::kMixedContenders: return "Curator and kazoo clients use the same path, which is not safe";
-            case ContestErrc::kContenderGone: return "the contender's node was deleted or its session has expired";
-            case ContestErrc::kOwnerBusy: return "the owner already waits for this lock";
-            case ContestErrc::kLimitDiffers: return "other clients use the semaphore with another number of leases";
-            case ContestErrc::kFenced: return "the grant was lost, so the write was refused";
+        switch (static_cast<LockErrc>(code)) {
+            case LockErrc::kMixedContenders: return "Curator and kazoo clients use the same path, which is not safe";
+            case LockErrc::kContenderGone: return "the contender's node was deleted or its session has expired";
+            case LockErrc::kOwnerBusy: return "the owner already waits for this lock";
+            case LockErrc::kLimitDiffers: return "other clients use the semaphore with another number of leases";
+            case LockErrc::kFenced: return "the grant was lost, so the write was refused";
         }
         return "unknown";
     }
@@ -50,7 +50,7 @@ asio::awaitable<void> ensure_queue(Handle client, std::string path, Flavor flavo
     co_await ensure_container(client, std::move(path));
 }
 
-std::string identifier_of(const ContestOptions& options) {
+std::string identifier_of(const LockOptions& options) {
     return options.identifier.empty() ? asio::ip::host_name() : options.identifier;
 }
 
@@ -85,33 +85,33 @@ asio::awaitable<void> await_deletion(Handle client, std::string path) {
 
 }  // namespace
 
-const std::error_category& contest_category() noexcept {
-    static const ContestCategory category;
+const std::error_category& lock_category() noexcept {
+    static const LockCategory category;
     return category;
 }
 
-Contest::Contest(const Handle& client, std::string path, ContestOptions options)
+LockQueue::LockQueue(const Handle& client, std::string path, LockOptions options)
     : client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
-asio::awaitable<Grant> Contest::win(Purpose purpose) {
+asio::awaitable<Grant> LockQueue::win(Purpose purpose) {
     auto own = co_await enter(purpose);
     co_await while_session_lasts(client_, own, await_turn(own));
     co_return Grant(client_, std::move(own));
 }
 
-asio::awaitable<std::optional<Grant>> Contest::try_win(Purpose purpose) {
+asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) {
     auto own = co_await enter(purpose);
     if (co_await find_blocker(own)) co_return std::nullopt;
     co_return Grant(client_, std::move(own));
 }
 
-asio::awaitable<std::vector<Participant>> Contest::participants() {
+asio::awaitable<std::vector<Participant>> LockQueue::participants() {
     std::vector<std::string> names;
     for (auto& contender : co_await list_contenders()) names.push_back(std::move(contender.name));
     co_return co_await read_participants(client_, path_, std::move(names));
 }
 
-asio::awaitable<OwnNode> Contest::enter(Purpose purpose) {
+asio::awaitable<OwnNode> LockQueue::enter(Purpose purpose) {
     constexpr auto kMode = client::CreateMode::kEphemeralSequential;
     const std::string base(base_name(options_.flavor, purpose));
     if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode);
@@ -121,23 +121,23 @@ asio::awaitable<OwnNode> Contest::enter(Purpose purpose) {
     });
 }
 
-asio::awaitable<void> Contest::await_turn(const OwnNode& own) {
+asio::awaitable<void> LockQueue::await_turn(const OwnNode& own) {
     while (const auto blocker = co_await find_blocker(own)) co_await await_deletion(client_, *blocker);
 }
 
 /// The path of the node that `own` must wait for; nullopt if it is its turn.
-asio::awaitable<std::optional<std::string>> Contest::find_blocker(const OwnNode& own) {
+asio::awaitable<std::optional<std::string>> LockQueue::find_blocker(const OwnNode& own) {
     const auto contenders = co_await list_contenders();
-    if (mixes_blind_dialects(contenders)) fail(ContestErrc::kMixedContenders, path_);
+    if (mixes_blind_dialects(contenders)) fail(LockErrc::kMixedContenders, path_);
     const auto place = place_of(contenders, own.name());
-    if (!place) fail(ContestErrc::kContenderGone, path_);
-    if (contenders[*place].twin.empty() != own.twin().empty()) fail(ContestErrc::kContenderGone, own.twin());
+    if (!place) fail(LockErrc::kContenderGone, path_);
+    if (contenders[*place].twin.empty() != own.twin().empty()) fail(LockErrc::kContenderGone, own.twin());
     const auto* blocker = blocker_of(contenders, *place);
     if (blocker == nullptr) co_return std::nullopt;
     co_return child_of(path_, blocker->name);
 }
 
-asio::awaitable<std::vector<Contender>> Contest::list_contenders() {
+asio::awaitable<std::vector<Contender>> LockQueue::list_contenders() {
     const auto [error, children] = co_await client_.children(path_, {}, as_value);
     if (error == Errc::kNoNode) co_return std::vector<Contender>{};
     throw_if(error, path_);
@@ -156,7 +156,7 @@ asio::awaitable<std::vector<Contender>> Contest::list_contenders() {
 }
 
 asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string_view base,
-                                    const ContestOptions& options, client::CreateMode mode) {
+                                    const LockOptions& options, client::CreateMode mode) {
     const auto form =
         options.flavor == Flavor::kKazoo ? client::ProtectedName::kKazoo : client::ProtectedName::kCurator;
     const auto create = [client, path = child_of(parent, base), identifier = identifier_of(options), mode, form] {
@@ -172,7 +172,7 @@ asio::awaitable<void> while_session_lasts(const Handle& client, const OwnNode& o
         // The server may reply kSessionExpired to a request before the client knows that the session has expired.
         if (failure.code() != Errc::kSessionExpired && client.session_id() == own.session()) throw;
     }
-    fail(ContestErrc::kContenderGone, own.path());
+    fail(LockErrc::kContenderGone, own.path());
 }
 
 asio::awaitable<std::vector<Participant>> read_participants(Handle client, std::string parent,

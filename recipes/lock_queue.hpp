@@ -1,0 +1,108 @@
+// The queue of contenders that locks, leader latches and leader selectors have in common.
+//
+// Layout    <path>/<contender>: ephemeral sequential nodes with names of the chosen flavor (contenders.hpp) and the
+//           identifier as data. `path` is created as a container, which the server removes some time after its
+//           last contender; with kazoo's flavor it is a plain node.
+// Fair      Contenders win in the order in which the server created their nodes.
+// No herd   Each contender watches only the node that it waits for. It uses getData for this, which sets no watch if
+//           the node no longer exists.
+// No orphan If the reply to a create is lost, the client finds the node by its random id. If the call fails or is
+//           cancelled, the contender's node is deleted (own_node.hpp).
+// Unsafe    If contenders of Curator and of kazoo use the same path, no lock on that path is safe, because they ignore
+//           each other's nodes. The call then fails with kMixedContenders; it checks this whenever it reads the
+//           queue. Contenders of Flavor::kBoth may share a path with either.
+// Errors    Functions throw system_error with a LockErrc or an error of the client. If the session expires while
+//           waiting, the error is kContenderGone: try again in the client's next session.
+#pragma once
+
+#include "client/client.hpp"
+#include "recipes/contenders.hpp"
+#include "recipes/grant.hpp"
+#include "recipes/own_node.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <vector>
+
+namespace zabd::recipes {
+
+enum class LockErrc {
+    kMixedContenders = 1,  // contenders of Curator and of kazoo on the same path
+    kContenderGone,        // the contender's node was deleted, or its session expired
+    kOwnerBusy,            // the owner already waits for this re-entrant lock
+    kLimitDiffers,         // other clients use this semaphore with a different number of leases
+    kFenced,               // the write was refused, because its grant was lost
+};
+
+const std::error_category& lock_category() noexcept;
+inline std::error_code make_error_code(LockErrc code) noexcept { return {static_cast<int>(code), lock_category()}; }
+
+struct LockOptions {
+    /// Identifies this contender for others (participants()); it is the data of the contender's node. Empty: this
+    /// host's name.
+    std::string identifier{};
+    Flavor flavor = Flavor::kBoth;
+};
+
+/// A contender, as participants() returns it.
+struct Participant {
+    std::string name;        // the node's name, without the queue's path
+    std::string identifier;  // the node's data
+};
+
+class LockQueue {
+public:
+    LockQueue(const client::Handle& client, std::string path, LockOptions options);
+
+    /// Joins the queue and waits until it is this contender's turn.
+    boost::asio::awaitable<Grant> win(Purpose purpose);
+    /// As win(), but does not wait: if another contender is first, leaves the queue and returns nullopt.
+    boost::asio::awaitable<std::optional<Grant>> try_win(Purpose purpose);
+    /// All contenders, in the queue's order.
+    boost::asio::awaitable<std::vector<Participant>> participants();
+
+    [[nodiscard]] const std::string& path() const { return path_; }
+
+private:
+    boost::asio::awaitable<OwnNode> enter(Purpose purpose);
+    boost::asio::awaitable<void> await_turn(const OwnNode& own);
+    boost::asio::awaitable<std::optional<std::string>> find_blocker(const OwnNode& own);
+    boost::asio::awaitable<std::vector<Contender>> list_contenders();
+
+    client::Handle client_;
+    std::string path_;
+    LockOptions options_;
+};
+
+/// Creates an ephemeral node below `parent` with a unique name in the flavor's form. Creates `parent` too if it is
+/// missing. `mode` is sequential for contenders and for Curator's leases, and plain ephemeral for kazoo's leases.
+boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string parent, std::string_view base,
+                                           const LockOptions& options, client::CreateMode mode);
+
+/// Awaits `waiting`. If that fails because the session of `own` has expired, throws kContenderGone instead.
+boost::asio::awaitable<void> while_session_lasts(const client::Handle& client, const OwnNode& own,
+                                                 boost::asio::awaitable<void> waiting);
+
+/// Reads the nodes with these names below `parent`. Skips those that no longer exist.
+boost::asio::awaitable<std::vector<Participant>> read_participants(client::Handle client, std::string parent,
+                                                                   std::vector<std::string> names);
+
+/// Asks the holder of a lock to release it, in the way of Curator. `path` is the path of the holder's node:
+/// Grant::path(), or the lock's path and Participant::name. The holder gets the request from Grant::revocation(), and
+/// may ignore it.
+boost::asio::awaitable<void> request_revocation(client::Handle client, std::string path);
+
+// The names of earlier releases.
+using Contest = LockQueue;
+using ContestErrc = LockErrc;
+using ContestOptions = LockOptions;
+inline const std::error_category& contest_category() noexcept { return lock_category(); }
+
+}  // namespace zabd::recipes
+
+template <>
+struct std::is_error_code_enum<zabd::recipes::LockErrc> : std::true_type {};
