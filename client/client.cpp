@@ -109,7 +109,9 @@ asio::awaitable<Twins> Handle::create_twins(const std::string& path, const std::
     return protected_twins(alive(), path, twin_name, std::move(data), options);
 }
 
-asio::awaitable<void> Handle::ensure_path(std::string path) const { return make_path(alive(), std::move(path)); }
+asio::awaitable<void> Handle::ensure_path(std::string path, const CreateOptions& options) const {
+    return make_path(alive(), std::move(path), options.mode, options.acl ? *options.acl : open_acl());
+}
 
 asio::awaitable<Watch> Handle::watch(std::string path, bool recursive, std::size_t capacity) const {
     auto watch = make_watch(capacity);

@@ -165,9 +165,9 @@ public:
     /// parent, and the name "twin_c_<guid>-" and `twin_name`.
     boost::asio::awaitable<Twins> create_twins(const std::string& path, const std::string& twin_name,
                                                std::string data = {}, const CreateOptions& options = {}) const;
-    /// Creates the node and its missing ancestors (persistent, without data). If the node exists, that is no error, and
-    /// it keeps its data.
-    boost::asio::awaitable<void> ensure_path(std::string path) const;
+    /// Creates the node and its missing ancestors without data, with the ACL and the mode of `options`: kPersistent or
+    /// kContainer. The nodes of the chroot are always persistent. Existing nodes stay as they are.
+    boost::asio::awaitable<void> ensure_path(std::string path, const CreateOptions& options = {}) const;
 
     /// Replaces the data. The result is the new Stat. Errors: kNoNode, kBadVersion.
     template <boost::asio::completion_token_for<void(error_code, Stat)> Token = Awaited>

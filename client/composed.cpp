@@ -203,11 +203,12 @@ asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std
     return ProtectedCreate::run(std::move(create), std::move(data));
 }
 
-asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path) {
+asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl) {
     const RequestMaker below_chroot(engine->chroot());
     const auto [unknown, stat] = co_await ask<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
     const Asked asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
     if (unknown) fail(*engine, asked, unknown);
+    if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer) fail(*engine, asked, Errc::kBadArguments);
     if (stat) co_return;
     // Go up to the first ancestor that exists (the chroot's own nodes included), then down again. So the client sends
     // no request for higher nodes, which it may have no permission for.
@@ -215,7 +216,10 @@ asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path
     const RequestMaker from_root("");
     auto end = whole.size();
     for (;;) {
-        const auto [error, created] = co_await ask<Created>(engine, from_root.create(whole.substr(0, end), {}, {}));
+        const CreateOptions options{.mode = end > engine->chroot().size() ? mode : CreateMode::kPersistent,
+                                    .acl = &acl};
+        const auto [error, created] =
+            co_await ask<Created>(engine, from_root.create(whole.substr(0, end), {}, options));
         if (error == Errc::kConnectionLoss) continue;  // created or not: the next attempt shows it
         const auto above = whole.rfind('/', end - 1);
         if (error == Errc::kNoNode && above != 0) {

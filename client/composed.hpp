@@ -20,6 +20,6 @@ boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, co
                                               const CreateOptions& options);
 
 /// Client::ensure_path().
-boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path);
+boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl);
 
 }  // namespace zabd::client

@@ -10,13 +10,13 @@ using client::Errc;
 
 asio::awaitable<bool> Barrier::set() {
     for (;;) {
-        const auto [error, created] = co_await client_.create(path_, {}, {}, as_value);
+        const auto [error, created] = co_await client_.create(path_, {}, with_acl(acl_), as_value);
         if (error == Errc::kNodeExists) co_return false;
         if (error != Errc::kNoNode) {
             throw_if(error, path_);
             co_return true;
         }
-        co_await ensure_parent(client_, path_);
+        co_await ensure_parent(client_, path_, acl_);
     }
 }
 

@@ -28,7 +28,8 @@ namespace zabd::recipes {
 
 class Barrier {
 public:
-    Barrier(const client::Handle& client, std::string path) : client_(client), path_(std::move(path)) {}
+    Barrier(const client::Handle& client, std::string path, client::AclList acl = {})
+        : client_(client), path_(std::move(path)), acl_(std::move(acl)) {}
 
     /// Creates the barrier's node, and its parents if needed. False: the barrier was already set.
     boost::asio::awaitable<bool> set();
@@ -43,6 +44,7 @@ private:
 
     client::Handle client_;
     std::string path_;
+    client::AclList acl_;
 };
 
 }  // namespace zabd::recipes

@@ -114,7 +114,7 @@ void BlockingClaim::give_back() {
 }
 
 BlockingQueue::BlockingQueue(BlockingClient& client, const std::string& path, QueueOptions options)
-    : producer_(client.thread(), QueueProducer(client.async(), path)),
+    : producer_(client.thread(), QueueProducer(client.async(), path, options.acl)),
       consumer_(client.thread(), QueueConsumer(client.async(), path, std::move(options))) {}
 
 std::string BlockingQueue::put(Messages messages) {

@@ -29,7 +29,8 @@ std::int64_t decode(NumberForm form, const std::string& data) {
 
 Counter::Counter(const client::Handle& client, std::string path, const CounterOptions& options)
     : form_(options.form),
-      value_(client, std::move(path), {.seed = encode(options.form, options.initial), .traced = options.traced}) {}
+      value_(client, std::move(path),
+             {.seed = encode(options.form, options.initial), .traced = options.traced, .acl = options.acl}) {}
 
 asio::awaitable<std::int64_t> Counter::get() {
     const auto value = co_await value_.get();

@@ -31,6 +31,7 @@ struct CounterOptions {
     NumberForm form = NumberForm::kLong;
     std::int64_t initial = 0;  // the value of a node that has to be created
     bool traced = false;       // see SharedValueOptions
+    client::AclList acl{};     // of the nodes that it creates; empty: open to everybody
 };
 
 class Counter {

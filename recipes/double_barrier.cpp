@@ -21,8 +21,12 @@ constexpr std::string_view kMember = "member";
 
 }  // namespace
 
-DoubleBarrier::DoubleBarrier(const client::Handle& client, std::string path, std::size_t members)
-    : client_(client), path_(std::move(path)), ready_path_(child_of(path_, kReady)), members_(members) {
+DoubleBarrier::DoubleBarrier(const client::Handle& client, std::string path, std::size_t members, client::AclList acl)
+    : client_(client),
+      path_(std::move(path)),
+      ready_path_(child_of(path_, kReady)),
+      members_(members),
+      acl_(std::move(acl)) {
     ZABD_ASSERT(members_ > 0);
 }
 
@@ -36,9 +40,10 @@ asio::awaitable<bool> DoubleBarrier::leave_for(client::Millis timeout) { return 
 
 asio::awaitable<bool> DoubleBarrier::enter_until(Deadline deadline) {
     ZABD_ASSERT(!inside_);
-    co_await client_.ensure_path(path_);
+    co_await client_.ensure_path(path_, with_acl(acl_));
     co_await remove_stale_ready();
-    auto created = co_await client_.create_protected(child_of(path_, kMember), {}, {.mode = CreateMode::kEphemeral});
+    auto created =
+        co_await client_.create_protected(child_of(path_, kMember), {}, with_acl(acl_, CreateMode::kEphemeral));
     OwnNode own(client_, std::move(created));  // deletes the node again unless the barrier opens
     auto watch = client_.make_watch();
     for (;;) {
@@ -106,7 +111,7 @@ asio::awaitable<void> DoubleBarrier::remove_stale_ready() {
 asio::awaitable<void> DoubleBarrier::open(const Names& members) {
     client::Multi multi;
     for (const auto& name : members | std::views::take(members_)) multi.check(child_of(path_, name));
-    multi.create(ready_path_);
+    multi.create(ready_path_, {}, with_acl(acl_));
     const auto [error, results] = co_await client_.multi(multi, {}, as_value);
     if (error == Errc::kNoNode || error == Errc::kNodeExists) co_return;
     // If the reply was lost, the caller's next read shows whether it was applied. A second attempt does no harm.

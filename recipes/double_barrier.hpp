@@ -40,7 +40,7 @@ namespace zabd::recipes {
 class DoubleBarrier {
 public:
     /// `members`: how many members open the barrier, at least one.
-    DoubleBarrier(const client::Handle& client, std::string path, std::size_t members);
+    DoubleBarrier(const client::Handle& client, std::string path, std::size_t members, client::AclList acl = {});
 
     /// Must not be called while inside.
     boost::asio::awaitable<void> enter();
@@ -73,6 +73,7 @@ private:
     std::string path_;
     std::string ready_path_;
     std::size_t members_;
+    client::AclList acl_;
     OwnNode own_;
     Zxid ready_czxid_{};  // of the `ready` node of the current round
     bool inside_ = false;

@@ -26,8 +26,8 @@ auto map_values(const Nodes& nodes, Value value) {
 }  // namespace
 
 PersistentEphemeral join_group(const client::Handle& client, std::string_view group, std::string_view id,
-                               std::string data) {
-    return {client, child_of(group, id), std::move(data)};
+                               std::string data, client::AclList acl) {
+    return {client, child_of(group, id), std::move(data), Leftover::kReplace, std::move(acl)};
 }
 
 asio::awaitable<Group::Members> Group::members() {
@@ -75,7 +75,7 @@ asio::awaitable<std::optional<Group::Nodes>> Group::try_read_members(client::Wat
     const auto [error, children] = co_await client_.children(path_, options, as_value);
     if (co_await retry_in_new_session(client_, error)) co_return std::nullopt;
     if (error == Errc::kNoNode) {
-        co_await client_.ensure_path(path_);
+        co_await client_.ensure_path(path_, with_acl(acl_));
         co_return std::nullopt;
     }
     throw_if(error, path_);

@@ -39,7 +39,7 @@ namespace zabd::recipes {
 /// Joins the group. The membership lasts as long as the returned object lives; its established() waits until the member
 /// is present.
 [[nodiscard]] PersistentEphemeral join_group(const client::Handle& client, std::string_view group, std::string_view id,
-                                             std::string data = {});
+                                             std::string data = {}, client::AclList acl = {});
 
 /// The changes for which Group::next() returns.
 enum class Follow : std::uint8_t {
@@ -51,8 +51,8 @@ class Group {
 public:
     using Members = std::map<std::string, std::string>;  // id to data
 
-    Group(const client::Handle& client, std::string path, Follow follow = Follow::kMembers)
-        : client_(client), path_(std::move(path)), follow_(follow), watch_(client.make_watch()) {}
+    Group(const client::Handle& client, std::string path, Follow follow = Follow::kMembers, client::AclList acl = {})
+        : client_(client), path_(std::move(path)), follow_(follow), acl_(std::move(acl)), watch_(client.make_watch()) {}
 
     /// The current members.
     boost::asio::awaitable<Members> members();
@@ -69,6 +69,7 @@ private:
     client::Handle client_;
     std::string path_;
     Follow follow_;
+    client::AclList acl_;
     client::Watch watch_;
     bool following_data_ = false;  // the watch is persistent, and covers all nodes below the path
     bool armed_ = false;           // the watch is set and has not fired since

@@ -12,6 +12,7 @@ namespace zabd::recipes {
 
 namespace asio = boost::asio;
 using boost::system::system_error;
+using client::CreateMode;
 using client::Errc;
 using client::Handle;
 
@@ -32,22 +33,11 @@ public:
     }
 };
 
-/// Creates a container node, as Curator does for the parents of its nodes, and its parents if needed.
-asio::awaitable<void> ensure_container(Handle client, std::string path) {
-    const client::CreateOptions options{.mode = client::CreateMode::kContainer};
-    for (;;) {
-        const auto [error, created] = co_await client.create(path, {}, options, as_value);
-        if (!error || error == Errc::kNodeExists) co_return;
-        if (error == Errc::kConnectionLoss) continue;  // a second create does no harm
-        if (error != Errc::kNoNode) fail(error, path);
-        co_await ensure_parent(client, path);
-    }
-}
-
-asio::awaitable<void> ensure_queue(Handle client, std::string path, Flavor flavor) {
+asio::awaitable<void> ensure_queue(Handle client, std::string path, LockOptions options) {
     // kazoo creates the path once and then expects it to stay, so it must not be a container.
-    if (flavor == Flavor::kKazoo) co_return co_await client.ensure_path(std::move(path));
-    co_await ensure_container(client, std::move(path));
+    const auto mode = options.flavor == Flavor::kKazoo ? CreateMode::kPersistent : CreateMode::kContainer;
+    if (!options.container_parents) co_await ensure_parent(client, path, options.acl);
+    co_await client.ensure_path(path, with_acl(options.acl, mode));
 }
 
 std::string identifier_of(const LockOptions& options) {
@@ -61,7 +51,7 @@ OwnNode owned(const Handle& client, client::Twins twins) {
 
 /// Awaits what `create` returns, and creates the parent if that is missing.
 template <class Create>
-asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, Flavor flavor, Create create) {
+asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, LockOptions options, Create create) {
     for (;;) {
         try {
             auto created = co_await create();
@@ -69,7 +59,7 @@ asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, Flav
         } catch (const system_error& failure) {
             if (failure.code() != Errc::kNoNode) throw;
         }
-        co_await ensure_queue(client, parent, flavor);  // the server may delete an empty container at any time
+        co_await ensure_queue(client, parent, options);  // the server may delete an empty container at any time
     }
 }
 
@@ -115,9 +105,10 @@ asio::awaitable<OwnNode> LockQueue::enter(Purpose purpose) {
     constexpr auto kMode = client::CreateMode::kEphemeralSequential;
     const std::string base(base_name(options_.flavor, purpose));
     if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode);
-    return create_in_queue(client_, path_, options_.flavor, [this, base, purpose] {
+    return create_in_queue(client_, path_, options_, [this, base, purpose] {
         const std::string twin(base_name(Flavor::kKazoo, purpose));
-        return client_.create_twins(child_of(path_, base), twin, identifier_of(options_), {.mode = kMode});
+        return client_.create_twins(child_of(path_, base), twin, identifier_of(options_),
+                                    with_acl(options_.acl, kMode));
     });
 }
 
@@ -159,10 +150,10 @@ asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::stri
                                     const LockOptions& options, client::CreateMode mode) {
     const auto form =
         options.flavor == Flavor::kKazoo ? client::ProtectedName::kKazoo : client::ProtectedName::kCurator;
-    const auto create = [client, path = child_of(parent, base), identifier = identifier_of(options), mode, form] {
-        return client.create_protected(path, identifier, {.mode = mode}, form);
+    const auto create = [client, path = child_of(parent, base), options, mode, form] {
+        return client.create_protected(path, identifier_of(options), with_acl(options.acl, mode), form);
     };
-    return create_in_queue(std::move(client), std::move(parent), options.flavor, create);
+    return create_in_queue(std::move(client), std::move(parent), options, create);
 }
 
 asio::awaitable<void> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<void> waiting) {

@@ -46,6 +46,10 @@ struct LockOptions {
     /// host's name.
     std::string identifier{};
     Flavor flavor = Flavor::kBoth;
+    client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
+    /// Creates missing ancestors of the path as containers, which the server deletes when they are empty, with any data.
+    /// Has no effect with Flavor::kKazoo, whose path stays.
+    bool container_parents = false;
 };
 
 /// A contender, as participants() returns it.

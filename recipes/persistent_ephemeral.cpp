@@ -24,11 +24,12 @@ using client::State;
 /// destroyed.
 class PersistentEphemeral::Keeper : public std::enable_shared_from_this<Keeper> {
 public:
-    Keeper(const client::Handle& client, std::string path, std::string data, Leftover leftover)
+    Keeper(const client::Handle& client, std::string path, std::string data, Leftover leftover, client::AclList acl)
         : client_(client),
           path_(std::move(path)),
           data_(std::move(data)),
           leftover_(leftover),
+          acl_(std::move(acl)),
           watch_(client.make_watch()),
           changed_(client.get_executor()),
           pause_(client.get_executor()) {}
@@ -70,6 +71,7 @@ private:
     std::string path_;
     std::string data_;
     Leftover leftover_;
+    client::AclList acl_;
     client::Watch watch_;                   // of the node
     Signal changed_;                        // notified when one of the members below changes
     asio::steady_timer pause_;              // between attempts
@@ -197,7 +199,8 @@ asio::awaitable<void> PersistentEphemeral::Keeper::create() {
     for (;;) {
         const auto data = data_;
         creating_ = true;
-        const auto [error, created] = co_await client_.create(path_, data, {.mode = CreateMode::kEphemeral}, as_value);
+        const auto [error, created] =
+            co_await client_.create(path_, data, with_acl(acl_, CreateMode::kEphemeral), as_value);
         creating_ = false;
         check();
         if (!error) {
@@ -206,7 +209,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::create() {
         }
         if (!error || error == Errc::kNodeExists) co_return;
         if (error != Errc::kNoNode) throw_if(error, path_);
-        co_await ensure_parent(client_, path_);
+        co_await ensure_parent(client_, path_, acl_);
         check();
     }
 }
@@ -215,7 +218,7 @@ asio::awaitable<void> PersistentEphemeral::Keeper::create() {
 asio::awaitable<void> PersistentEphemeral::Keeper::replace(std::int32_t version) {
     const auto data = data_;
     client::Multi multi;
-    multi.remove(path_, version).create(path_, data, {.mode = CreateMode::kEphemeral});
+    multi.remove(path_, version).create(path_, data, with_acl(acl_, CreateMode::kEphemeral));
     creating_ = true;
     const auto [error, results] = co_await client_.multi(multi, {}, as_value);
     creating_ = false;
@@ -248,8 +251,8 @@ asio::awaitable<void> PersistentEphemeral::Keeper::wait_for_change() {
 // --- the handle ---
 
 PersistentEphemeral::PersistentEphemeral(const client::Handle& client, std::string path, std::string data,
-                                         Leftover leftover)
-    : keeper_(std::make_shared<Keeper>(client, std::move(path), std::move(data), leftover)) {
+                                         Leftover leftover, client::AclList acl)
+    : keeper_(std::make_shared<Keeper>(client, std::move(path), std::move(data), leftover, std::move(acl))) {
     keeper_->start();
 }
 

@@ -38,7 +38,7 @@ enum class Leftover : std::uint8_t { kReplace, kWait };
 class PersistentEphemeral {
 public:
     PersistentEphemeral(const client::Handle& client, std::string path, std::string data = {},
-                        Leftover leftover = Leftover::kReplace);
+                        Leftover leftover = Leftover::kReplace, client::AclList acl = {});
     PersistentEphemeral(PersistentEphemeral&&) noexcept;
     PersistentEphemeral& operator=(PersistentEphemeral&&) noexcept;
     ~PersistentEphemeral();

@@ -12,7 +12,6 @@ namespace zabd::recipes {
 
 namespace asio = boost::asio;
 using client::CreateMode;
-using client::CreateOptions;
 using client::Errc;
 using std::chrono::system_clock;
 
@@ -45,14 +44,14 @@ asio::awaitable<std::string> QueueProducer::put_delayed(Messages messages, syste
 asio::awaitable<std::string> QueueProducer::put_entry(Messages messages, QueueForm form, std::int64_t rank) {
     const auto base = child_of(path_, entry_base(form, rank));
     const auto data = encode_messages(messages);
-    const CreateOptions options{.mode = CreateMode::kPersistentSequential};
+    const auto options = with_acl(acl_, CreateMode::kPersistentSequential);
     for (;;) {
         const auto [error, created] = co_await client_.create(base, data, options, as_value);
         if (error != Errc::kNoNode) {
             throw_if(error, path_);
             co_return created.path.substr(created.path.rfind('/') + 1);
         }
-        co_await ensure_parent(client_, base);
+        co_await ensure_parent(client_, base, acl_);
     }
 }
 
@@ -135,7 +134,7 @@ asio::awaitable<std::optional<std::vector<std::string>>> QueueConsumer::list_bel
         if (!error) co_return std::move(children.names);
         if (timed_out(error, deadline)) co_return std::nullopt;
         if (error == Errc::kNoNode) {
-            co_await client_.ensure_path(path);
+            co_await client_.ensure_path(path, with_acl(options_.acl));
         } else if (!co_await retry_in_new_session(client_, error, deadline)) {
             throw_if(error, path);
         }
@@ -175,7 +174,7 @@ asio::awaitable<std::optional<Messages>> QueueConsumer::try_take(const QueueEntr
 
 asio::awaitable<std::optional<QueueClaim>> QueueConsumer::try_claim(const QueueEntry& entry) {
     const auto session = client_.session_id();
-    auto lock = co_await QueueLock::acquire(client_, options_.lock_path, entry.name);
+    auto lock = co_await QueueLock::acquire(client_, options_.lock_path, entry.name, options_.acl);
     if (!lock) co_return std::nullopt;
     auto path = child_of(path_, entry.name);
     const auto [missing, node] = co_await client_.get(path, {}, as_value);

@@ -51,7 +51,8 @@ namespace zabd::recipes {
 
 class QueueProducer {
 public:
-    QueueProducer(const client::Handle& client, std::string path) : client_(client), path_(std::move(path)) {}
+    QueueProducer(const client::Handle& client, std::string path, client::AclList acl = {})
+        : client_(client), path_(std::move(path)), acl_(std::move(acl)) {}
 
     /// Puts an entry for consumers of QueueForm::kPlain. Returns the entry's name.
     boost::asio::awaitable<std::string> put(Messages messages);
@@ -70,11 +71,13 @@ private:
 
     client::Handle client_;
     std::string path_;
+    client::AclList acl_;
 };
 
 struct QueueOptions {
     QueueForm form = QueueForm::kPlain;
     std::string lock_path{};  // where claims have their nodes; empty: the queue's path with "-locks" appended
+    client::AclList acl{};    // of the nodes that it creates; empty: open to everybody
 };
 
 class QueueConsumer {

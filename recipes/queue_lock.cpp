@@ -19,11 +19,12 @@ using client::CreateMode;
 using client::Errc;
 
 asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle client, std::string lock_path,
-                                                             std::string entry) {
+                                                             std::string entry, client::AclList acl) {
     const auto lock = child_of(lock_path, entry);
     const auto mark = child_of(lock_path, "_c_" + client::random_id());
+    const auto options = with_acl(acl, CreateMode::kEphemeral);
     client::Multi multi;
-    multi.create(lock, {}, {.mode = CreateMode::kEphemeral}).create(mark, {}, {.mode = CreateMode::kEphemeral});
+    multi.create(lock, {}, options).create(mark, {}, options);
     QueueLock own(client, lock, mark);  // already now: the nodes may come about although this ends by an exception
     for (;;) {
         const auto [error, results] = co_await client.multi(multi, {}, as_value);
@@ -33,7 +34,7 @@ asio::awaitable<std::optional<QueueLock>> QueueLock::acquire(client::Handle clie
             co_return std::nullopt;
         }
         if (error == Errc::kNoNode) {
-            co_await client.ensure_path(lock_path);
+            co_await client.ensure_path(lock_path, with_acl(acl));
             continue;
         }
         if (co_await retry_in_new_session(client, error)) continue;

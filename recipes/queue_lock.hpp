@@ -26,7 +26,7 @@ class QueueLock {
 public:
     /// nullopt: another consumer has the lock. Creates the lock path if needed.
     static boost::asio::awaitable<std::optional<QueueLock>> acquire(client::Handle client, std::string lock_path,
-                                                                    std::string entry);
+                                                                    std::string entry, client::AclList acl = {});
     QueueLock(QueueLock&& other) noexcept;
     QueueLock& operator=(QueueLock&& other) noexcept;
     ~QueueLock();

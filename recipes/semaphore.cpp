@@ -1,5 +1,6 @@
 #include "recipes/semaphore.hpp"
 
+#include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
 #include "recipes/within.hpp"
 
@@ -102,7 +103,7 @@ asio::awaitable<void> Semaphore::wait_for_lease(const OwnNode& lease) {
 
 asio::awaitable<void> Semaphore::check_limit() {
     const auto limit = std::to_string(leases_max_);
-    co_await client_.ensure_path(leases_path_);
+    co_await client_.ensure_path(leases_path_, with_acl(options_.acl));
     for (;;) {
         const auto node = co_await client_.get(leases_path_);
         if (node.data == limit) co_return;

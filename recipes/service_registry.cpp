@@ -23,8 +23,9 @@ ServiceInstances parse_instances(const Group::Members& members) {
 
 }  // namespace
 
-ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow)
-    : group_(client, child_of(base, service), follow) {}
+ServiceWatch::ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service, Follow follow,
+                           client::AclList acl)
+    : group_(client, child_of(base, service), follow, std::move(acl)) {}
 
 asio::awaitable<ServiceInstances> ServiceWatch::next() {
     const auto members = co_await group_.next();
@@ -37,7 +38,7 @@ PersistentEphemeral ServiceRegistry::announce(ServiceInstance instance) {
         const auto now = std::chrono::system_clock::now().time_since_epoch();
         instance.registered_ms = std::chrono::floor<client::Millis>(now).count();
     }
-    return join_group(client_, child_of(base_, instance.name), instance.id, to_json(instance));
+    return join_group(client_, child_of(base_, instance.name), instance.id, to_json(instance), acl_);
 }
 
 asio::awaitable<std::vector<std::string>> ServiceRegistry::services() {
@@ -48,7 +49,7 @@ asio::awaitable<std::vector<std::string>> ServiceRegistry::services() {
 }
 
 asio::awaitable<ServiceInstances> ServiceRegistry::instances(std::string service) {
-    Group group(client_, child_of(base_, service));
+    Group group(client_, child_of(base_, service), Follow::kMembers, acl_);
     const auto members = co_await group.members();
     co_return parse_instances(members);
 }

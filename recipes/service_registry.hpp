@@ -33,7 +33,7 @@ using ServiceInstances = std::vector<ServiceInstance>;  // ordered by id
 class ServiceWatch {
 public:
     ServiceWatch(const client::Handle& client, std::string_view base, std::string_view service,
-                 Follow follow = Follow::kMembers);
+                 Follow follow = Follow::kMembers, client::AclList acl = {});
 
     /// The first call returns the instances at once. Later calls wait until instances have joined or left, or with
     /// Follow::kData have changed their data.
@@ -45,7 +45,8 @@ private:
 
 class ServiceRegistry {
 public:
-    ServiceRegistry(const client::Handle& client, std::string base) : client_(client), base_(std::move(base)) {}
+    ServiceRegistry(const client::Handle& client, std::string base, client::AclList acl = {})
+        : client_(client), base_(std::move(base)), acl_(std::move(acl)) {}
 
     /// Announces the instance until the returned object is closed or destroyed; its established() waits until the
     /// instance is present. An empty id is replaced by a random one, and a missing registration time by the current
@@ -56,12 +57,13 @@ public:
     boost::asio::awaitable<std::vector<std::string>> services();
     boost::asio::awaitable<ServiceInstances> instances(std::string service);
     [[nodiscard]] ServiceWatch watch(std::string_view service, Follow follow = Follow::kMembers) {
-        return {client_, base_, service, follow};
+        return {client_, base_, service, follow, acl_};
     }
 
 private:
     client::Handle client_;
     std::string base_;
+    client::AclList acl_;
 };
 
 }  // namespace zabd::recipes

@@ -27,9 +27,9 @@ asio::awaitable<VersionedValue> SharedValue::get() {
         if (missing != Errc::kNoNode) throw_if(missing, path_);
         // All clients use the same seed, so it does not matter which one creates the node, or whether the reply is
         // lost.
-        const auto [error, created] = co_await client_.create(path_, options_.seed, {}, as_value);
+        const auto [error, created] = co_await client_.create(path_, options_.seed, with_acl(options_.acl), as_value);
         if (error == Errc::kNoNode) {
-            co_await ensure_parent(client_, path_);
+            co_await ensure_parent(client_, path_, options_.acl);
         } else if (error != Errc::kNodeExists && !client::may_have_been_applied(error)) {
             throw_if(error, path_);
         }
@@ -67,7 +67,8 @@ asio::awaitable<client::Client::error_code> SharedValue::write(Attempt& attempt)
         co_return error;
     }
     client::Multi multi;
-    multi.set(path_, attempt.data, attempt.version).create(attempt.marker, {}, {.mode = CreateMode::kEphemeral});
+    multi.set(path_, attempt.data, attempt.version)
+        .create(attempt.marker, {}, with_acl(options_.acl, CreateMode::kEphemeral));
     const auto [error, results] = co_await client_.multi(multi, {}, as_value);
     co_return error;
 }

@@ -36,8 +36,9 @@ struct VersionedValue {
 };
 
 struct SharedValueOptions {
-    std::string seed{};   // the value of a node that has to be created
-    bool traced = false;  // see Traced above; each change then costs two more writes
+    std::string seed{};     // the value of a node that has to be created
+    bool traced = false;    // see Traced above; each change then costs two more writes
+    client::AclList acl{};  // of the nodes that it creates; empty: open to everybody
 };
 
 class SharedValue {

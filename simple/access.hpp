@@ -21,6 +21,12 @@ inline constexpr Millis kLimitMax = std::chrono::years(100);
 
 inline Millis usable(Millis limit) { return std::clamp(limit, Millis(0), kLimitMax); }
 
+inline client::AclList inner_acl(const std::vector<Acl>& acl) {
+    client::AclList list;
+    for (const auto& entry : acl) list.push_back({entry.permissions, {entry.scheme, entry.id}});
+    return list;
+}
+
 struct Client::Impl : client::BlockingClient {
     Impl(std::string_view servers, const client::Options& options)
         : BlockingClient(servers, options), operation_timeout(options.operation_timeout) {}

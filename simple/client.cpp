@@ -33,12 +33,6 @@ client::CreateMode inner_mode(Mode mode) {
     return static_cast<client::CreateMode>(mode);
 }
 
-client::AclList inner_acl(const std::vector<Acl>& acl) {
-    client::AclList list;
-    for (const auto& entry : acl) list.push_back({entry.permissions, {entry.scheme, entry.id}});
-    return list;
-}
-
 client::AclList acl_of_new_node(const std::vector<Acl>& acl) {
     return acl.empty() ? client::open_acl() : inner_acl(acl);
 }

@@ -13,7 +13,10 @@ namespace {
 
 recipes::LockOptions inner_lock_options(const LockOptions& options) {
     static_assert(std::to_underlying(Flavor::kBoth) == std::to_underlying(recipes::Flavor::kBoth));
-    return {.identifier = options.identifier, .flavor = static_cast<recipes::Flavor>(options.flavor)};
+    return {.identifier = options.identifier,
+            .flavor = static_cast<recipes::Flavor>(options.flavor),
+            .acl = inner_acl(options.acl),
+            .container_parents = options.container_parents};
 }
 
 GrantState outer_grant_state(recipes::GrantState state) {
@@ -139,7 +142,8 @@ struct Barrier::Impl : Owned<recipes::Barrier> {
     using Owned::Owned;
 };
 
-Barrier::Barrier(const Client& client, std::string path) : impl_(std::make_shared<Impl>(client, std::move(path))) {}
+Barrier::Barrier(const Client& client, std::string path, const std::vector<Acl>& acl)
+    : impl_(std::make_shared<Impl>(client, std::move(path), inner_acl(acl))) {}
 
 bool Barrier::set() { return impl_->call(&recipes::Barrier::set); }
 
@@ -165,9 +169,9 @@ struct DoubleBarrier::Impl : Owned<recipes::DoubleBarrier> {
     std::mutex passing;
 };
 
-DoubleBarrier::DoubleBarrier(const Client& client, std::string path, std::size_t members) {
+DoubleBarrier::DoubleBarrier(const Client& client, std::string path, std::size_t members, const std::vector<Acl>& acl) {
     if (members == 0) throw Error(Errc::kBadArguments, path + ": a double barrier needs at least one member");
-    impl_ = std::make_shared<Impl>(client, std::move(path), members);
+    impl_ = std::make_shared<Impl>(client, std::move(path), members, inner_acl(acl));
 }
 
 void DoubleBarrier::enter() { impl_->pass(true, kLimitMax); }

@@ -282,6 +282,10 @@ enum class Flavor : std::uint8_t { kCurator, kKazoo, kBoth };
 struct LockOptions {
     std::string identifier{};  // what others see of this contender; empty: the host's name
     Flavor flavor = Flavor::kBoth;
+    std::vector<Acl> acl{};  // of the nodes that it creates; empty: open to everybody
+    /// Creates missing ancestors of the path as containers, which the server deletes when they are empty, with any data.
+    /// Has no effect with Flavor::kKazoo, whose path stays.
+    bool container_parents = false;
 };
 /// The name of earlier releases.
 using ContestOptions = LockOptions;
@@ -353,7 +357,7 @@ private:
 /// While it is set, wait() blocks. It stays when its setter's session ends.
 class Barrier {
 public:
-    Barrier(const Client& client, std::string path);
+    Barrier(const Client& client, std::string path, const std::vector<Acl>& acl = {});
 
     /// False: it was set already.
     bool set();
@@ -372,7 +376,7 @@ private:
 /// one member: entering twice, leaving from outside, or two calls at a time fail with kBadArguments.
 class DoubleBarrier {
 public:
-    DoubleBarrier(const Client& client, std::string path, std::size_t members);
+    DoubleBarrier(const Client& client, std::string path, std::size_t members, const std::vector<Acl>& acl = {});
 
     void enter();
     /// False: too few have arrived within `limit`, and this member has withdrawn, which takes a server.
