@@ -29,18 +29,23 @@ asio::awaitable<bool> Barrier::remove() {
 
 asio::awaitable<void> Barrier::wait() { co_await wait_until(kNever); }
 
-asio::awaitable<bool> Barrier::wait_for(client::Millis timeout) { return wait_until(deadline_in(timeout)); }
+asio::awaitable<bool> Barrier::wait_for(client::Millis timeout) {
+    const auto deadline = deadline_in(timeout);
+    return unless_unreachable(client_, deadline, wait_until(deadline));
+}
 
 asio::awaitable<bool> Barrier::wait_until(Deadline deadline) {
     auto watch = client_.make_watch();
+    std::optional<Zxid> awaited;  // the czxid of the first node seen
     for (;;) {
         // get() rather than exists(), because get() sets no watch if there is no node.
-        const client::ReadOptions options{.watch = &watch, .linearizable = true, .timeout = time_left(deadline)};
+        const client::ReadOptions options{.watch = &watch, .linearizable = true};
         const auto [error, node] = co_await client_.get(path_, options, as_value);
         if (error == Errc::kNoNode) co_return true;
-        if (timed_out(error, deadline)) co_return false;
         if (co_await retry_in_new_session(client_, error, deadline)) continue;
         throw_if(error, path_);
+        if (!awaited) awaited = node.stat.czxid;
+        if (*awaited != node.stat.czxid) co_return true;  // removed and set again
         const bool stale = co_await wait_until_stale(watch, deadline);
         if (!stale) co_return false;
     }

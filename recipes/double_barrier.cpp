@@ -4,6 +4,7 @@
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
 
+#include <optional>
 #include <ranges>
 #include <utility>
 
@@ -32,11 +33,17 @@ DoubleBarrier::DoubleBarrier(const client::Handle& client, std::string path, std
 
 asio::awaitable<void> DoubleBarrier::enter() { co_await enter_until(kNever); }
 
-asio::awaitable<bool> DoubleBarrier::enter_for(client::Millis timeout) { return enter_until(deadline_in(timeout)); }
+asio::awaitable<bool> DoubleBarrier::enter_for(client::Millis timeout) {
+    const auto deadline = deadline_in(timeout);
+    return unless_unreachable(client_, deadline, enter_until(deadline));
+}
 
 asio::awaitable<void> DoubleBarrier::leave() { co_await leave_until(kNever); }
 
-asio::awaitable<bool> DoubleBarrier::leave_for(client::Millis timeout) { return leave_until(deadline_in(timeout)); }
+asio::awaitable<bool> DoubleBarrier::leave_for(client::Millis timeout) {
+    const auto deadline = deadline_in(timeout);
+    return unless_unreachable(client_, deadline, leave_until(deadline));
+}
 
 asio::awaitable<bool> DoubleBarrier::enter_until(Deadline deadline) {
     ZABD_ASSERT(!inside_);
@@ -47,46 +54,39 @@ asio::awaitable<bool> DoubleBarrier::enter_until(Deadline deadline) {
     OwnNode own(client_, std::move(created));  // deletes the node again unless the barrier opens
     auto watch = client_.make_watch();
     for (;;) {
-        const auto status = co_await check_open(own, watch, deadline);
-        if (status == Status::kOpen) break;
-        bool waiting = status == Status::kClosed;
-        if (waiting) waiting = co_await wait_until_stale(watch, deadline);
-        if (waiting) continue;
+        const bool entered = co_await is_open(own, watch, deadline);
+        if (entered) break;
+        const bool stale = co_await wait_until_stale(watch, deadline);
+        if (stale) continue;
         const bool opened = co_await withdraw(own);
         if (!opened) co_return false;
-        deadline = kNever;  // the barrier has opened with this member, so enter() must succeed
     }
     own_ = std::move(own);
     inside_ = true;
     co_return true;
 }
 
-asio::awaitable<DoubleBarrier::Status> DoubleBarrier::check_open(const OwnNode& own, client::Watch& watch,
-                                                                 Deadline deadline) {
+asio::awaitable<bool> DoubleBarrier::is_open(const OwnNode& own, client::Watch& watch, Deadline deadline) {
     for (;;) {
-        const ReadOptions watched{.watch = &watch, .timeout = time_left(deadline)};
+        const ReadOptions watched{.watch = &watch};
         const auto [error, ready] = co_await client_.exists(ready_path_, watched, as_value);
-        if (timed_out(error, deadline)) co_return Status::kTimedOut;
         const bool renewed = co_await retry_in_new_session(client_, error, deadline);
         if (renewed) continue;
         throw_if(error, ready_path_);
         const auto members = co_await list_members(deadline);
-        if (!members) co_return Status::kTimedOut;
-        if (!members->contains(own.name())) fail(Errc::kSessionExpired, own.path());
+        if (!members.contains(own.name())) fail(Errc::kSessionExpired, own.path());
         if (ready) {
             ready_czxid_ = ready->czxid;
-            co_return Status::kOpen;
+            co_return true;
         }
-        if (members->size() < members_) co_return Status::kClosed;
-        co_await open(*members);
+        if (members.size() < members_) co_return false;
+        co_await open(members);
     }
 }
 
-/// nullopt: the deadline has passed.
-asio::awaitable<std::optional<DoubleBarrier::Names>> DoubleBarrier::list_members(Deadline deadline) {
+asio::awaitable<DoubleBarrier::Names> DoubleBarrier::list_members(Deadline deadline) {
     for (;;) {
-        const auto [error, children] = co_await client_.children(path_, {.timeout = time_left(deadline)}, as_value);
-        if (timed_out(error, deadline)) co_return std::nullopt;
+        const auto [error, children] = co_await client_.children(path_, as_value);
         if (co_await retry_in_new_session(client_, error, deadline)) continue;
         throw_if(error, path_);
         Names members(children.names.begin(), children.names.end());
@@ -102,7 +102,7 @@ asio::awaitable<void> DoubleBarrier::remove_stale_ready() {
     const auto ready = co_await client_.exists(ready_path_);
     if (!ready) co_return;
     const auto members = co_await list_members(kNever);
-    if (!members->empty()) co_return;
+    if (!members.empty()) co_return;
     const auto [error] = co_await client_.remove(ready_path_, {}, as_value);
     if (error != Errc::kNoNode) throw_if(error, ready_path_);
 }
@@ -140,13 +140,12 @@ asio::awaitable<bool> DoubleBarrier::leave_until(Deadline deadline) {
     std::optional<Names> others;
     for (;;) {
         const auto members = co_await list_members(deadline);
-        if (!members) break;
-        const bool standing = members->contains(own.name());
+        const bool standing = members.contains(own.name());
         if (!others) {
-            others = *members;
+            others = members;
             others->erase(std::string(own.name()));
         }
-        std::erase_if(*others, [&](const std::string& name) { return !members->contains(name); });
+        std::erase_if(*others, [&](const std::string& name) { return !members.contains(name); });
         if (others->empty()) {
             co_await finish_round(own);
             co_return true;
@@ -154,16 +153,14 @@ asio::awaitable<bool> DoubleBarrier::leave_until(Deadline deadline) {
         const bool lowest = standing && own.name() < *others->begin();
         if (!lowest) co_await own.remove();
         const auto awaited = child_of(path_, lowest ? *others->rbegin() : *others->begin());
-        const ReadOptions watched{.watch = &watch, .timeout = time_left(deadline)};
+        const ReadOptions watched{.watch = &watch};
         const auto [error, node] = co_await client_.get(awaited, watched, as_value);
         if (error == Errc::kNoNode) continue;
-        if (timed_out(error, deadline)) break;
         if (co_await retry_in_new_session(client_, error, deadline)) continue;
         throw_if(error, awaited);
         const bool stale = co_await wait_until_stale(watch, deadline);
-        if (!stale) break;
+        if (!stale) co_return false;
     }
-    co_return false;
 }
 
 /// Deletes `ready` together with the last member's node. If `ready` stayed longer, a member of the next round could

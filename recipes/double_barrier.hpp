@@ -30,8 +30,6 @@
 
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -44,8 +42,8 @@ public:
 
     /// Must not be called while inside.
     boost::asio::awaitable<void> enter();
-    /// False: too few members arrived within `timeout`, and this member's node is deleted again. It never returns false
-    /// if the barrier has opened with this member.
+    /// False: too few members arrived within `timeout`, and this member's node is deleted again. If the barrier has opened
+    /// with this member, the result is true, unless no server answers: then the others go on as if the member had died.
     boost::asio::awaitable<bool> enter_for(client::Millis timeout);
     /// Must only be called while inside. Afterwards this member is outside, even if leave() throws.
     boost::asio::awaitable<void> leave();
@@ -58,12 +56,10 @@ private:
     using Deadline = std::chrono::steady_clock::time_point;
     using Names = std::set<std::string, std::less<>>;
 
-    enum class Status : std::uint8_t { kOpen, kClosed, kTimedOut };
-
     boost::asio::awaitable<bool> enter_until(Deadline deadline);
-    boost::asio::awaitable<Status> check_open(const OwnNode& own, client::Watch& watch, Deadline deadline);
+    boost::asio::awaitable<bool> is_open(const OwnNode& own, client::Watch& watch, Deadline deadline);
     boost::asio::awaitable<bool> leave_until(Deadline deadline);
-    boost::asio::awaitable<std::optional<Names>> list_members(Deadline deadline);
+    boost::asio::awaitable<Names> list_members(Deadline deadline);
     boost::asio::awaitable<void> remove_stale_ready();
     boost::asio::awaitable<void> open(const Names& members);
     boost::asio::awaitable<bool> withdraw(OwnNode& own);

@@ -1,6 +1,6 @@
 #include "recipes/lock.hpp"
 
-#include "recipes/within.hpp"
+#include "recipes/waiting.hpp"
 
 #include <utility>
 
@@ -14,7 +14,7 @@ Lock::Lock(const client::Handle& client, std::string path, LockOptions options, 
 asio::awaitable<Grant> Lock::acquire() { return queue_.win(purpose_); }
 
 asio::awaitable<std::optional<Grant>> Lock::acquire_within(client::Millis limit) {
-    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+    return acquire_with_limit(queue_.handle(), limit, [this](Deadline end) { return queue_.win_until(purpose_, end); });
 }
 
 asio::awaitable<std::optional<Grant>> Lock::try_acquire() { return queue_.try_win(purpose_); }

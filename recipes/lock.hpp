@@ -23,8 +23,8 @@ public:
     Lock(const client::Handle& client, std::string path, LockOptions options = {}, Purpose purpose = Purpose::kLock);
 
     boost::asio::awaitable<Grant> acquire();
-    /// nullopt if the lock was not acquired within `limit`, which includes the time of all requests. A limit of zero
-    /// means try_acquire().
+    /// Waits for other contenders for `limit` at most; nullopt after that. A free lock is acquired with any limit, if a
+    /// server answers (waiting.hpp). A limit of zero means try_acquire().
     boost::asio::awaitable<std::optional<Grant>> acquire_within(client::Millis limit);
     /// Acquires the lock only if it is free; nullopt if it is not.
     boost::asio::awaitable<std::optional<Grant>> try_acquire();

@@ -63,16 +63,6 @@ asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, Lock
     }
 }
 
-/// Waits until the node is deleted. May return earlier, so the caller checks again.
-asio::awaitable<void> await_deletion(Handle client, std::string path) {
-    auto watch = client.make_watch();
-    const client::ReadOptions options{.watch = &watch};
-    const auto [error, node] = co_await client.get(path, options, as_value);
-    if (error == Errc::kNoNode) co_return;
-    throw_if(error, path);
-    co_await wait_until_stale(watch, kNever);
-}
-
 }  // namespace
 
 const std::error_category& lock_category() noexcept {
@@ -84,14 +74,16 @@ LockQueue::LockQueue(const Handle& client, std::string path, LockOptions options
     : client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
 asio::awaitable<Grant> LockQueue::win(Purpose purpose) {
-    auto own = co_await enter(purpose);
-    co_await while_session_lasts(client_, own, await_turn(own));
-    co_return Grant(client_, std::move(own));
+    auto grant = co_await win_until(purpose, kNever);
+    co_return *std::move(grant);
 }
 
-asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) {
+asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) { return win_until(purpose, kNoWait); }
+
+asio::awaitable<std::optional<Grant>> LockQueue::win_until(Purpose purpose, Deadline deadline) {
     auto own = co_await enter(purpose);
-    if (co_await find_blocker(own)) co_return std::nullopt;
+    const bool won = co_await while_session_lasts(client_, own, await_turn(own, deadline));
+    if (!won) co_return std::nullopt;
     co_return Grant(client_, std::move(own));
 }
 
@@ -112,8 +104,13 @@ asio::awaitable<OwnNode> LockQueue::enter(Purpose purpose) {
     });
 }
 
-asio::awaitable<void> LockQueue::await_turn(const OwnNode& own) {
-    while (const auto blocker = co_await find_blocker(own)) co_await await_deletion(client_, *blocker);
+asio::awaitable<bool> LockQueue::await_turn(const OwnNode& own, Deadline deadline) {
+    for (;;) {
+        const auto blocker = co_await find_blocker(own);
+        if (!blocker) co_return true;
+        const bool changed = co_await await_deletion(client_, *blocker, deadline);
+        if (!changed) co_return false;
+    }
 }
 
 /// The path of the node that `own` must wait for; nullopt if it is its turn.
@@ -156,7 +153,7 @@ asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::stri
     return create_in_queue(std::move(client), std::move(parent), options, create);
 }
 
-asio::awaitable<void> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<void> waiting) {
+asio::awaitable<bool> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<bool> waiting) {
     try {
         co_return co_await std::move(waiting);
     } catch (const system_error& failure) {

@@ -22,6 +22,7 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -60,20 +61,25 @@ struct Participant {
 
 class LockQueue {
 public:
+    using Deadline = std::chrono::steady_clock::time_point;
+
     LockQueue(const client::Handle& client, std::string path, LockOptions options);
 
     /// Joins the queue and waits until it is this contender's turn.
     boost::asio::awaitable<Grant> win(Purpose purpose);
     /// As win(), but does not wait: if another contender is first, leaves the queue and returns nullopt.
     boost::asio::awaitable<std::optional<Grant>> try_win(Purpose purpose);
+    /// As win(), but waits for other contenders only until the deadline (waiting.hpp).
+    boost::asio::awaitable<std::optional<Grant>> win_until(Purpose purpose, Deadline deadline);
     /// All contenders, in the queue's order.
     boost::asio::awaitable<std::vector<Participant>> participants();
 
+    [[nodiscard]] const client::Handle& handle() const { return client_; }
     [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
     boost::asio::awaitable<OwnNode> enter(Purpose purpose);
-    boost::asio::awaitable<void> await_turn(const OwnNode& own);
+    boost::asio::awaitable<bool> await_turn(const OwnNode& own, Deadline deadline);
     boost::asio::awaitable<std::optional<std::string>> find_blocker(const OwnNode& own);
     boost::asio::awaitable<std::vector<Contender>> list_contenders();
 
@@ -88,8 +94,8 @@ boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string pa
                                            const LockOptions& options, client::CreateMode mode);
 
 /// Awaits `waiting`. If that fails because the session of `own` has expired, throws kContenderGone instead.
-boost::asio::awaitable<void> while_session_lasts(const client::Handle& client, const OwnNode& own,
-                                                 boost::asio::awaitable<void> waiting);
+boost::asio::awaitable<bool> while_session_lasts(const client::Handle& client, const OwnNode& own,
+                                                 boost::asio::awaitable<bool> waiting);
 
 /// Reads the nodes with these names below `parent`. Skips those that no longer exist.
 boost::asio::awaitable<std::vector<Participant>> read_participants(client::Handle client, std::string parent,

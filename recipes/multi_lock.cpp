@@ -1,6 +1,6 @@
 #include "recipes/multi_lock.hpp"
 
-#include "recipes/within.hpp"
+#include "recipes/waiting.hpp"
 
 #include <boost/asio/experimental/awaitable_operators.hpp>
 
@@ -42,7 +42,8 @@ asio::awaitable<void> MultiGrant::release() {
     for (auto& grant : grants_) co_await grant.release();
 }
 
-MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> paths, const LockOptions& options) {
+MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> paths, const LockOptions& options)
+    : client_(client) {
     std::ranges::sort(paths);
     const auto repeated = std::ranges::unique(paths);
     paths.erase(repeated.begin(), repeated.end());
@@ -50,20 +51,20 @@ MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> path
 }
 
 asio::awaitable<MultiGrant> MultiLock::acquire() {
-    std::vector<Grant> grants;
-    grants.reserve(locks_.size());
-    for (auto& lock : locks_) grants.push_back(co_await lock.acquire());
-    co_return MultiGrant(std::move(grants));
+    auto grant = co_await acquire_until(kNever);
+    co_return *std::move(grant);
 }
 
 asio::awaitable<std::optional<MultiGrant>> MultiLock::acquire_within(client::Millis limit) {
-    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+    return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });
 }
 
-asio::awaitable<std::optional<MultiGrant>> MultiLock::try_acquire() {
+asio::awaitable<std::optional<MultiGrant>> MultiLock::try_acquire() { return acquire_until(kNoWait); }
+
+asio::awaitable<std::optional<MultiGrant>> MultiLock::acquire_until(Deadline deadline) {
     std::vector<Grant> grants;
     for (auto& lock : locks_) {
-        auto grant = co_await lock.try_acquire();
+        auto grant = co_await lock.win_until(Purpose::kLock, deadline);
         if (!grant) co_return std::nullopt;
         grants.push_back(*std::move(grant));
     }

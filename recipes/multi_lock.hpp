@@ -49,7 +49,10 @@ public:
     boost::asio::awaitable<std::optional<MultiGrant>> try_acquire();
 
 private:
-    std::vector<Lock> locks_;
+    boost::asio::awaitable<std::optional<MultiGrant>> acquire_until(LockQueue::Deadline deadline);
+
+    client::Handle client_;
+    std::vector<LockQueue> locks_;
 };
 
 }  // namespace zabd::recipes

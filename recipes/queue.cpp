@@ -84,8 +84,8 @@ template <class Got>
 asio::awaitable<std::optional<Got>> QueueConsumer::wait_for_entry(Attempt<Got> attempt, Deadline deadline) {
     for (;;) {
         if (needs_listing()) {
-            const bool listed = co_await list(std::is_same_v<Got, QueueClaim>, deadline);
-            if (!listed) co_return std::nullopt;
+            co_await unless_unreachable(client_, deadline, list(std::is_same_v<Got, QueueClaim>, deadline));
+            if (!listed_) co_return std::nullopt;
         }
         while (!entries_.empty() && front_is_due()) {
             // Remove the entry from the list only after the attempt. If the attempt throws, there will be no event that
@@ -97,7 +97,7 @@ asio::awaitable<std::optional<Got>> QueueConsumer::wait_for_entry(Attempt<Got> a
         }
         const bool stale = co_await wait_until_stale(watch_, std::min(deadline, front_due()));
         if (stale) listed_ = false;
-        if (!stale && Deadline::clock::now() >= deadline) co_return std::nullopt;
+        if (!stale && has_passed(deadline)) co_return std::nullopt;
     }
 }
 
@@ -109,30 +109,24 @@ bool QueueConsumer::needs_listing() {
     return !listed_ && (entries_.empty() || options_.form != QueueForm::kPlain);
 }
 
-/// False: the deadline has passed.
-asio::awaitable<bool> QueueConsumer::list(bool without_claimed, Deadline deadline) {
+asio::awaitable<void> QueueConsumer::list(bool without_claimed, Deadline deadline) {
     std::set<std::string> claimed;
     if (without_claimed) {
         const auto locks = co_await list_below(options_.lock_path, deadline);
-        if (!locks) co_return false;
-        claimed.insert(locks->begin(), locks->end());
+        claimed.insert(locks.begin(), locks.end());
     }
     const auto children = co_await list_below(path_, deadline);
-    if (!children) co_return false;
-    auto entries = parse_entries(options_.form, *children);
+    auto entries = parse_entries(options_.form, children);
     std::erase_if(entries, [&](const QueueEntry& entry) { return claimed.contains(entry.name); });
     entries_.assign(std::make_move_iterator(entries.begin()), std::make_move_iterator(entries.end()));
     listed_ = true;
-    co_return true;
 }
 
-asio::awaitable<std::optional<std::vector<std::string>>> QueueConsumer::list_below(const std::string& path,
-                                                                                   Deadline deadline) {
+asio::awaitable<std::vector<std::string>> QueueConsumer::list_below(const std::string& path, Deadline deadline) {
     for (;;) {
-        const client::ReadOptions watched{.watch = &watch_, .timeout = time_left(deadline)};
+        const client::ReadOptions watched{.watch = &watch_};
         auto [error, children] = co_await client_.children(path, watched, as_value);
         if (!error) co_return std::move(children.names);
-        if (timed_out(error, deadline)) co_return std::nullopt;
         if (error == Errc::kNoNode) {
             co_await client_.ensure_path(path, with_acl(options_.acl));
         } else if (!co_await retry_in_new_session(client_, error, deadline)) {

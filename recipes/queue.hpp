@@ -103,9 +103,8 @@ private:
     boost::asio::awaitable<std::optional<QueueClaim>> try_claim(const QueueEntry& entry);
 
     [[nodiscard]] bool needs_listing();
-    boost::asio::awaitable<bool> list(bool without_claimed, Deadline deadline);
-    boost::asio::awaitable<std::optional<std::vector<std::string>>> list_below(const std::string& path,
-                                                                               Deadline deadline);
+    boost::asio::awaitable<void> list(bool without_claimed, Deadline deadline);
+    boost::asio::awaitable<std::vector<std::string>> list_below(const std::string& path, Deadline deadline);
     [[nodiscard]] bool front_is_due() const;
     [[nodiscard]] Deadline front_due() const;
 

@@ -1,7 +1,6 @@
 #include "recipes/reentrant_lock.hpp"
 
 #include "recipes/waiting.hpp"
-#include "recipes/within.hpp"
 
 #include <atomic>
 #include <utility>

@@ -1,8 +1,8 @@
 #include "recipes/semaphore.hpp"
 
+#include "base/number.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
-#include "recipes/within.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -27,6 +27,16 @@ std::string lock_path(const std::string& path, Flavor flavor) {
     return path + (flavor == Flavor::kKazoo ? "-__lock__" : "/locks");
 }
 
+/// Whether the names prove that `lease` was created after `other`. kazoo's names do not, nor do wrapped numbers.
+bool is_later(std::string_view lease, std::string_view other) {
+    const auto number = [](std::string_view name) {
+        const auto base = name.find(kLeaseBase);
+        if (base == std::string_view::npos) return -1;
+        return parse_number<std::int32_t>(name.substr(base + kLeaseBase.size())).value_or(-1);
+    };
+    return number(other) >= 0 && number(lease) > number(other);
+}
+
 /// kazoo's semaphore has other paths than Curator's, so twins would exclude nobody.
 LockOptions without_twins(LockOptions options) {
     if (options.flavor == Flavor::kBoth) options.flavor = Flavor::kCurator;
@@ -43,23 +53,29 @@ Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t 
       lock_(client, lock_path(path, options.flavor), without_twins(options)) {}
 
 asio::awaitable<Grant> Semaphore::acquire() {
-    if (options_.flavor == Flavor::kKazoo) co_await check_limit();
-    const auto lock = co_await lock_.win(Purpose::kLock);
-    auto lease = co_await create_lease();
-    co_await while_session_lasts(client_, lease, wait_for_lease(lease));
-    co_return Grant(client_, std::move(lease));
+    auto lease = co_await acquire_until(kNever);
+    co_return *std::move(lease);
 }
 
 asio::awaitable<std::optional<Grant>> Semaphore::acquire_within(client::Millis limit) {
-    return limit > client::Millis(0) ? within(limit, acquire()) : try_acquire();
+    return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });
 }
 
-asio::awaitable<std::optional<Grant>> Semaphore::try_acquire() {
-    if (options_.flavor == Flavor::kKazoo) co_await check_limit();
-    const auto lock = co_await lock_.try_win(Purpose::kLock);
-    if (!lock) co_return std::nullopt;
+asio::awaitable<std::optional<Grant>> Semaphore::try_acquire() { return acquire_until(kNoWait); }
+
+asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline) {
+    std::optional<Grant> lock;
+    if (options_.flavor == Flavor::kKazoo) {
+        const auto leases = co_await check_limit();
+        const auto until = std::max(deadline, leases < leases_max_ ? deadline_in(kReplyGrace) : kNoWait);
+        lock = co_await lock_.win_until(Purpose::kLock, until);
+        if (!lock) co_return std::nullopt;
+    } else if (!has_passed(deadline)) {
+        lock = co_await lock_.win_until(Purpose::kLock, deadline);
+    }
     auto lease = co_await create_lease();
-    if (!co_await is_within_limit(lease, nullptr)) co_return std::nullopt;
+    const bool valid = co_await while_session_lasts(client_, lease, wait_for_lease(lease, deadline));
+    if (!valid) co_return std::nullopt;
     co_return Grant(client_, std::move(lease));
 }
 
@@ -81,32 +97,28 @@ asio::awaitable<OwnNode> Semaphore::create_lease() {
     return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode);
 }
 
-/// Whether there are at most leases_max_ leases. `lease` exists already, so that other clients count it.
-asio::awaitable<bool> Semaphore::is_within_limit(const OwnNode& lease, client::Watch* watch) {
-    const client::ReadOptions options{.watch = watch};
-    const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
-    if (error != Errc::kNoNode) throw_if(error, leases_path_);
-    if (std::ranges::find(children.names, lease.name()) == children.names.end()) {
-        fail(LockErrc::kContenderGone, leases_path_);
-    }
-    const auto leases = std::ranges::count_if(children.names, [&](const auto& name) { return is_lease(name); });
-    co_return std::cmp_less_equal(leases, leases_max_);
-}
-
-asio::awaitable<void> Semaphore::wait_for_lease(const OwnNode& lease) {
+/// `lease` exists already, so that other clients count it.
+asio::awaitable<bool> Semaphore::wait_for_lease(const OwnNode& lease, Deadline deadline) {
+    const auto counts = [&](const std::string& name) { return is_lease(name) && !is_later(name, lease.name()); };
+    auto watch = client_.make_watch();
     for (;;) {
-        auto watch = client_.make_watch();
-        if (co_await is_within_limit(lease, &watch)) co_return;
-        co_await wait_until_stale(watch, kNever);
+        const client::ReadOptions options{.watch = has_passed(deadline) ? nullptr : &watch};
+        const auto [error, children] = co_await client_.children(leases_path_, options, as_value);
+        if (error != Errc::kNoNode) throw_if(error, leases_path_);
+        if (std::ranges::count(children.names, lease.name()) == 0) fail(LockErrc::kContenderGone, leases_path_);
+        if (std::cmp_less_equal(std::ranges::count_if(children.names, counts), leases_max_)) co_return true;
+        const bool stale = co_await wait_until_stale(watch, deadline);
+        if (!stale) co_return false;
     }
 }
 
-asio::awaitable<void> Semaphore::check_limit() {
+/// Returns the number of leases.
+asio::awaitable<std::size_t> Semaphore::check_limit() {
     const auto limit = std::to_string(leases_max_);
     co_await client_.ensure_path(leases_path_, with_acl(options_.acl));
     for (;;) {
         const auto node = co_await client_.get(leases_path_);
-        if (node.data == limit) co_return;
+        if (node.data == limit) co_return static_cast<std::size_t>(node.stat.num_children);
         if (!node.data.empty()) fail(LockErrc::kLimitDiffers, leases_path_);
         const client::VersionOptions unchanged{.version = node.stat.version};
         const auto [error, stat] = co_await client_.set(leases_path_, limit, unchanged, as_value);

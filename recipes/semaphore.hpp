@@ -8,6 +8,9 @@
 //           <path>-__lock__, the leases are <path>/<32 hex>, and the data of <path> are N: kazoo's Semaphore. No
 //           layout suits both, so Flavor::kBoth means Curator's.
 // Leases    A lease is a Grant. A later lease has a higher token.
+// Order     A lease is valid once fewer than N earlier leases exist. So the lock only keeps waiting clients in line, and a
+//           client whose time is up takes a free lease without it. kazoo's leases have no numbers and need the lock:
+//           while one is free, a client waits up to a second for the lock, whatever its limit.
 // No herd   Only the contender that holds the lock watches the leases.
 // Limit     All clients of one path must use the same N. kazoo's layout detects a difference (kLimitDiffers), Curator's
 //           does not.
@@ -26,20 +29,21 @@ public:
               const LockOptions& options = {});
 
     boost::asio::awaitable<Grant> acquire();
-    /// nullopt if there was no lease within `limit`, which includes the time of all requests. A limit of zero means
-    /// try_acquire().
+    /// Waits for other clients for `limit` at most (waiting.hpp); nullopt after that. Zero means try_acquire().
     boost::asio::awaitable<std::optional<Grant>> acquire_within(client::Millis limit);
-    /// Takes a lease only if one is free and no other client is taking one.
+    /// Takes a lease only if one is free.
     boost::asio::awaitable<std::optional<Grant>> try_acquire();
     /// The holders of leases and the contender that waits for the next lease, in no particular order.
     boost::asio::awaitable<std::vector<Participant>> holders();
 
 private:
+    using Deadline = LockQueue::Deadline;
+
+    boost::asio::awaitable<std::optional<Grant>> acquire_until(Deadline deadline);
     [[nodiscard]] bool is_lease(std::string_view name) const;
     boost::asio::awaitable<OwnNode> create_lease();
-    boost::asio::awaitable<bool> is_within_limit(const OwnNode& lease, client::Watch* watch);
-    boost::asio::awaitable<void> wait_for_lease(const OwnNode& lease);
-    boost::asio::awaitable<void> check_limit();
+    boost::asio::awaitable<bool> wait_for_lease(const OwnNode& lease, Deadline deadline);
+    boost::asio::awaitable<std::size_t> check_limit();
 
     client::Handle client_;
     LockOptions options_;

@@ -1,5 +1,10 @@
 #include "recipes/waiting.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/deferred.hpp>
+#include <boost/asio/experimental/parallel_group.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/system/system_error.hpp>
 
 #include <algorithm>
@@ -13,23 +18,24 @@ using client::EventType;
 using client::Millis;
 using client::State;
 
+namespace {
+
+asio::awaitable<void> until_unreachable(client::Handle client, Deadline deadline) {
+    asio::steady_timer timer(co_await asio::this_coro::executor, deadline);
+    co_await timer.async_wait(asio::use_awaitable);
+    while (client.state() != State::kSuspended) {
+        const auto answers = client.counters().answers;
+        timer.expires_after(kReplyGrace);
+        co_await timer.async_wait(asio::use_awaitable);
+        if (client.counters().answers == answers) break;
+    }
+}
+
+}  // namespace
+
 Deadline deadline_in(Millis time) {
     const auto now = Deadline::clock::now();
-    return time < std::chrono::floor<Millis>(kNever - now) ? now + time : kNever;
-}
-
-Millis time_left(Deadline deadline) {
-    if (deadline == kNever) return Millis{0};
-    const auto left = std::chrono::ceil<Millis>(deadline - Deadline::clock::now());
-    return std::max(left, Millis{1});
-}
-
-bool timed_out(const boost::system::error_code& error, Deadline deadline) {
-    if (deadline == kNever) return false;
-    // kNotSent may also mean that the session has expired, so compare the time. The client may have read the clock
-    // slightly later, hence the slack.
-    constexpr Millis kSlack{10};
-    return error == Errc::kOperationTimeout || (error == Errc::kNotSent && Deadline::clock::now() + kSlack >= deadline);
+    return time < std::chrono::floor<Millis>(kNever - now) ? now + std::max(time, Millis{0}) : kNever;
 }
 
 void fail(const boost::system::error_code& error, const std::string& path) {
@@ -42,10 +48,12 @@ void throw_if(const boost::system::error_code& error, const std::string& path) {
 }
 
 asio::awaitable<bool> retry_in_new_session(client::Handle client, boost::system::error_code error, Deadline deadline) {
+    const auto limited = deadline != kNever;
+    if (limited && error == Errc::kOperationTimeout) co_return true;
     // A request that waited for a connection fails with kNotSent if the session expires meanwhile.
     if (error != Errc::kSessionExpired && error != Errc::kNotSent) co_return false;
-    const auto [failed] = co_await client.connected(time_left(deadline), as_value);
-    if (!timed_out(failed, deadline)) throw_if(failed);
+    const auto [failed] = co_await client.connected({}, as_value);
+    if (!limited || failed != Errc::kOperationTimeout) throw_if(failed);
     co_return true;
 }
 
@@ -60,6 +68,27 @@ asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline deadline) 
         if (!event) co_return false;
         if (makes_stale(*event)) co_return true;
     }
+}
+
+asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline) {
+    if (has_passed(deadline)) co_return false;
+    auto watch = client.make_watch();
+    const auto [error, node] = co_await client.get(path, {.watch = &watch}, as_value);
+    if (error == Errc::kNoNode) co_return true;
+    throw_if(error, path);
+    co_return co_await wait_until_stale(watch, deadline);
+}
+
+asio::awaitable<void> unless_unreachable(client::Handle client, Deadline deadline, asio::awaitable<void> work) {
+    if (deadline == kNever) co_return co_await std::move(work);
+    const auto executor = co_await asio::this_coro::executor;
+    auto race = asio::experimental::make_parallel_group(
+        asio::co_spawn(executor, std::move(work), asio::deferred),
+        asio::co_spawn(executor, until_unreachable(client, deadline), asio::deferred));
+    const auto [order, failure, interrupted] =
+        co_await std::move(race).async_wait(asio::experimental::wait_for_one(), asio::use_awaitable);
+    const bool unreachable = order[0] == 1 && !interrupted;
+    if (failure && !unreachable) std::rethrow_exception(failure);
 }
 
 }  // namespace zabd::recipes

@@ -1,5 +1,8 @@
 // Helpers for the coroutines of several recipes: deadlines, waiting for a watch, and errors as values.
 //
+// Limits    A recipe's time limit is for waiting for other clients, which is wait_until_stale(). Its requests complete
+//           even after the deadline, so a limit of zero gets whatever is free. unless_unreachable() ends those
+//           requests if no server answers them.
 // Errors    Errors that a function does not return are thrown as system_error.
 #pragma once
 
@@ -14,6 +17,7 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace zabd::recipes {
 
@@ -21,13 +25,10 @@ inline constexpr auto as_value = client::kAsValue;
 
 using Deadline = std::chrono::steady_clock::time_point;
 inline constexpr Deadline kNever = Deadline::max();
+inline constexpr Deadline kNoWait{};
 
 [[nodiscard]] Deadline deadline_in(client::Millis time);
-/// The time left, for use as an operation's timeout. At least 1 ms; zero, which means the client's default, only for
-/// kNever.
-[[nodiscard]] client::Millis time_left(Deadline deadline);
-/// Whether a read failed only because the deadline has passed.
-[[nodiscard]] bool timed_out(const boost::system::error_code& error, Deadline deadline);
+[[nodiscard]] inline bool has_passed(Deadline deadline) { return Deadline::clock::now() >= deadline; }
 
 /// Throws this error. The exception's text names the path, if there is one. It takes no std::error_code, because
 /// operation_aborted that has been one no longer equals itself.
@@ -35,8 +36,8 @@ inline constexpr Deadline kNever = Deadline::max();
 void throw_if(const boost::system::error_code& error, const std::string& path = {});
 
 /// Call it with the error of a read. If the read failed only because the session expired, waits for the new session and
-/// returns true: repeat the read. Throws if there will be no new session. Also returns true at the deadline; the
-/// repeated read then times out.
+/// returns true: repeat the read. Throws if there will be no new session. With a deadline, timeouts are retried too,
+/// until unless_unreachable() cancels the caller.
 boost::asio::awaitable<bool> retry_in_new_session(client::Handle client, boost::system::error_code error,
                                                   Deadline deadline = kNever);
 
@@ -48,5 +49,31 @@ using client::next_until;
 [[nodiscard]] bool makes_stale(const client::Event& event);
 /// Waits for an event that makes_stale(). False: the deadline has passed.
 boost::asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline deadline);
+
+/// Waits until the node is deleted. May return earlier, so the caller checks again. False: the deadline has passed.
+boost::asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline);
+
+/// After the deadline, a server has this long for each reply.
+inline constexpr client::Millis kReplyGrace{1'000};
+
+/// Awaits `work`. From the deadline on, cancels it if the connection is down or a kReplyGrace passes without a reply.
+boost::asio::awaitable<void> unless_unreachable(client::Handle client, Deadline deadline,
+                                                boost::asio::awaitable<void> work);
+
+/// The same for work with a result. If it is cancelled, the result is false or nullopt.
+template <class T>
+boost::asio::awaitable<T> unless_unreachable(client::Handle client, Deadline deadline, boost::asio::awaitable<T> work) {
+    T result{};
+    const auto store = [&]() -> boost::asio::awaitable<void> { result = co_await std::move(work); };
+    co_await unless_unreachable(client, deadline, store());
+    co_return result;
+}
+
+/// The acquire_within() of a recipe that has `acquire_until(deadline)`. A limit of zero means try_acquire(), which throws
+/// if there is no server.
+auto acquire_with_limit(const client::Handle& client, client::Millis limit, auto acquire_until) {
+    const auto deadline = deadline_in(limit);
+    return unless_unreachable(client, limit > client::Millis{0} ? deadline : kNever, acquire_until(deadline));
+}
 
 }  // namespace zabd::recipes

@@ -10,6 +10,7 @@
 // Lifetime  Copies of a Client share its session, which ends with close() or with the last copy. All other objects may
 //           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
 //           assigned or destroyed.
+// Limits    A recipe's time limit is for waiting for other clients. What is free is granted even with a limit of zero.
 // Linking   zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
 #pragma once
 
@@ -379,7 +380,7 @@ public:
     DoubleBarrier(const Client& client, std::string path, std::size_t members, const std::vector<Acl>& acl = {});
 
     void enter();
-    /// False: too few have arrived within `limit`, and this member has withdrawn, which takes a server.
+    /// False: too few have arrived within `limit`, and this member withdraws.
     [[nodiscard]] bool enter(Millis limit);
     void leave();
     /// False: others were still inside after `limit`. This member is outside in any case.
