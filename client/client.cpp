@@ -105,8 +105,8 @@ asio::awaitable<Created> Handle::create_protected(std::string path, std::string 
 }
 
 asio::awaitable<Twins> Handle::create_twins(const std::string& path, const std::string& twin_name, std::string data,
-                                            const CreateOptions& options) const {
-    return protected_twins(alive(), path, twin_name, std::move(data), options);
+                                            const CreateOptions& options, std::optional<CreateMode> twin_mode) const {
+    return protected_twins(alive(), path, twin_name, std::move(data), options, twin_mode.value_or(options.mode));
 }
 
 asio::awaitable<void> Handle::ensure_path(std::string path, const CreateOptions& options) const {

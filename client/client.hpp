@@ -162,9 +162,10 @@ public:
                                                      CreateOptions options = {},
                                                      ProtectedName form = ProtectedName::kCurator) const;
     /// As create_protected(), with a second node of the same data and options in the same transaction. It has the same
-    /// parent, and the name "twin_c_<guid>-" and `twin_name`.
+    /// parent, and the name "twin_c_<guid>-" and `twin_name`. `twin_mode` gives it another mode.
     boost::asio::awaitable<Twins> create_twins(const std::string& path, const std::string& twin_name,
-                                               std::string data = {}, const CreateOptions& options = {}) const;
+                                               std::string data = {}, const CreateOptions& options = {},
+                                               std::optional<CreateMode> twin_mode = {}) const;
     /// Creates the node and its missing ancestors without data, with the ACL and the mode of `options`: kPersistent or
     /// kContainer. The nodes of the chroot are always persistent. Existing nodes stay as they are.
     boost::asio::awaitable<void> ensure_path(std::string path, const CreateOptions& options = {}) const;

@@ -68,7 +68,10 @@ public:
         path_ = path.substr(0, slash) + guid_ + path.substr(slash);
     }
 
-    void add_twin(const std::string& name) { twin_path_ = child(std::string(kTwinPrefix) + guid_ + name); }
+    void add_twin(const std::string& name, CreateMode mode) {
+        twin_mode_ = mode;
+        twin_path_ = child(std::string(kTwinPrefix) + guid_ + name);
+    }
 
     static asio::awaitable<Twins> run(ProtectedCreate self, std::string data) {
         self.options_.acl = &self.acl_;
@@ -113,8 +116,10 @@ private:
     asio::awaitable<Outcome> create_both(const std::string& data) {
         const RequestMaker maker(engine_->chroot());
         const CallOptions call{.timeout = options_.timeout};
+        auto of_twin = options_;
+        of_twin.mode = twin_mode_;
         Multi both;
-        both.create(path_, data, options_).create(twin_path_, data, options_);
+        both.create(path_, data, options_).create(twin_path_, data, of_twin);
         auto [error, results] = co_await ask<std::vector<MultiResult>>(engine_, maker.multi(both, call));
         if (!error && results.size() != both.size()) error = make_error_code(Errc::kMarshallingError);
         if (error) co_return Outcome(error, Twins());
@@ -180,6 +185,7 @@ private:
     std::string parent_;
     std::string path_;
     std::string twin_path_;  // empty: there is no twin
+    CreateMode twin_mode_{};
     bool in_doubt_ = false;  // an attempt was sent, and it is not yet known whether it was applied
 };
 
@@ -197,9 +203,10 @@ asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine, const 
 }
 
 asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std::string& path,
-                                       const std::string& twin_name, std::string data, const CreateOptions& options) {
+                                       const std::string& twin_name, std::string data, const CreateOptions& options,
+                                       CreateMode twin_mode) {
     ProtectedCreate create(std::move(engine), path, options, ProtectedName::kCurator);
-    create.add_twin(twin_name);
+    create.add_twin(twin_name, twin_mode);
     return ProtectedCreate::run(std::move(create), std::move(data));
 }
 

@@ -17,7 +17,7 @@ boost::asio::awaitable<Created> protected_create(std::shared_ptr<Engine> engine,
 /// Client::create_twins().
 boost::asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std::string& path,
                                               const std::string& twin_name, std::string data,
-                                              const CreateOptions& options);
+                                              const CreateOptions& options, CreateMode twin_mode);
 
 /// Client::ensure_path().
 boost::asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl);

@@ -19,6 +19,9 @@ constexpr std::size_t kNumberDigits = 10;  // at least; the server pads with zer
 constexpr std::string_view kProtected = "_c_";
 constexpr std::size_t kGuidBytes = 40;  // "_c_<uuid>-"
 
+// kazoo compares it as text, and go-zk reads the number after the last "-" or "__".
+constexpr std::string_view kFirstPlace = "-0000000000";
+
 struct Base {
     std::string_view text;
     Share share;
@@ -148,6 +151,23 @@ const Contender* blocker_of(const std::vector<Contender>& ordered, std::size_t p
         if (!shares || ordered[i].share == Share::kExclusive) return &ordered[i];
     }
     return nullptr;
+}
+
+std::string fitting_twin(const std::vector<Contender>& ordered, std::size_t place) {
+    ZABD_ASSERT(place < ordered.size());
+    const auto& own = ordered[place];
+    if (!own.twin.ends_with(kFirstPlace)) return own.twin;
+    const auto is_ahead = [&](Dialect dialect) {
+        return std::ranges::count(std::span(ordered).first(place), dialect, &Contender::dialect) > 0;
+    };
+    if (is_ahead(Dialect::kKazoo))
+        return own.twin.substr(0, own.twin.size() - kFirstPlace.size()) +
+               own.name.substr(own.name.size() - kNumberDigits);
+    return is_ahead(Dialect::kGoZk) ? "" : own.twin;
+}
+
+std::string new_twin_name(Purpose purpose) {
+    return std::string(base_name(Flavor::kKazoo, purpose)).append(kFirstPlace);
 }
 
 std::string_view base_name(Flavor flavor, Purpose purpose) {

@@ -9,9 +9,10 @@
 //             x-<session>-N, n_N                                the lock and election of ZooKeeper's own recipes
 //           Nodes with any other name are ignored.
 // Twins     Curator and kazoo order no name alike, so a contender that both must respect has two nodes, which one
-//           transaction creates with numbers in a row: its own in Curator's form, and
-//             twin_c_<uuid>-__lock__N, ...__rlock__N            which kazoo takes for a contender
-//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, waits for none.
+//           transaction creates: its own in Curator's form, and
+//             twin_c_<uuid>-__lock__-0000000000, or with __rlock__
+//           Curator sorts a twin after all contenders, and this library, also that of 0.2.0, waits for none. kazoo and
+//           go-zk sort this name first, which is right unless one of theirs is ahead. See fitting_twin() for that case.
 // Order     by N, which comes from the parent's signed 32-bit counter. After 2147483647 numbers become negative and may
 //           repeat; then only the nodes' czxids tell which node was created first.
 #pragma once
@@ -68,16 +69,22 @@ std::optional<std::size_t> place_of(const std::vector<Contender>& ordered, std::
 /// nullptr: it need not wait.
 const Contender* blocker_of(const std::vector<Contender>& ordered, std::size_t place);
 
+/// The twin that the contender at `place` needs in this queue. Behind kazoo's contender, its twin ends in __lock__N with
+/// the contender's own number. Earlier versions of go-zk fail on that name, so behind go-zk it has none: empty.
+std::string fitting_twin(const std::vector<Contender>& ordered, std::size_t place);
+
 /// The naming convention for nodes that this library creates.
 enum class Flavor : std::uint8_t {
     kCurator,  // which go-zk understands too; kazoo does not see these contenders
     kKazoo,    // Curator does not see these
-    kBoth,     // Curator's, with a twin for kazoo
+    kBoth,     // Curator's, with a twin for kazoo; go-zk understands both
 };
 
 enum class Purpose : std::uint8_t { kLock, kRead, kWrite, kLatch };
 
-/// The part of a contender's name between its unique prefix and its number. A twin has that of Flavor::kKazoo.
+/// The part of a contender's name between its unique prefix and its number.
 std::string_view base_name(Flavor flavor, Purpose purpose);
+/// The name of a new twin after its unique prefix. The node is not sequential.
+std::string new_twin_name(Purpose purpose);
 
 }  // namespace zabd::recipes

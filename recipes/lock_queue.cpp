@@ -98,31 +98,28 @@ asio::awaitable<OwnNode> LockQueue::enter(Purpose purpose) {
     const std::string base(base_name(options_.flavor, purpose));
     if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode);
     return create_in_queue(client_, path_, options_, [this, base, purpose] {
-        const std::string twin(base_name(Flavor::kKazoo, purpose));
-        return client_.create_twins(child_of(path_, base), twin, identifier_of(options_),
-                                    with_acl(options_.acl, kMode));
+        return client_.create_twins(child_of(path_, base), new_twin_name(purpose), identifier_of(options_),
+                                    with_acl(options_.acl, kMode), CreateMode::kEphemeral);
     });
 }
 
-asio::awaitable<bool> LockQueue::await_turn(const OwnNode& own, Deadline deadline) {
+asio::awaitable<bool> LockQueue::await_turn(OwnNode& own, Deadline deadline) {
     for (;;) {
-        const auto blocker = co_await find_blocker(own);
-        if (!blocker) co_return true;
-        const bool changed = co_await await_deletion(client_, *blocker, deadline);
+        const auto queue = co_await list_contenders();
+        if (mixes_blind_dialects(queue)) fail(LockErrc::kMixedContenders, path_);
+        const auto place = place_of(queue, own.name());
+        if (!place) fail(LockErrc::kContenderGone, path_);
+        if (queue[*place].twin.empty() != own.twin().empty()) fail(LockErrc::kContenderGone, own.twin());
+        if (const auto twin = fitting_twin(queue, *place); twin != queue[*place].twin) {
+            const auto twin_path = twin.empty() ? twin : child_of(path_, twin);
+            co_await own.replace_twin(twin_path, identifier_of(options_), options_.acl);
+            continue;
+        }
+        const auto* blocker = blocker_of(queue, *place);
+        if (blocker == nullptr) co_return true;
+        const bool changed = co_await await_deletion(client_, child_of(path_, blocker->name), deadline);
         if (!changed) co_return false;
     }
-}
-
-/// The path of the node that `own` must wait for; nullopt if it is its turn.
-asio::awaitable<std::optional<std::string>> LockQueue::find_blocker(const OwnNode& own) {
-    const auto contenders = co_await list_contenders();
-    if (mixes_blind_dialects(contenders)) fail(LockErrc::kMixedContenders, path_);
-    const auto place = place_of(contenders, own.name());
-    if (!place) fail(LockErrc::kContenderGone, path_);
-    if (contenders[*place].twin.empty() != own.twin().empty()) fail(LockErrc::kContenderGone, own.twin());
-    const auto* blocker = blocker_of(contenders, *place);
-    if (blocker == nullptr) co_return std::nullopt;
-    co_return child_of(path_, blocker->name);
 }
 
 asio::awaitable<std::vector<Contender>> LockQueue::list_contenders() {

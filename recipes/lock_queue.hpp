@@ -79,8 +79,7 @@ public:
 
 private:
     boost::asio::awaitable<OwnNode> enter(Purpose purpose);
-    boost::asio::awaitable<bool> await_turn(const OwnNode& own, Deadline deadline);
-    boost::asio::awaitable<std::optional<std::string>> find_blocker(const OwnNode& own);
+    boost::asio::awaitable<bool> await_turn(OwnNode& own, Deadline deadline);
     boost::asio::awaitable<std::vector<Contender>> list_contenders();
 
     client::Handle client_;

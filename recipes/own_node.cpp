@@ -1,6 +1,8 @@
 #include "recipes/own_node.hpp"
 
+#include "base/assert.hpp"
 #include "recipes/attempts.hpp"
+#include "recipes/paths.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -30,19 +32,22 @@ asio::awaitable<error_code> try_remove(client::Handle client, std::string path, 
     co_return error;
 }
 
+asio::awaitable<void> remove_nodes(client::Handle client, std::string path, std::string twin, client::Watch watch) {
+    const auto attempt = [&] { return try_remove(client, path, twin); };
+    co_await retry_in_session(path, attempt);
+    watch.close();
+}
+
 }  // namespace
 
 OwnNode::OwnNode(const client::Handle& client, client::Created created, std::string twin)
-    : created_(std::move(created)), twin_(std::move(twin)), executor_(client.get_executor()) {
-    const auto attempt = [client, path = created_.path, twin = twin_] { return try_remove(client, path, twin); };
-    removal_ = [path = created_.path, attempt] { return retry_in_session(path, attempt); };
-}
+    : created_(std::move(created)), twin_(std::move(twin)), executor_(client.get_executor()), client_(client) {}
 
 OwnNode::OwnNode(OwnNode&& other) noexcept
     : created_(std::move(other.created_)),
       twin_(std::move(other.twin_)),
       executor_(std::move(other.executor_)),
-      removal_(std::exchange(other.removal_, nullptr)) {}
+      client_(std::exchange(other.client_, std::nullopt)) {}
 
 OwnNode& OwnNode::operator=(OwnNode&& other) noexcept {
     if (this == &other) return *this;
@@ -50,7 +55,7 @@ OwnNode& OwnNode::operator=(OwnNode&& other) noexcept {
     created_ = std::move(other.created_);
     twin_ = std::move(other.twin_);
     executor_ = std::move(other.executor_);
-    removal_ = std::exchange(other.removal_, nullptr);
+    client_ = std::exchange(other.client_, std::nullopt);
     return *this;
 }
 
@@ -59,14 +64,31 @@ std::string_view OwnNode::name() const {
     return whole.substr(whole.rfind('/') + 1);
 }
 
-// co_spawn() throws only when memory is exhausted, and then the process may end.
-void OwnNode::discard() noexcept {  // NOLINT(bugprone-exception-escape)
-    if (const auto removal = std::exchange(removal_, nullptr)) asio::co_spawn(executor_, removal(), asio::detached);
+asio::awaitable<void> OwnNode::replace_twin(std::string twin, std::string data, client::AclList acl) {
+    ZABD_ASSERT(client_ && !twin_.empty());
+    OwnNode former(*client_, {.path = std::exchange(twin_, twin), .stat = {}});  // after a failure, either may exist
+    client::Multi multi;
+    multi.remove(former.path());
+    if (!twin.empty()) multi.create(twin, data, with_acl(acl, client::CreateMode::kEphemeral));
+    for (;;) {
+        const auto [error, results] = co_await client_->multi(multi, as_value);
+        if (!error || error == client::Errc::kNoNode) break;  // kNoNode also if an earlier attempt was applied
+        if (error != client::Errc::kConnectionLoss) fail(error, former.path());
+    }
+    former.client_.reset();
 }
 
-asio::awaitable<void> OwnNode::remove() {
-    const auto removal = std::exchange(removal_, nullptr);
-    if (removal) co_await see_through(executor_, removal());
+// co_spawn() throws only when memory is exhausted, and then the process may end.
+void OwnNode::discard(client::Watch watch) noexcept {  // NOLINT(bugprone-exception-escape)
+    if (client_) asio::co_spawn(executor_, removal(std::move(watch)), asio::detached);
+}
+
+asio::awaitable<void> OwnNode::remove(client::Watch watch) {
+    if (client_) co_await see_through(executor_, removal(std::move(watch)));
+}
+
+asio::awaitable<void> OwnNode::removal(client::Watch watch) {
+    return remove_nodes(*std::exchange(client_, std::nullopt), path(), twin_, std::move(watch));
 }
 
 }  // namespace zabd::recipes

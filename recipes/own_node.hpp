@@ -12,7 +12,7 @@
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
 
-#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,18 +34,23 @@ public:
     /// The session that owns the node.
     [[nodiscard]] SessionId session() const { return SessionId{created_.stat.ephemeral_owner}; }
 
-    /// Deletes the node in the background. A second call has no effect.
-    void discard() noexcept;
+    /// Replaces the twin in one transaction with the node `twin`, or with none if that is empty. If another client has
+    /// deleted the former twin, the new one is not created.
+    boost::asio::awaitable<void> replace_twin(std::string twin, std::string data, client::AclList acl);
+
+    /// Deletes the node in the background. A second call has no effect. `watch` is closed after the deletion, which
+    /// spends its watches of these nodes and so saves the requests to remove them.
+    void discard(client::Watch watch = {}) noexcept;
     /// Deletes the node, and returns when it is gone. Cancelling ends the wait, not the deletion. Errors: kNoAuth.
-    boost::asio::awaitable<void> remove();
+    boost::asio::awaitable<void> remove(client::Watch watch = {});
 
 private:
-    using Removal = std::function<boost::asio::awaitable<void>()>;
+    boost::asio::awaitable<void> removal(client::Watch watch);
 
     client::Created created_;
     std::string twin_;
     boost::asio::any_io_executor executor_;
-    Removal removal_;  // empty once the deletion has started
+    std::optional<client::Handle> client_;  // empty once the deletion has started
 };
 
 }  // namespace zabd::recipes
