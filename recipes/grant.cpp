@@ -33,9 +33,7 @@ Grant& Grant::operator=(Grant&& other) noexcept {
 }
 
 Grant::~Grant() {
-    if (monitor_ == nullptr) return;
-    monitor_->end();
-    monitor_->node().discard();
+    if (monitor_) monitor_->node().discard(monitor_->end());
 }
 
 Zxid Grant::token() const { return monitor_ ? monitor_->node().czxid() : Zxid{}; }
@@ -66,8 +64,7 @@ asio::awaitable<bool> Grant::revocation() const {
 asio::awaitable<void> Grant::release() {
     const auto monitor = monitor_;
     if (monitor == nullptr) co_return;
-    monitor->end();
-    co_await monitor->node().remove();
+    co_await monitor->node().remove(monitor->end());
 }
 
 }  // namespace zabd::recipes

@@ -22,6 +22,7 @@ using client::State;
 using Clock = std::chrono::steady_clock;
 
 constexpr client::Millis kCheckInterval{200};
+constexpr client::Millis kFirstReadDelay{10};
 
 }  // namespace
 
@@ -35,15 +36,18 @@ GrantMonitor::GrantMonitor(const client::Handle& client, OwnNode node)
 void GrantMonitor::start() {
     const auto loop = [self = shared_from_this()] { return self->handle_events(); };
     asio::co_spawn(changed_.get_executor(), loop, asio::detached);
-    read_node();
-    if (client_.state() != State::kConnected) set_uncertain();
+    if (client_.state() != State::kConnected) return set_uncertain();
+    tick_.expires_after(kFirstReadDelay);
+    tick_.async_wait([self = shared_from_this()](const error_code& error) {
+        if (!error && !self->ended_) self->read_node();
+    });
 }
 
-void GrantMonitor::end() {
+client::Watch GrantMonitor::end() {
     ended_ = true;
-    watch_.close();
     tick_.cancel();
     changed_.cancel();
+    return std::move(watch_);
 }
 
 GrantState GrantMonitor::state() {
@@ -112,8 +116,8 @@ void GrantMonitor::check_again() {
 }
 
 void GrantMonitor::set_lost() {
-    end();
-    node_.discard();  // if only the client's own clock says that the session has expired, it may still be alive
+    // If only the client's own clock says that the session has expired, it may still be alive.
+    node_.discard(end());
 }
 
 }  // namespace zabd::recipes

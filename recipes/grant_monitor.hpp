@@ -2,7 +2,8 @@
 //
 // Events    One Watch gets the connection's states, and the events of the contender's node: deleted, or data changed,
 //           which may be a request to revoke. Reading the node sets the watch, and sets it again after each event.
-//           It also follows the node's twin, without which kazoo clients would enter.
+//           It also follows the node's twin, without which kazoo clients would enter. The first read comes
+//           kFirstReadDelay after the listing that showed the node, so a brief grant needs none.
 // Uncertain While the state is uncertain, the monitor checks every kCheckInterval whether the client's session deadline
 //           has passed, which makes the grant lost, and whether there is a connection, on which it reads the node to
 //           confirm it.
@@ -28,8 +29,8 @@ public:
     GrantMonitor(const client::Handle& client, OwnNode node);
 
     void start();
-    /// Sets the state to lost. The caller deletes the node.
-    void end();
+    /// Sets the state to lost. The caller deletes the node, and passes the result to that call.
+    [[nodiscard]] client::Watch end();
     OwnNode& node() { return node_; }
 
     [[nodiscard]] GrantState state();
