@@ -325,7 +325,7 @@ void Runtime::Impl::settle() {
     carry_out_batch();
     const bool idle = core_->outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
-    if (storage_.wants_flush()) storage_.flush(idle && !peers_);
+    if (const auto records = storage_.unflushed()) storage_.flush(core_->outstanding() <= records && !peers_);
     if (idle) send_now();
     if (core_.stages().measuring())
         if (const auto times = core_.stages().after_outputs(); times && observer_) observer_->on_stages(*times);

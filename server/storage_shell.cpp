@@ -59,7 +59,8 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
       config_(config),
       feed_(feed),
       log_signal_(io, [this](const auto& progress) { on_log_progress(progress); }),
-      checkpoint_signal_(io, [this](const auto& progress) { on_checkpoint_progress(progress); }) {}
+      checkpoint_signal_(io, [this](const auto& progress) { on_checkpoint_progress(progress); }),
+      commit_timer_(io) {}
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
@@ -134,7 +135,8 @@ void StorageShell::carry_out(core::AppendToLog& output) {
     if (log_stopped_) return;  // as if the process had ended before: the record is never acknowledged
     if (installing_) return void(deferred_.emplace_back(std::move(output)));
     storage_.log->append(output.zxid, std::move(output.txn));
-    appended_ = true;
+    zxid_appended_ = output.zxid;
+    ++unflushed_;
 }
 
 void StorageShell::carry_out(core::PutCheckpoint& output) {
@@ -184,7 +186,22 @@ void StorageShell::carry_out(core::SaveHardState& output) {
 }
 
 void StorageShell::flush(bool may_wait) {
-    appended_ = false;
+    if (unflushed_ == 1 && commit_delay_.waiting()) return;
+    const bool single = unflushed_ == 1 && progress_.log().zxid_durable == zxid_flushed_;
+    if (!single || !config_.log_pacing || !commit_delay_.begin()) return flush_now(may_wait);
+    const auto log = storage_.log->figures();
+    const std::chrono::microseconds fsync(log.sync_us_sum / std::max<std::uint64_t>(log.syncs, 1));
+    commit_timer_.expires_after(storage::CommitDelay::length(fsync));
+    commit_timer_.async_wait([this](const boost::system::error_code& error) {
+        if (!error && commit_delay_.waiting()) flush_now(false);
+    });
+}
+
+void StorageShell::flush_now(bool may_wait) {
+    if (commit_delay_.waiting()) commit_delay_.end(unflushed_ > 1);
+    unflushed_ = 0;
+    zxid_flushed_ = zxid_appended_;
+    if (log_stopped_) return;  // it has flushed itself
     if (const auto progress = storage_.log->flush(may_wait)) on_log_progress(*progress);
 }
 
@@ -222,7 +239,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     truncations_reported_ = 0;
     start_log_and_checkpoint();
     for (auto& output : std::exchange(deferred_, {})) std::visit([this](auto& one) { carry_out(one); }, output);
-    if (wants_flush()) flush(false);
+    flush_now(false);
     feed_.give(core::SnapshotInstalled{zxid});
     feed_.settle();
 }

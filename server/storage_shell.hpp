@@ -16,7 +16,10 @@
 #include "server/monitor/four_letter_words.hpp"
 #include "server/progress_signal.hpp"
 #include "server/storage_progress.hpp"
+#include "storage/log/commit_delay.hpp"
 #include "storage/recovery.hpp"
+
+#include <boost/asio/steady_timer.hpp>
 
 #include <functional>
 #include <memory>
@@ -58,9 +61,10 @@ public:
     void carry_out(core::PutInstall& output) { storage_.installer->put(std::move(output.images), output.begins); }
     void carry_out(core::FinishInstall& output);
     void carry_out(core::DropInstall&) { storage_.installer->drop(); }
-    /// Records were appended that need a flush().
-    [[nodiscard]] bool wants_flush() const { return appended_; }
-    /// `may_wait`: if the last sync was fast, this call may write and sync a single record itself (see Log::flush).
+    /// How many appended records need a flush().
+    [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
+    /// Hands them to the log, at once or after a storage::CommitDelay. `may_wait`: if the last sync was fast, this
+    /// thread may write and sync them itself (see Log::flush).
     void flush(bool may_wait);
 
     /// Receives a view of the newest checkpoint, on the io thread. nullptr: none can be opened now.
@@ -101,6 +105,7 @@ public:
 
 private:
     void start_log_and_checkpoint();
+    void flush_now(bool may_wait);
     void on_installed(storage::Installed installed);
     void on_log_progress(const storage::LogProgress& progress);
     void on_checkpoint_progress(const storage::CheckpointProgress& progress);
@@ -123,7 +128,11 @@ private:
     ProgressSignal<storage::LogProgress> log_signal_;
     ProgressSignal<storage::CheckpointProgress> checkpoint_signal_;
     StorageProgress progress_;
-    bool appended_ = false;  // records wait for flush()
+    std::size_t unflushed_ = 0;
+    Zxid zxid_appended_;
+    Zxid zxid_flushed_;
+    storage::CommitDelay commit_delay_;
+    boost::asio::steady_timer commit_timer_;
     bool log_stopped_ = false;
     bool installing_ = false;  // a snapshot
     using Deferred = std::variant<core::AppendToLog, core::PutCheckpoint, core::TruncateLog, core::SaveHardState>;

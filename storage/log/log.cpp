@@ -94,15 +94,15 @@ public:
 
     std::optional<LogProgress> flush(bool alone) override {
         if (collected_.empty()) return std::nullopt;
-        const bool single = alone && collected_.size() == 1;
+        const bool few = alone && collected_.size() <= 2;
         std::optional<LogProgress> progress;
         hand_over([&] {
             ZABD_ASSERT(!stopping_);
             queue_.insert(queue_.end(), std::make_move_iterator(collected_.begin()),
                           std::make_move_iterator(collected_.end()));
-            if (single && thread_waits_ && writer_.empty() && last_sync_us_ <= kDirectSyncUsMax)
+            if (few && thread_waits_ && writer_.empty() && last_sync_us_ <= kDirectSyncUsMax)
                 progress = write_directly();
-            return !progress || writer_.segments().wants_next();
+            return !progress || !writer_.empty() || writer_.segments().wants_next();
         });
         collected_.clear();
         return progress;

@@ -2,8 +2,8 @@
 //
 // Contract  append() collects records, flush() hands them to the writer thread. The thread writes everything that is
 //           queued, syncs once and reports how far the log is durable. Records become durable in order.
-// Shortcut  Waking the thread and being woken by it costs about as much as a sync of a fast disk. So flush() writes a
-//           single record itself if the caller has no other work and the last sync was fast.
+// Shortcut  Waking the thread and being woken by it costs about as much as a sync of a fast disk. So flush() writes
+//           one or two records itself if the caller has no other work and the last sync was fast.
 // Reads     Written records can be read back on a separate thread, for learners that lag. A read sees nothing that was
 //           truncated, and the segments that it reads are not released meanwhile.
 // Threads   append(), truncate(), flush(), read(), discard_through() and stop() from one thread (the core's).
@@ -86,7 +86,7 @@ public:
     /// Needs no flush(). Durable when LogProgress::truncations counts it; after a crash before that, the log ends at
     /// the old end or at the new one.
     virtual void truncate(Zxid up_to) = 0;
-    /// `alone`: the caller has no other work. Then a single record may be durable on return: the new progress is
+    /// `alone`: the caller has no other work. Then one or two records may be durable on return: the new progress is
     /// returned and on_progress is not called. nullopt: on_progress will report it.
     virtual std::optional<LogProgress> flush(bool alone) = 0;
     using Records = std::vector<LogRecord>;

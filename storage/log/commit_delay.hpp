@@ -1,0 +1,45 @@
+// Decides whether a single record for an idle log waits for a second one, so that both share an fsync.
+//
+// Purpose   Group commit joins only records that arrive during an fsync. But one commit often causes two writes a round
+//           trip apart: a lock's former holder queues again, and the next holder releases it. Those never meet.
+// Rule      The record waits for twice the time of an fsync, 1 ms at most. After each wait in vain, the number of records
+//           that do not wait doubles. So a lone writer waits for one write in a thousand.
+// Source    PostgreSQL's commit_delay, with feedback in place of commit_siblings.
+// Effects   none. The caller keeps the time.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+namespace zabd::storage {
+
+class CommitDelay {
+public:
+    using Duration = std::chrono::microseconds;
+
+    [[nodiscard]] static Duration length(Duration fsync) { return std::min(2 * fsync, kLengthMax); }
+
+    /// For each such record. True: it waits, until end().
+    [[nodiscard]] bool begin() {
+        waiting_ = skips_ == 0;
+        if (!waiting_) --skips_;
+        return waiting_;
+    }
+    /// `joined`: another record has arrived. Waiting goes on as long as about six in seven waits succeed.
+    void end(bool joined) {
+        waiting_ = false;
+        skips_ = joined ? 0 : backoff_;
+        backoff_ = joined ? backoff_ * 7 / 8 : std::min(2 * backoff_ + 1, kSkipsMax);
+    }
+    [[nodiscard]] bool waiting() const { return waiting_; }
+
+private:
+    static constexpr Duration kLengthMax{1'000};
+    static constexpr int kSkipsMax = 1'000;
+
+    bool waiting_ = false;
+    int skips_ = 0;    // records before the next one that waits
+    int backoff_ = 0;  // skips_ after the next wait in vain
+};
+
+}  // namespace zabd::storage

@@ -1,0 +1,30 @@
+#include "storage/log/commit_delay.hpp"
+
+#include "tests/catch.hpp"
+
+namespace zabd::storage {
+namespace {
+
+/// How many of 100,000 records wait, if one wait in `vain_every` finds no second record.
+int commit_waits(CommitDelay& delay, int vain_every) {
+    int waits = 0;
+    for (int record = 0; record < 100'000; ++record)
+        if (delay.begin()) delay.end(++waits % vain_every != 0);
+    return waits;
+}
+
+TEST_CASE("records wait for a second one only while it usually comes", "[storage][commit_delay]") {
+    CommitDelay delay;
+    CHECK(commit_waits(delay, 1) < 120);
+    CHECK(commit_waits(delay, 20) > 98'000);
+    CHECK(commit_waits(delay, 2) < 300);
+}
+
+TEST_CASE("the commit delay follows the disk, up to a millisecond", "[storage][commit_delay]") {
+    using namespace std::chrono_literals;
+    CHECK(CommitDelay::length(100us) == 200us);
+    CHECK(CommitDelay::length(8ms) == 1ms);
+}
+
+}  // namespace
+}  // namespace zabd::storage
