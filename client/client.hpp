@@ -33,7 +33,7 @@
 //           does not wait, so the executor must run for a moment longer. If session() was called, the session is left
 //           to its timeout instead, so that another client can resume it. Copies of the Handle may outlive the client:
 //           their operations fail with kClosed.
-// Source    The client protocol of ZooKeeper 3.4 to 3.9.
+// Source    The client protocol of ZooKeeper 3.6 to 3.9.
 #pragma once
 
 #ifdef BOOST_ASIO_NO_DEPRECATED

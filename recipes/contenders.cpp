@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <map>
 #include <span>
 #include <tuple>
@@ -122,7 +123,7 @@ std::vector<Contender> parse_contenders(const std::vector<std::string>& children
 
 bool numbers_tell_order(const std::vector<Contender>& contenders) {
     const auto unordered = [](const Contender& a, const Contender& b) {
-        return a.number == b.number && a.share == b.share;
+        return a.number == b.number && (a.share == b.share || a.number == std::numeric_limits<std::int32_t>::max());
     };
     return std::ranges::none_of(contenders, [](const Contender& c) { return c.number < 0; }) &&
            std::ranges::adjacent_find(contenders, unordered) == contenders.end();

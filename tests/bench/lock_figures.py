@@ -32,6 +32,19 @@ def hand_overs(command: Command, server: harness.Server, warm_up: float, seconds
     return float(subprocess.run(list(map(str, words)), check=True, stdout=subprocess.PIPE).stdout)
 
 
+def costs(command: Command, server: harness.Server, seconds: float) -> tuple[float, float]:
+    """Requests and fsyncs for each grant, as the server counts them. A grant takes two transactions."""
+    def counts() -> list[float]:
+        figures = dict(line.split("\t") for line in server.word("mntr").splitlines())
+        zxid = server.word("srvr").partition("Zxid: ")[2].split()[0]
+        return [float(figures["zk_packets_received"]), float(figures["zk_cnt_fsynctime"]), int(zxid, 16) / 2]
+
+    before = counts()
+    hand_overs(command, server, 0, seconds)
+    requests, fsyncs, grants = (after - earlier for after, earlier in zip(counts(), before))
+    return requests / grants, fsyncs / grants
+
+
 def successions(command: Command, server: harness.Server, count: int) -> list[float]:
     """Seconds from the SIGKILL of a leader's process to the moment when its successor knows that it leads."""
     def await_line(candidate: subprocess.Popen[str], line: str) -> None:
@@ -64,8 +77,9 @@ def table(programs: contestants.Programs, directory: pathlib.Path, rounds: int, 
              "zookeeper": ("Curator on ZooKeeper", curator(directory), WARM_UP_SECONDS)}
     servers = {}
     rates: dict[str, list[float]] = {kind: [] for kind in sides}
-    lines = ["| | hand-overs / s | from a leader's crash to its successor: median | longest |",
-             "| --- | ---: | ---: | ---: |"]
+    lines = ["| | handoffs / s | requests each | fsyncs each "
+             "| from a leader's crash to its successor: median | longest |",
+             "| --- | ---: | ---: | ---: | ---: | ---: |"]
     with contextlib.ExitStack() as stack:
         for kind in sides:
             servers[kind] = programs.start(kind, directory / f"locks-{kind}")
@@ -75,7 +89,8 @@ def table(programs: contestants.Programs, directory: pathlib.Path, rounds: int, 
                 contestants.await_quiet(servers["zookeeper"])
                 rates[kind].append(hand_overs(command, servers[kind], warm_up, seconds))
         for kind, (name, command, _) in sides.items():
+            requests, fsyncs = costs(command, servers[kind], seconds)
             times = successions(command, servers[kind], rounds * CRASHES_PER_ROUND)
-            lines.append(f"| {name} | {statistics.median(rates[kind]):,.0f} | {statistics.median(times):.1f} s "
-                         f"| {max(times):.1f} s |")
+            lines.append(f"| {name} | {statistics.median(rates[kind]):,.0f} | {requests:.1f} | {fsyncs:.2f} "
+                         f"| {statistics.median(times):.1f} s | {max(times):.1f} s |")
     return "\n".join(lines)

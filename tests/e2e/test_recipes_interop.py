@@ -1,10 +1,11 @@
-"""The recipes of the C++ client contend on one path with kazoo's and with Curator's.
+"""The recipes of the C++ client contend on one path with kazoo's, Curator's and Go's.
 
 All contend for <base>/recipe, and each that has its turn looks into <base>/inside who else is there: see
-tests/recipes/contender.cpp, which ZABD_RECIPES_CONTENDER names. Curator's side is recipes/Contender.java.
+tests/recipes/contender.cpp, which ZABD_RECIPES_CONTENDER names. The other programs are in recipes/.
 """
 
 import itertools
+import os
 import pathlib
 import subprocess
 import threading
@@ -14,7 +15,7 @@ from kazoo.client import KazooClient
 
 import recipe_servers
 from recipe_servers import start
-from waiting import SECONDS
+from waiting import SECONDS, eventually
 
 TURNS = 40
 JARS = "/usr/share/java/curator-recipes.jar:/usr/share/java/slf4j-nop.jar"
@@ -66,6 +67,16 @@ def curator(tmp_path_factory):
     compiler = ["javac", "-Xlint:all,-path,-processing", "-Werror", "-cp", JARS, "-d", classes]
     subprocess.run([*compiler, CURATOR], check=True, timeout=3 * SECONDS)
     return [*JAVA, "-cp", f"{JARS}:{classes}", "Contender"]
+
+
+@pytest.fixture(scope="module")
+def go(tmp_path_factory):
+    """The contender with Debian's go-zookeeper."""
+    directory = tmp_path_factory.mktemp("go")
+    settings = {"GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "GOCACHE": str(directory / "cache")}
+    subprocess.run(["go", "build", "-o", directory / "contender", CURATOR.with_name("contender.go")],
+                   env={**os.environ, **settings}, check=True, timeout=3 * SECONDS)
+    return directory / "contender"
 
 
 class Kazoo(threading.Thread):
@@ -127,3 +138,18 @@ def test_with_curator(server, contender, curator, base, recipe):
     theirs = [start([*curator, server.address, base, kind, limit, TURNS]) for kind in kinds * 2]
     check(theirs + [ours(contender, server, base, flavor, kind, limit)
                     for kind in kinds for flavor in ("curator", "both", "both")])
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("order", ["go ours go ours", "ours go ours go"])
+def test_with_go(server, contender, go, connect, base, order):
+    client = connect()
+    gate = client.create(f"{base}/recipe/lock-", sequence=True, makepath=True)      # holds the lock until all are in line
+    processes = []
+    for side in order.split():
+        processes.append(start([go, server.address, base, TURNS]) if side == "go" else
+                         ours(contender, server, base, "both", "lock", 1))
+        eventually(lambda: processes[-1].poll() is not None or
+                   sum(name.startswith("_c_") for name in client.get_children(f"{base}/recipe")) == len(processes))
+    client.delete(gate)
+    check(processes)

@@ -92,4 +92,22 @@ TEST_CASE("a session that ends opens no barrier, and misses none", "[barrier]") 
     });
 }
 
+TEST_CASE("a barrier that is removed and set again releases its waiters", "[barrier]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Barrier barrier(client, "/barrier");
+        co_await barrier.set();
+        std::size_t passed = 0;
+        Tasks tasks(co_await asio::this_coro::executor);
+        tasks.start(pass(client, passed));
+        co_await until_idle(client);
+        client::Multi next_round;
+        co_await client.multi(next_round.remove("/barrier").create("/barrier"));
+        co_await tasks.join();
+        CHECK(passed == 1);
+        co_await expect(barrier.wait_for(0ms), false);
+    });
+}
+
 }  // namespace zabd::recipes::tests

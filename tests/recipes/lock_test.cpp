@@ -444,5 +444,73 @@ TEST_CASE("a released lock's node goes, however often the server refuses to dele
     });
 }
 
+TEST_CASE("a twin makes way for the contenders of kazoo and Go that are ahead of it", "[lock]") {
+    const bool kazoo = GENERATE(true, false);
+    const std::string id(32, 'a');
+    const auto prefix = "/lock/" + (kazoo ? id + "__lock__" : "_c_" + id + "-lock-");
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        co_await client.create("/lock");
+        const auto ahead = co_await client.create(prefix, "", {.mode = client::CreateMode::kEphemeralSequential});
+        Lock lock(client, "/lock");
+        const auto wait = [&]() -> asio::awaitable<void> { const auto grant = co_await lock.acquire(); };
+        Tasks tasks(co_await asio::this_coro::executor);
+        tasks.start(wait());
+        co_await await_queue_length(client, 2);
+        client.drop_connection();
+        co_await until_idle(client);
+        const auto children = co_await client.children("/lock");
+        const auto own = parse_contenders(children.names).at(1);
+        CHECK(own.number == 1);
+        CHECK((kazoo ? own.twin.ends_with("__lock__0000000001") : own.twin.empty()));
+        co_await client.remove(ahead.path);
+        co_await tasks.join();
+        co_await await_queue_length(client, 0);
+    });
+}
+
+TEST_CASE("a contender needs four requests for its turn, two to watch its nodes, and one to leave", "[lock]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto contestants = co_await make_contestants(site, 2);
+        auto first = co_await contestants[0]->lock.acquire();
+        auto& waiter = *contestants[1]->client;
+        client::Multi probe;
+        const auto created = co_await waiter.multi(probe.create("/probe"));
+        const unsigned for_stat = created.at(0).stat.czxid == Zxid{} ? 1 : 0;  // as with ZooKeeper 3.8.0
+        const auto before = waiter.counters();
+        const auto answers = [&] { return waiter.counters().answers - before.answers - for_stat; };
+        Grant grant;
+        const auto wait = [&]() -> asio::awaitable<void> {
+            grant = co_await contestants[1]->lock.acquire();
+            CHECK(waiter.counters().requests - before.requests - for_stat == 4);
+        };
+        Tasks tasks(co_await asio::this_coro::executor);
+        tasks.start(wait());
+        co_await eventually([&] { return answers() == 3; });
+        co_await first.release();
+        co_await tasks.join();
+        co_await eventually([&] { return answers() == 6; });
+        co_await grant.release();
+        co_await waiter.sync();
+        CHECK(answers() == 7 + 1);
+    });
+}
+
+TEST_CASE("the ancestors of a lock stay, unless they are to be containers", "[lock][expiry]") {
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Lock usual(client, "/kept/1/lock");
+        Lock tidy(client, "/orders/1/lock", {.container_parents = true});
+        co_await usual.acquire();
+        co_await tidy.acquire();
+        co_await until_children(client, "/kept/1", 0);
+        co_await until_children(client, "/", 1);
+        co_await expect(got(client.exists("/kept/1")), true);
+    });
+}
+
 }  // namespace
 }  // namespace zabd::recipes::tests

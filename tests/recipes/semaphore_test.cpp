@@ -129,5 +129,23 @@ TEST_CASE("kazoo's layout tells when two disagree about the number of leases", "
     });
 }
 
+TEST_CASE("clients that try a semaphore at the same time get all its leases", "[semaphore]") {
+    const auto clients = GENERATE(10, 15);
+    const Site site;
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await site.connect();
+        Semaphore semaphore(client, "/semaphore", 10);
+        std::vector<Grant> leases;
+        const auto take = [&]() -> asio::awaitable<void> {
+            auto lease = co_await semaphore.acquire_within(0ms);
+            if (lease) leases.push_back(*std::move(lease));
+        };
+        Tasks tasks(co_await asio::this_coro::executor);
+        for (int i = 0; i < clients; ++i) tasks.start(take());
+        co_await tasks.join();
+        CHECK(leases.size() == 10);
+    });
+}
+
 }  // namespace
 }  // namespace zabd::recipes::tests

@@ -178,6 +178,27 @@ TEST_CASE("a contender with a twin may share a path with kazoo", "[recipes][cont
         CHECK_FALSE(is_twin(name));
 }
 
+TEST_CASE("a twin claims the first place unless kazoo or Go is ahead", "[recipes][contenders]") {
+    const auto own = lock_name("0000000002");
+    const auto prefix = "twin_c_" + kUuid + "-";
+    const auto first = prefix + new_twin_name(Purpose::kLock);
+    const auto numbered = prefix + "__lock__0000000002";
+    const auto fitting = [&](const std::string& twin, const std::string& other) {
+        const auto queue = parse_contenders({own, twin, other});
+        return fitting_twin(queue, place_of(queue, own).value());
+    };
+    CHECK(fitting(first, "lock-0000000001") == first);
+    CHECK(fitting(first, kHex + "__lock__0000000004") == first);
+    CHECK(fitting(first, "_c_" + kHex + "-lock-0000000004") == first);
+    CHECK(fitting(first, kHex + "__lock__0000000001") == numbered);
+    CHECK(fitting(numbered, kHex + "__lock__0000000001") == numbered);
+    CHECK(fitting(first, "_c_" + kHex + "-lock-0000000001").empty());
+}
+
+TEST_CASE("ZooKeeper repeats the highest number, so it tells no order", "[recipes][contenders]") {
+    CHECK_FALSE(numbers_tell_order(parse_contenders({"__READ__2147483647", "__WRIT__2147483647"})));
+}
+
 TEST_CASE("the names that we write are understood by ourselves as what they are", "[recipes][contenders]") {
     const auto flavor = GENERATE(Flavor::kCurator, Flavor::kKazoo);
     const auto purpose = GENERATE(Purpose::kLock, Purpose::kRead, Purpose::kWrite, Purpose::kLatch);
