@@ -1,6 +1,7 @@
 #include "recipes/lock_queue.hpp"
 
 #include "recipes/paths.hpp"
+#include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
@@ -49,17 +50,26 @@ OwnNode owned(const Handle& client, client::Twins twins) {
     return {client, std::move(twins.node), std::move(twins.twin)};
 }
 
-/// Awaits what `create` returns, and creates the parent if that is missing.
+/// Awaits what `create` returns, and creates the parent if that is missing or exhausted.
 template <class Create>
-asio::awaitable<OwnNode> create_in_queue(Handle client, std::string parent, LockOptions options, Create create) {
+asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::string parent, LockOptions options,
+                                                        Deadline deadline, Create create) {
+    SequenceReset reset(client, parent);
     for (;;) {
+        bool missing = false;
         try {
             auto created = co_await create();
             co_return owned(client, std::move(created));
         } catch (const system_error& failure) {
-            if (failure.code() != Errc::kNoNode) throw;
+            missing = failure.code() == Errc::kNoNode;  // the server may delete an empty container at any time
+            if (!missing && failure.code() != Errc::kBadArguments) throw;
         }
-        co_await ensure_queue(client, parent, options);  // the server may delete an empty container at any time
+        if (missing) {
+            co_await ensure_queue(client, parent, options);
+            continue;
+        }
+        const bool again = co_await reset.after_refusal(deadline);
+        if (!again) co_return std::nullopt;
     }
 }
 
@@ -73,18 +83,16 @@ const std::error_category& lock_category() noexcept {
 LockQueue::LockQueue(const Handle& client, std::string path, LockOptions options)
     : client_(client), path_(std::move(path)), options_(std::move(options)) {}
 
-asio::awaitable<Grant> LockQueue::win(Purpose purpose) {
-    auto grant = co_await win_until(purpose, kNever);
-    co_return *std::move(grant);
-}
+asio::awaitable<Grant> LockQueue::win(Purpose purpose) { return value_of(win_until(purpose, kNever)); }
 
 asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) { return win_until(purpose, kNoWait); }
 
 asio::awaitable<std::optional<Grant>> LockQueue::win_until(Purpose purpose, Deadline deadline) {
-    auto own = co_await enter(purpose);
-    const bool won = co_await while_session_lasts(client_, own, await_turn(own, deadline));
+    auto own = co_await enter(purpose, deadline);
+    if (!own) co_return std::nullopt;
+    const bool won = co_await while_session_lasts(client_, *own, await_turn(*own, deadline));
     if (!won) co_return std::nullopt;
-    co_return Grant(client_, std::move(own));
+    co_return Grant(client_, *std::move(own));
 }
 
 asio::awaitable<std::vector<Participant>> LockQueue::participants() {
@@ -93,11 +101,11 @@ asio::awaitable<std::vector<Participant>> LockQueue::participants() {
     co_return co_await read_participants(client_, path_, std::move(names));
 }
 
-asio::awaitable<OwnNode> LockQueue::enter(Purpose purpose) {
+asio::awaitable<std::optional<OwnNode>> LockQueue::enter(Purpose purpose, Deadline deadline) {
     constexpr auto kMode = client::CreateMode::kEphemeralSequential;
     const std::string base(base_name(options_.flavor, purpose));
-    if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode);
-    return create_in_queue(client_, path_, options_, [this, base, purpose] {
+    if (options_.flavor != Flavor::kBoth) return create_own(client_, path_, base, options_, kMode, deadline);
+    return create_in_queue(client_, path_, options_, deadline, [this, base, purpose] {
         return client_.create_twins(child_of(path_, base), new_twin_name(purpose), identifier_of(options_),
                                     with_acl(options_.acl, kMode), CreateMode::kEphemeral);
     });
@@ -140,17 +148,24 @@ asio::awaitable<std::vector<Contender>> LockQueue::list_contenders() {
     co_return present;
 }
 
-asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string_view base,
-                                    const LockOptions& options, client::CreateMode mode) {
+asio::awaitable<std::optional<OwnNode>> create_own(Handle client, std::string parent, std::string_view base,
+                                                   const LockOptions& options, client::CreateMode mode,
+                                                   Deadline deadline) {
     const auto form =
         options.flavor == Flavor::kKazoo ? client::ProtectedName::kKazoo : client::ProtectedName::kCurator;
     const auto create = [client, path = child_of(parent, base), options, mode, form] {
         return client.create_protected(path, identifier_of(options), with_acl(options.acl, mode), form);
     };
-    return create_in_queue(std::move(client), std::move(parent), options, create);
+    return create_in_queue(std::move(client), std::move(parent), options, deadline, create);
 }
 
-asio::awaitable<bool> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<bool> waiting) {
+asio::awaitable<OwnNode> create_own(Handle client, std::string parent, std::string_view base,
+                                    const LockOptions& options, CreateMode mode) {
+    return value_of(create_own(std::move(client), std::move(parent), base, options, mode, kNever));
+}
+
+template <class T>
+asio::awaitable<T> while_session_lasts(const Handle& client, const OwnNode& own, asio::awaitable<T> waiting) {
     try {
         co_return co_await std::move(waiting);
     } catch (const system_error& failure) {
@@ -159,6 +174,8 @@ asio::awaitable<bool> while_session_lasts(const Handle& client, const OwnNode& o
     }
     fail(LockErrc::kContenderGone, own.path());
 }
+template asio::awaitable<void> while_session_lasts(const Handle&, const OwnNode&, asio::awaitable<void>);
+template asio::awaitable<bool> while_session_lasts(const Handle&, const OwnNode&, asio::awaitable<bool>);
 
 asio::awaitable<std::vector<Participant>> read_participants(Handle client, std::string parent,
                                                             std::vector<std::string> names) {

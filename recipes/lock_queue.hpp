@@ -78,7 +78,7 @@ public:
     [[nodiscard]] const std::string& path() const { return path_; }
 
 private:
-    boost::asio::awaitable<OwnNode> enter(Purpose purpose);
+    boost::asio::awaitable<std::optional<OwnNode>> enter(Purpose purpose, Deadline deadline);
     boost::asio::awaitable<bool> await_turn(OwnNode& own, Deadline deadline);
     boost::asio::awaitable<std::vector<Contender>> list_contenders();
 
@@ -91,10 +91,15 @@ private:
 /// missing. `mode` is sequential for contenders and for Curator's leases, and plain ephemeral for kazoo's leases.
 boost::asio::awaitable<OwnNode> create_own(client::Handle client, std::string parent, std::string_view base,
                                            const LockOptions& options, client::CreateMode mode);
+/// The same, but nullopt if the parent's sequence counter is still exhausted at the deadline (sequence_reset.hpp).
+boost::asio::awaitable<std::optional<OwnNode>> create_own(client::Handle client, std::string parent,
+                                                          std::string_view base, const LockOptions& options,
+                                                          client::CreateMode mode, LockQueue::Deadline deadline);
 
 /// Awaits `waiting`. If that fails because the session of `own` has expired, throws kContenderGone instead.
-boost::asio::awaitable<bool> while_session_lasts(const client::Handle& client, const OwnNode& own,
-                                                 boost::asio::awaitable<bool> waiting);
+template <class T>  // void or bool
+boost::asio::awaitable<T> while_session_lasts(const client::Handle& client, const OwnNode& own,
+                                              boost::asio::awaitable<T> waiting);
 
 /// Reads the nodes with these names below `parent`. Skips those that no longer exist.
 boost::asio::awaitable<std::vector<Participant>> read_participants(client::Handle client, std::string parent,

@@ -50,10 +50,7 @@ MultiLock::MultiLock(const client::Handle& client, std::vector<std::string> path
     for (auto& path : paths) locks_.emplace_back(client, std::move(path), options);
 }
 
-asio::awaitable<MultiGrant> MultiLock::acquire() {
-    auto grant = co_await acquire_until(kNever);
-    co_return *std::move(grant);
-}
+asio::awaitable<MultiGrant> MultiLock::acquire() { return value_of(acquire_until(kNever)); }
 
 asio::awaitable<std::optional<MultiGrant>> MultiLock::acquire_within(client::Millis limit) {
     return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });

@@ -1,6 +1,7 @@
 #include "recipes/queue.hpp"
 
 #include "recipes/paths.hpp"
+#include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
 
 #include <algorithm>
@@ -45,13 +46,17 @@ asio::awaitable<std::string> QueueProducer::put_entry(Messages messages, QueueFo
     const auto base = child_of(path_, entry_base(form, rank));
     const auto data = encode_messages(messages);
     const auto options = with_acl(acl_, CreateMode::kPersistentSequential);
+    SequenceReset reset(client_, path_);
     for (;;) {
         const auto [error, created] = co_await client_.create(base, data, options, as_value);
-        if (error != Errc::kNoNode) {
-            throw_if(error, path_);
-            co_return created.path.substr(created.path.rfind('/') + 1);
+        if (!error) co_return created.path.substr(created.path.rfind('/') + 1);
+        if (error == Errc::kNoNode) {
+            co_await ensure_parent(client_, base, acl_);
+            continue;
         }
-        co_await ensure_parent(client_, base, acl_);
+        if (error != Errc::kBadArguments) fail(error, path_);
+        const bool again = co_await reset.after_refusal(kNoWait);
+        if (!again) fail(error, path_);
     }
 }
 
@@ -62,18 +67,14 @@ QueueConsumer::QueueConsumer(const client::Handle& client, std::string path, Que
     if (options_.lock_path.empty()) options_.lock_path = path_ + "-locks";
 }
 
-asio::awaitable<Messages> QueueConsumer::take() {
-    auto messages = co_await wait_for_entry(&QueueConsumer::try_take, kNever);
-    co_return *std::move(messages);
-}
+asio::awaitable<Messages> QueueConsumer::take() { return value_of(wait_for_entry(&QueueConsumer::try_take, kNever)); }
 
 asio::awaitable<std::optional<Messages>> QueueConsumer::take_for(client::Millis timeout) {
     return wait_for_entry(&QueueConsumer::try_take, deadline_in(timeout));
 }
 
 asio::awaitable<QueueClaim> QueueConsumer::claim() {
-    auto claim = co_await wait_for_entry(&QueueConsumer::try_claim, kNever);
-    co_return *std::move(claim);
+    return value_of(wait_for_entry(&QueueConsumer::try_claim, kNever));
 }
 
 asio::awaitable<std::optional<QueueClaim>> QueueConsumer::claim_for(client::Millis timeout) {

@@ -52,10 +52,7 @@ Semaphore::Semaphore(const Handle& client, const std::string& path, std::size_t 
       leases_path_(leases_path(path, options.flavor)),
       lock_(client, lock_path(path, options.flavor), without_twins(options)) {}
 
-asio::awaitable<Grant> Semaphore::acquire() {
-    auto lease = co_await acquire_until(kNever);
-    co_return *std::move(lease);
-}
+asio::awaitable<Grant> Semaphore::acquire() { return value_of(acquire_until(kNever)); }
 
 asio::awaitable<std::optional<Grant>> Semaphore::acquire_within(client::Millis limit) {
     return acquire_with_limit(client_, limit, [this](Deadline end) { return acquire_until(end); });
@@ -73,10 +70,11 @@ asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline
     } else if (!has_passed(deadline)) {
         lock = co_await lock_.win_until(Purpose::kLock, deadline);
     }
-    auto lease = co_await create_lease();
-    const bool valid = co_await while_session_lasts(client_, lease, wait_for_lease(lease, deadline));
+    auto lease = co_await create_lease(deadline);
+    if (!lease) co_return std::nullopt;
+    const bool valid = co_await while_session_lasts(client_, *lease, wait_for_lease(*lease, deadline));
     if (!valid) co_return std::nullopt;
-    co_return Grant(client_, std::move(lease));
+    co_return Grant(client_, *std::move(lease));
 }
 
 asio::awaitable<std::vector<Participant>> Semaphore::holders() {
@@ -91,10 +89,10 @@ bool Semaphore::is_lease(std::string_view name) const {
     return options_.flavor == Flavor::kKazoo || name.find(kLeaseBase) != std::string_view::npos;
 }
 
-asio::awaitable<OwnNode> Semaphore::create_lease() {
+asio::awaitable<std::optional<OwnNode>> Semaphore::create_lease(Deadline deadline) {
     const bool kazoo = options_.flavor == Flavor::kKazoo;
     const auto mode = kazoo ? CreateMode::kEphemeral : CreateMode::kEphemeralSequential;
-    return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode);
+    return create_own(client_, leases_path_, kazoo ? "" : kLeaseBase, options_, mode, deadline);
 }
 
 /// `lease` exists already, so that other clients count it.

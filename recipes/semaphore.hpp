@@ -41,7 +41,7 @@ private:
 
     boost::asio::awaitable<std::optional<Grant>> acquire_until(Deadline deadline);
     [[nodiscard]] bool is_lease(std::string_view name) const;
-    boost::asio::awaitable<OwnNode> create_lease();
+    boost::asio::awaitable<std::optional<OwnNode>> create_lease(Deadline deadline);
     boost::asio::awaitable<bool> wait_for_lease(const OwnNode& lease, Deadline deadline);
     boost::asio::awaitable<std::size_t> check_limit();
 

@@ -11,6 +11,13 @@ namespace asio = boost::asio;
 using client::CreateMode;
 using client::Errc;
 
+namespace {
+
+/// Versions wrap.
+std::int32_t next_version(std::int32_t version) { return static_cast<std::int32_t>(std::int64_t{version} + 1); }
+
+}  // namespace
+
 /// One attempt to replace the data of a certain version.
 struct SharedValue::Attempt {
     std::int32_t version;
@@ -57,7 +64,7 @@ asio::awaitable<std::optional<VersionedValue>> SharedValue::try_set(const Versio
         if (fate == Fate::kConflict) co_return std::nullopt;
         if (fate == Fate::kApplied) break;
     }
-    co_return VersionedValue{.data = std::move(data), .version = before.version + 1};
+    co_return VersionedValue{.data = std::move(data), .version = next_version(before.version)};
 }
 
 asio::awaitable<client::Client::error_code> SharedValue::write(Attempt& attempt) {
@@ -84,7 +91,7 @@ asio::awaitable<SharedValue::Fate> SharedValue::find_fate(const Attempt& attempt
     const auto [missing, node] = co_await client_.get(path_, {.linearizable = true}, as_value);
     if (missing) co_return Fate::kUnknown;
     if (node.stat.version == attempt.version) co_return Fate::kNotApplied;
-    if (node.stat.version == attempt.version + 1 && node.data != attempt.data) co_return Fate::kConflict;
+    if (node.stat.version == next_version(attempt.version) && node.data != attempt.data) co_return Fate::kConflict;
     co_return Fate::kUnknown;
 }
 

@@ -38,6 +38,20 @@ Deadline deadline_in(Millis time) {
     return time < std::chrono::floor<Millis>(kNever - now) ? now + std::max(time, Millis{0}) : kNever;
 }
 
+Millis time_left(Deadline deadline) {
+    if (deadline == kNever) return Millis{0};
+    const auto left = std::chrono::ceil<Millis>(deadline - Deadline::clock::now());
+    return std::max(left, Millis{1});
+}
+
+bool timed_out(const boost::system::error_code& error, Deadline deadline) {
+    if (deadline == kNever) return false;
+    // kNotSent may also mean that the session has expired, so compare the time. The client may have read the clock
+    // slightly later, hence the slack.
+    constexpr Millis kSlack{10};
+    return error == Errc::kOperationTimeout || (error == Errc::kNotSent && Deadline::clock::now() + kSlack >= deadline);
+}
+
 void fail(const boost::system::error_code& error, const std::string& path) {
     if (path.empty()) throw boost::system::system_error(error);
     throw client::failure_at(path, error);

@@ -76,4 +76,19 @@ auto acquire_with_limit(const client::Handle& client, client::Millis limit, auto
     return unless_unreachable(client, limit > client::Millis{0} ? deadline : kNever, acquire_until(deadline));
 }
 
+/// The result of a wait until kNever.
+template <class T>
+boost::asio::awaitable<T> value_of(boost::asio::awaitable<std::optional<T>> wait) {
+    auto result = co_await std::move(wait);
+    co_return *std::move(result);
+}
+
+// For programs that give their own requests a deadline.
+
+/// The time left, for use as an operation's timeout. At least 1 ms; zero, which means the client's default, only for
+/// kNever.
+[[nodiscard]] client::Millis time_left(Deadline deadline);
+/// Whether a read failed only because the deadline has passed.
+[[nodiscard]] bool timed_out(const boost::system::error_code& error, Deadline deadline);
+
 }  // namespace zabd::recipes

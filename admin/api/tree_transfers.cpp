@@ -13,6 +13,7 @@
 #include "client/as_value.hpp"
 #include "client/client.hpp"
 #include "ops/past/past.hpp"
+#include "wire/hidden_digests.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -141,7 +142,7 @@ void add_source_node(const core::NodeView& node, const Relocation& wanted, Sourc
         ++source.ephemerals;
         return;
     }
-    if (ops::past::hides_digests(node.acl))
+    if (wire::hides_digests(node.acl))
         refuse_transfer(403, "NoAuth", node.path + ": copying the digests in its ACL needs the admin permission");
     ops::past::ExportedNode copy{wanted.to + node.path.substr(wanted.from.size()), std::nullopt, node.acl, node.kind,
                                  node.ttl_ms};

@@ -134,11 +134,6 @@ std::string ExportedNode::path_below(std::string_view root) const {
     return root == "/" && !path.empty() ? path : std::string(root) + path;
 }
 
-bool hides_digests(const wire::AclList& acl) {
-    return std::ranges::any_of(
-        acl, [](const wire::Acl& entry) { return entry.id.scheme == "digest" && entry.id.id.ends_with(":x"); });
-}
-
 Result<std::optional<ExportedNode>> ExportReader::read_line(std::string_view line) {
     ++lines_;
     try {

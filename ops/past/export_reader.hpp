@@ -34,9 +34,6 @@ struct ExportedNode {
     [[nodiscard]] std::string path_below(std::string_view root) const;
 };
 
-/// Servers show the password digests in an ACL only to clients that may change it; others see "x" instead.
-[[nodiscard]] bool hides_digests(const wire::AclList& acl);
-
 /// Reads line by line, and keeps no nodes. An export is whole only if finish() says so. Do not go on after an error.
 class ExportReader {
 public:

@@ -11,7 +11,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+import harness
 import recipe_servers
+from sequence_counters import near_the_end
 from waiting import SECONDS
 
 CASE_SECONDS_MAX = 3 * SECONDS
@@ -44,6 +46,12 @@ def test_exclusion_while_leaders_are_killed(flavor, recipe, limit, only_zabd, tm
         while server.kills < KILLS:
             command = [contender, server.address, "/contest", flavor, recipe, limit, TURNS_AT_ONCE]
             recipe_servers.check_contenders([recipe_servers.start(command) for _ in range(4)], TURNS_AT_ONCE)
+
+
+def test_recipes_at_the_end_of_their_sequence_counters(only_zabd, program, tmp_path):
+    parents = ["/lock", "/semaphore/locks", "/semaphore/leases", "/queue"]
+    with near_the_end(harness.zabd(tmp_path), *parents, left=2) as server:
+        assert not failures_of("[exhausted]", program, server)
 
 
 def cases_of(program, tags):

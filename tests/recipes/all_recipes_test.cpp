@@ -1,4 +1,4 @@
-// What holds for every recipe: the meaning of a time limit, and the ACL.
+// What holds for every recipe: the meaning of a time limit, the ACL, and the end of a sequence counter.
 #include "recipes/barrier.hpp"
 #include "recipes/counter.hpp"
 #include "recipes/double_barrier.hpp"
@@ -122,6 +122,45 @@ TEST_CASE("every node that a recipe creates has its ACL", "[acl]") {
             }
         }
         CHECK(paths.size() == 27);
+    });
+}
+
+// tests/e2e/test_recipes.py gives each of these parents two last numbers.
+TEST_CASE("recipes reset an exhausted sequence counter once its node is empty", "[.][exhausted]") {
+    run([&]() -> asio::awaitable<void> {
+        auto client = co_await Client::connect(servers());
+        co_await client.set("/lock", "kept");
+        WaitingRecipes recipes{client};
+        auto last = co_await recipes.lock.acquire();
+        co_await expect(got(recipes.lock.acquire_within(20ms)), false);
+        auto token = last.token();
+        const auto take_turn = [&](asio::awaitable<Grant> acquire) -> asio::awaitable<void> {
+            auto grant = co_await std::move(acquire);
+            CHECK(std::exchange(token, grant.token()) < grant.token());
+            co_await client.sync();
+            CHECK(token == grant.token());
+            co_await grant.release();
+        };
+        Tasks tasks(co_await asio::this_coro::executor);
+        for (int i = 0; i < 6; ++i) tasks.start(take_turn(recipes.lock.acquire()));
+        co_await until_idle(client);
+        CHECK(token == last.token());
+        co_await last.release();
+        co_await tasks.join();
+        const auto parent = co_await client.get("/lock");
+        CHECK(parent.data == "kept");
+        CHECK(parent.stat.czxid > last.token());
+
+        for (int i = 0; i < 6; ++i) tasks.start(take_turn(recipes.semaphore.acquire()));
+        co_await tasks.join();
+
+        QueueProducer producer(client, "/queue");
+        for (int i = 0; i < 2; ++i) co_await producer.put("entry");
+        co_await expect(failure_of(producer.put("refused")), client::Errc::kBadArguments);
+        for (int i = 0; i < 2; ++i) co_await recipes.queue.take();
+        co_await expect(producer.put("next"), "queue-0000000000");
+        const auto next = co_await recipes.queue.take();
+        CHECK(next.at(0) == "next");
     });
 }
 

@@ -9,6 +9,7 @@
 #include "base/text.hpp"
 #include "client/as_value.hpp"
 #include "ops/past/export_reader.hpp"
+#include "wire/hidden_digests.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/concurrently.hpp"
 #include "zabctl/runner.hpp"
@@ -151,7 +152,7 @@ private:
     void add(WholeNode node) {
         if (node.error == Errc::kNoNode && node.path != from) return;
         if (node.error) throw failure_of(node.error, node.path);
-        if (ops::past::hides_digests(node.acl)) {
+        if (wire::hides_digests(node.acl)) {
             throw Failure(kNotAllowed, fmt::format("the server hides the password digests in the ACL of {}, because "
                                                    "this session may not change that ACL",
                                                    node.path));

@@ -7,6 +7,7 @@
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
 #include "client/as_value.hpp"
 #include "ops/past/export_reader.hpp"
+#include "wire/hidden_digests.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/commands/atomic_file.hpp"
 #include "zabctl/commands/progress.hpp"
@@ -106,7 +107,7 @@ class Export : public Command {
             if (node.error || node.stat.ephemeral_owner != 0) continue;
             const auto line = exported_line(node, relative(node.path)).dump();
             out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
-            acls_hidden_ += ops::past::hides_digests(node.acl) ? 1 : 0;
+            acls_hidden_ += wire::hides_digests(node.acl) ? 1 : 0;
             ++written;
         }
         co_return written;
@@ -252,7 +253,7 @@ class Import : public Command {
                 ++ephemerals_;
                 continue;
             }
-            acls_hidden_ += ops::past::hides_digests(node->acl) ? 1 : 0;
+            acls_hidden_ += wire::hides_digests(node->acl) ? 1 : 0;
             const auto path = node->path_below(path_);
             batch.push_back(import_node(client, path, std::move(*node), existing_));
         }
