@@ -228,12 +228,13 @@ asio::awaitable<void> Engine::keep_connected() {
         auto attempt = dialer_.dial(host, rotation_.round(), shared_from_this());
         auto login = co_await std::move(attempt);
         if (!login) continue;
+        const auto timeout = rotation_.handshake_timeout(protocol_.session_timeout());
         greeted_ = false;
         protocol_.connected(now(), std::move(*login));
         wait_for_input();
         after_input();
         // A server that accepts the connection but does not reply is as useless as one that does not accept it.
-        co_await dialer_.pause(options_.connect_timeout);
+        co_await dialer_.pause(timeout);
         if (dialer_.up() && !protocol_.greeted()) lose_connection("no reply to the connect request");
         while (dialer_.up()) co_await dialer_.pause(kProbePauseMax);
     }

@@ -12,6 +12,8 @@ namespace {
 constexpr int kBackoffsPerAbsence = 4;
 constexpr int kBackoffsPerSession = 4;
 
+Millis doubled(Millis time, std::size_t times) { return time * (std::int64_t{1} << std::min<std::size_t>(times, 20)); }
+
 }  // namespace
 
 HostRotation::HostRotation(const std::vector<Host>& given, const Options& options, std::uint64_t seed)
@@ -36,14 +38,21 @@ std::size_t HostRotation::round() const {
     return (attempts_ - 1) / hosts_.size();
 }
 
+/// Short at first, to get past a server that hangs. It doubles with each round, because all servers may be slow. The
+/// limit is that of ZooKeeper's clients: each server gets its turn before the session expires.
+Millis HostRotation::handshake_timeout(Millis session_timeout) const {
+    const Millis share = session_timeout / std::ssize(hosts_);
+    if (options_.connect_timeout >= share) return options_.connect_timeout;
+    return std::min(doubled(options_.connect_timeout, round()), share);
+}
+
 /// A random pause before the next round of servers. It is at most a quarter of the session's timeout: restarted servers
 /// start that timeout anew, so the client is back before the session expires, however long they were down. It is also
 /// at most a quarter of the time without a server, so that a short outage does not become much longer.
 Millis HostRotation::backoff(Instant now, Millis session_timeout) {
     ZABD_ASSERT(round_has_failed());
-    const auto doublings = std::min<std::size_t>(round(), 20);
     const auto away = std::max(now - away_since_, options_.backoff_min * kBackoffsPerAbsence);
-    return random_up_to(std::min({options_.backoff_max, options_.backoff_min * (std::int64_t{1} << doublings),
+    return random_up_to(std::min({options_.backoff_max, doubled(options_.backoff_min, round()),
                                   away / kBackoffsPerAbsence, session_timeout / kBackoffsPerSession}));
 }
 

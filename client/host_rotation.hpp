@@ -35,6 +35,8 @@ public:
 
     /// The number of the last attempt's round, from 0. Call it between next() and served().
     [[nodiscard]] std::size_t round() const;
+    /// How long the last attempt waits for the reply to its connect request. Call it between next() and served().
+    [[nodiscard]] Millis handshake_timeout(Millis session_timeout) const;
     /// If true, pause for backoff() and then call restore_given().
     [[nodiscard]] bool round_has_failed() const { return attempts_ != 0 && attempts_ % hosts_.size() == 0; }
     [[nodiscard]] Millis backoff(Instant now, Millis session_timeout);

@@ -35,7 +35,8 @@ struct Options {
     Millis session_timeout{10'000};    // requested; the server limits it to its own minimum and maximum
     Millis operation_timeout{30'000};  // for operations without a timeout of their own; also runs while disconnected
     /// Time for one server to accept the connection, and again for it to reply to the connect request. After that the
-    /// client tries the next server.
+    /// client tries the next server. The time for the reply doubles with each failed round of servers, up to the
+    /// session's timeout divided by their number.
     Millis connect_timeout{2'000};
     /// After a full round of servers the client waits a random time of at most this. The limit doubles with each round.
     Millis backoff_min{100};

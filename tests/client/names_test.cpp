@@ -50,8 +50,8 @@ private:
 /// Greets, says whether it has a quorum ("isro"), and no more.
 class Greeter {
 public:
-    Greeter(const asio::any_io_executor& executor, bool quorum)
-        : quorum_(quorum), acceptor_(executor, {asio::ip::address_v4::loopback(), 0}) {}
+    Greeter(const asio::any_io_executor& executor, bool quorum, Millis delay = {})
+        : quorum_(quorum), delay_(delay), acceptor_(executor, {asio::ip::address_v4::loopback(), 0}) {}
 
     [[nodiscard]] std::string address() const {
         return "127.0.0.1:" + std::to_string(acceptor_.local_endpoint().port());
@@ -65,6 +65,7 @@ public:
             co_await asio::async_read(socket, asio::buffer(begin), as_value);
             const bool asked = begin == "isro";
             const auto answer = asked ? std::string(quorum_ ? "rw" : "ro") : greeting();
+            co_await sleep_for(delay_);
             co_await asio::async_write(socket, asio::buffer(answer), as_value);
             if (!asked) client_.emplace(std::move(socket));
         }
@@ -81,6 +82,7 @@ private:
     }
 
     bool quorum_;
+    Millis delay_;  // before each answer
     tcp::acceptor acceptor_;
     std::optional<tcp::socket> client_;
 };
@@ -118,6 +120,21 @@ TEST_CASE("a server's dead address is given up in time, however long its name to
         timings::record_since("client: connects past a slow name and a dead address", began, 5s);
         CHECK(!error);
         co_await client.close();
+    });
+}
+
+TEST_CASE("a server that always needs longer than connect_timeout grants a session", "[client]") {
+    run([]() -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        Greeter slow(executor, true, 150ms);
+        asio::co_spawn(executor, slow.serve(), asio::detached);
+        const Options options{.connect_timeout = 100ms};
+        Client client(executor, slow.address(), options);
+        const auto [error] = co_await client.connected(kTimeMax, as_value);
+        CHECK(!error);
+        client.drop_connection();  // the greeter would not answer the end of the session
+        co_await client.close();
+        slow.stop();
     });
 }
 

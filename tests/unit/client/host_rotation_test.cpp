@@ -22,6 +22,19 @@ TEST_CASE("servers take turns, and a round has failed when none of them has serv
     CHECK(rotation.round() == 0);
 }
 
+TEST_CASE("the time for a handshake doubles with each round, up to a share of the session", "[client][rotation]") {
+    const Options options;
+    HostRotation rotation({{"a"}, {"b"}}, options, 1);
+    for (const auto expected : {2s, 2s, 4s, 4s, 5s, 5s, 5s}) {
+        (void)rotation.next({});
+        CHECK(rotation.handshake_timeout(10s) == expected);
+        CHECK(rotation.handshake_timeout(1s) == options.connect_timeout);
+    }
+    rotation.served();
+    (void)rotation.next({});
+    CHECK(rotation.handshake_timeout(10s) == options.connect_timeout);
+}
+
 TEST_CASE("a pause is at most a quarter of the absence and of the session's timeout", "[client][rotation]") {
     const Options options;
     HostRotation rotation({{"a"}}, options, 1);
