@@ -15,7 +15,9 @@ BlockingClient::BlockingClient(std::string_view connection_string, const Options
 // end() throws only when memory is exhausted, and then the process may end.
 BlockingClient::~BlockingClient() { thread_->end(); }  // NOLINT(bugprone-exception-escape)
 
-void BlockingClient::close() { run(async().close()); }
+void BlockingClient::close() {
+    if (!thread_->inherited()) run(async().close());
+}
 
 Client& BlockingClient::async() { return thread_->client(); }
 
@@ -96,12 +98,13 @@ BlockingWatch BlockingClient::watch(std::string_view path, bool recursive, std::
 // --- BlockingWatch ---------------------------------------------------------------------------------------------------
 
 BlockingWatch::BlockingWatch(std::shared_ptr<ClientThread> thread, Watch watch)
-    : thread_(std::move(thread)), watch_(std::move(watch)) {}
+    : watch_(std::move(thread), std::move(watch)) {}
 BlockingWatch::BlockingWatch(BlockingWatch&&) noexcept = default;
 BlockingWatch::~BlockingWatch() = default;
 
 std::optional<Event> BlockingWatch::next(Millis timeout) {
-    return thread_->run(next_until(watch_, std::chrono::steady_clock::now() + timeout));
+    return watch_.run(
+        [timeout](Watch& watch) { return next_until(watch, std::chrono::steady_clock::now() + timeout); });
 }
 
 }  // namespace zabd::client

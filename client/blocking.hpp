@@ -10,6 +10,7 @@
 //           handler on that thread (see run()) throws std::logic_error.
 // Lifetime  close() and the destructor end the session, which takes at most a second. Calls that still wait fail with
 //           kClosed. A watch may outlive the client, but then gets no more events.
+// Fork      In a forked child, calls fail with kClosed, and close() and destructors do nothing.
 // Recipes   recipes/blocking.hpp.
 #pragma once
 
@@ -44,8 +45,7 @@ private:
     friend class BlockingClient;
     BlockingWatch(std::shared_ptr<ClientThread> thread, Watch watch);
 
-    std::shared_ptr<ClientThread> thread_;
-    Watch watch_;
+    OnClientThread<Watch> watch_;
 };
 
 class BlockingClient {

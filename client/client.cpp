@@ -3,10 +3,12 @@
 #include "client/completion.hpp"
 #include "client/composed.hpp"
 #include "client/engine.hpp"
+#include "client/process.hpp"
 #include "client/typed_call.hpp"
 
 #include <boost/asio/associated_cancellation_slot.hpp>
 #include <boost/asio/cancellation_type.hpp>
+#include <boost/asio/query.hpp>
 #include <boost/asio/system_executor.hpp>
 #include <boost/asio/this_coro.hpp>
 
@@ -16,6 +18,24 @@
 namespace zabd::client {
 
 namespace asio = boost::asio;
+
+namespace {
+
+/// To a forked child, its parent's client looks like one that is destroyed.
+std::shared_ptr<Engine> in_this_process(const std::weak_ptr<Engine>& engine) {
+    auto alive = engine.lock();
+    if (alive && alive->inherited()) return nullptr;
+    return alive;
+}
+
+/// For a handle whose client is destroyed. If this is Asio's system executor, its first use starts a pool of threads.
+Handle::executor_type started(Handle::executor_type executor) {
+    const SignalsBlocked blocked;
+    (void)asio::query(executor, asio::execution::context);
+    return executor;
+}
+
+}  // namespace
 
 // --- Client: owns the session ----------------------------------------------------------------------------------------
 
@@ -56,7 +76,7 @@ RequestMaker Handle::maker() const {
 template <class Signature>
 void Handle::submit(const Target& target, Request request, Handler<Signature> handler) {
     target.engine ? submit_as<Signature>(target.engine, std::move(request), std::move(handler))
-                  : refuse(target.executor, request, std::move(handler));
+                  : refuse(started(target.executor), request, std::move(handler));
 }
 
 #define ZABD_SUBMITS(...)                                                                                            \
@@ -82,7 +102,7 @@ template <class Signature>
 void Handle::start_connected(const Target& target, Millis timeout, Handler<Signature> handler) {
     const Request request{.op = wire::OpCode::kCreateSession, .timeout = timeout};
     const auto& alive = target.engine;
-    if (!alive) return refuse(target.executor, request, std::move(handler));
+    if (!alive) return refuse(started(target.executor), request, std::move(handler));
     const auto number = alive->new_waiter();
     if (auto slot = asio::get_associated_cancellation_slot(handler); slot.is_connected()) {
         slot.assign([engine = Weak(alive), number](asio::cancellation_type) {
@@ -95,7 +115,8 @@ template void Handle::start_connected(const Target&, Millis, Handler<Completion<
 template void Handle::start_connected(const Target&, Millis, Handler<detail::Thrown<void>>);
 
 void Handle::start_close(const Target& target, Handler<void(error_code)> handler) {
-    target.engine ? target.engine->close(std::move(handler)) : complete(std::move(handler), target.executor, {});
+    target.engine ? target.engine->close(std::move(handler))
+                  : complete(std::move(handler), started(target.executor), {});
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the signature is installed
@@ -127,41 +148,41 @@ std::shared_ptr<Engine> Handle::alive() const {
 }
 
 State Handle::state() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->protocol().state() : State::kClosed;
 }
 Session Handle::session() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->resumable_session() : Session();
 }
 SessionId Handle::session_id() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->protocol().session().id : SessionId::kNone;
 }
 Millis Handle::session_timeout() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->protocol().session_timeout() : Millis();
 }
 std::chrono::steady_clock::time_point Handle::session_deadline() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     if (!engine) return {};
     return std::chrono::steady_clock::time_point(engine->protocol().session_deadline().time_since_epoch());
 }
 Zxid Handle::last_zxid() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->protocol().last_zxid() : Zxid();
 }
 Counters Handle::counters() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->counters() : Counters();
 }
 std::string Handle::server() const {
-    const auto engine = engine_.lock();
+    const auto engine = in_this_process(engine_);
     return engine ? engine->server() : std::string();
 }
 Handle::executor_type Handle::get_executor() const {
     const auto engine = engine_.lock();
-    return engine ? engine->executor() : executor_type(asio::system_executor());
+    return engine ? engine->executor() : started(asio::system_executor());
 }
 void Handle::drop_connection() const {
     if (const auto engine = engine_.lock()) engine->drop_connection();

@@ -2,6 +2,7 @@
 //
 // Lifetime  shared by all objects that live on the thread. end() closes the client and ends the thread; the remaining
 //           objects may be destroyed at any later time.
+// Fork      In a forked child, calls throw kClosed, and nothing that lives on the thread is destroyed.
 #pragma once
 
 #include "client/client.hpp"
@@ -24,8 +25,16 @@ public:
     ClientThread& operator=(const ClientThread&) = delete;
     ~ClientThread();
 
+    /// This process was forked after the thread had started.
+    [[nodiscard]] bool inherited() const;
+    /// Throws kClosed if so.
+    void refuse_forked_child() const;
+    /// The caller runs on the thread.
+    [[nodiscard]] bool is_current() const;
+
     [[nodiscard]] Client& client();
-    /// Closes the client, so that coroutines on the thread end with kClosed, and joins the thread.
+    /// Closes the client, so that coroutines on the thread end with kClosed, and joins the thread unless it is
+    /// the current one.
     void end();
 
     /// Runs a coroutine on the thread and waits for it. Throws what the coroutine throws, kClosed after end(), and
@@ -53,7 +62,7 @@ private:
     void run_to_end(boost::asio::awaitable<void> work);
 
     struct Loop;
-    std::unique_ptr<Loop> loop_;
+    std::shared_ptr<Loop> loop_;  // the thread owns it too, so a forked child never destroys it
 };
 
 /// An object that any thread may own, but that is used and destroyed on the client's thread only.
@@ -77,6 +86,7 @@ public:
     template <class Work>
     auto run(Work work) const {
         using Result = std::invoke_result_t<Work&, T&>;
+        thread_->refuse_forked_child();
         if constexpr (requires(Result result) { thread_->run(std::move(result)); }) {
             return thread_->run(work(*value_));
         } else {

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "client/process.hpp"
 
 namespace zabd::client {
 
@@ -45,7 +46,11 @@ void ConnectionReport::set_error(const std::string& server, const std::string& w
 }
 
 void ConnectionReport::log(const std::string& line) const {
-    if (options_.log) options_.log(line);
+    try {
+        if (options_.log) options_.log(line);
+    } catch (...) {
+        report_callback_error(options_.on_callback_error, "Options::log");
+    }
 }
 
 }  // namespace zabd::client

@@ -15,7 +15,6 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <cstddef>
@@ -51,7 +50,6 @@ private:
     const Protocol& protocol_;
     ConnectionReport& report_;
     Channel channel_;
-    boost::asio::ip::tcp::resolver resolver_;
     boost::asio::steady_timer timer_;
     bool up_ = false;
 };

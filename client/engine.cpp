@@ -97,6 +97,7 @@ void Engine::post(Inbox::Task task) {
 }
 
 void Engine::run_tasks() {
+    close_if_inherited();
     for (auto& task : inbox_.take()) task();
     after_input();
 }
@@ -142,6 +143,12 @@ void Engine::end_session() {
     close_timer_.async_wait([self = shared_from_this()](const error_code& cancelled) {
         if (!cancelled) self->disconnect();
     });
+}
+
+void Engine::close_if_inherited() {
+    if (!inherited() || protocol_.state() == State::kClosed) return;
+    protocol_.close(nullptr, now());
+    disconnect();
 }
 
 void Engine::wait_connected(std::uint64_t number, Millis timeout, std::unique_ptr<Call> call) {
@@ -217,6 +224,7 @@ void Engine::drop_waiting() {
 // --- the connection --------------------------------------------------------------------------------------------------
 
 asio::awaitable<void> Engine::keep_connected() {
+    owner_.claim();  // not earlier: a daemon may make its client before it forks
     while (!bad_ && !protocol_.over()) {
         if (rotation_.round_has_failed()) {
             const auto duration = rotation_.backoff(now(), protocol_.session_timeout());
@@ -227,7 +235,8 @@ asio::awaitable<void> Engine::keep_connected() {
         const auto host = rotation_.next(now());
         auto attempt = dialer_.dial(host, rotation_.round(), shared_from_this());
         auto login = co_await std::move(attempt);
-        if (!login) continue;
+        close_if_inherited();
+        if (!login || protocol_.over()) continue;
         const auto timeout = rotation_.handshake_timeout(protocol_.session_timeout());
         greeted_ = false;
         protocol_.connected(now(), std::move(*login));
@@ -244,6 +253,7 @@ asio::awaitable<void> Engine::keep_connected() {
 }
 
 void Engine::lose_connection(const std::string& why) {
+    close_if_inherited();
     if (protocol_.state() == State::kClosed) return disconnect();
     const auto server = report_.server();
     const auto repeated = protocol_.counters().requests_repeated;

@@ -18,6 +18,7 @@
 #include "client/hosts.hpp"
 #include "client/inbox.hpp"
 #include "client/members_watch.hpp"
+#include "client/process.hpp"
 #include "client/protocol.hpp"
 #include "client/waiters.hpp"
 
@@ -79,6 +80,8 @@ public:
     [[nodiscard]] Counters counters() const;
     /// Why the client cannot be used any more; no error if it can.
     [[nodiscard]] std::error_code end_reason() const;
+    /// This process was forked after the client had begun to connect.
+    [[nodiscard]] bool inherited() const { return owner_.inherited(); }
 
 private:
     /// The steps of a move to another member.
@@ -105,11 +108,14 @@ private:
     void set_timer();
     void finish_waiters();
     void end_session();
+    /// In a forked child, closes the client and sends nothing: the session is the parent's.
+    void close_if_inherited();
 
     /// Destroys all waiting handlers without calling them. They may be coroutines that own the Client, which would keep
     /// this engine alive.
     void drop_waiting();
 
+    ProcessOwner owner_;
     Executor executor_;
     Options options_;
     std::string servers_;

@@ -1,5 +1,7 @@
 #include "client/error.hpp"
 
+#include "client/process.hpp"
+
 #include <boost/asio/error.hpp>
 
 #include <algorithm>
@@ -59,7 +61,7 @@ public:
 }  // namespace
 
 const std::error_category& category() noexcept {
-    static const Category kCategory;
+    static const auto& kCategory = immortal<Category>();
     return kCategory;
 }
 

@@ -1,10 +1,10 @@
 #include "client/four_letter_word.hpp"
 
 #include "client/as_value.hpp"
+#include "client/background.hpp"
 #include "client/security.hpp"
 
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/connect.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -21,32 +21,31 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 
-/// Outlives a caller that has given up: a name lookup goes on until it ends.
+/// Outlives a caller that has given up.
 struct Conversation {
     Conversation(const asio::any_io_executor& executor, Millis timeout)
-        : resolver(executor), channel(executor), deadline(executor, timeout) {}
+        : channel(executor), deadline(executor, timeout) {}
 
     void stop() {
-        resolver.cancel();
+        stopped = true;
         channel.close();
     }
 
-    tcp::resolver resolver;
     Channel channel;
     std::optional<Tls> tls;
     asio::steady_timer deadline;  // cancelled at the end
+    bool stopped = false;
     bool finished = false;
     WordAnswer answer;
 };
 
 asio::awaitable<boost::system::error_code> converse(Conversation& with, const Host& host, const std::string& word,
                                                     std::size_t bytes_max) {
-    const auto [unknown, found] = co_await with.resolver.async_resolve(host.name, std::to_string(host.port), kAsValue);
-    if (unknown) co_return unknown;
-    const auto [refused, endpoint] = co_await asio::async_connect(with.channel.socket(), found, kAsValue);
-    if (refused) co_return refused;
-    boost::system::error_code error;
-    with.channel.socket().non_blocking(true, error);
+    auto lookup = resolve(host, [&with] { return with.stopped; });
+    const auto found = co_await std::move(lookup);
+    if (found.error) co_return found.error;
+    auto error = co_await with.channel.connect(found.endpoints);
+    if (error) co_return error;
     if (with.tls) {
         const auto encrypted = co_await with.channel.encrypt(*with.tls, host.name);
         if (!encrypted) {

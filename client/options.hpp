@@ -4,6 +4,7 @@
 #include "client/types.hpp"
 
 #include <cstddef>
+#include <exception>
 #include <functional>
 #include <optional>
 #include <string>
@@ -51,13 +52,16 @@ struct Options {
     std::size_t requests_max = 1u << 20;        // unanswered requests; above this, calls fail with kTooManyRequests
     std::size_t queued_bytes_max = 256u << 20;  // bytes of unanswered requests; above this, kTooManyRequests too
     /// Gets a line for each connection that is established, refused or lost, with the reason. The client calls it from
-    /// its own work, so it must neither block nor throw.
+    /// its own work, so it must not block.
     std::function<void(const std::string& line)> log{};
     std::optional<Tls> tls{};  // "tls://" before the connection string stands for Tls{}
     std::optional<Sasl> sasl{};
     /// Watch /zookeeper/config, and use its members in place of the connection string. When they change, the clients
     /// that must move for an even load do so, each at a random time within a quarter of its session's timeout.
     bool follow_members = false;
+    /// Gets an exception that leaves `log` or a completion handler of a BlockingClient, on that callback's thread.
+    /// If empty, the exception is logged to standard error.
+    std::function<void(std::exception_ptr)> on_callback_error{};
 };
 
 }  // namespace zabd::client

@@ -1,12 +1,16 @@
 #include "client/security.hpp"
 
 #include "client/as_value.hpp"
+#include "client/process.hpp"
 #include "sasl/exchange.hpp"
 #include "tls/context.hpp"
 #include "tls/stream.hpp"
 
+#include <sys/socket.h>
+#include <unistd.h>
+
 #include <array>
-#include <thread>
+#include <cerrno>
 #include <utility>
 
 namespace zabd::client {
@@ -30,17 +34,35 @@ constexpr const char* kLeftOut = "this program was built without it: set zabd_SE
     return own;
 }
 
-Result<Login> first_step(const Sasl& options, const std::string& host) {
-    if constexpr (kHasSecurity) {
-        auto exchange = sasl::client_exchange(client_options(options), host);
-        auto first = exchange->step({});
-        if (!first) return std::unexpected(first.error());
-        return Login{std::move(exchange), std::move(first->token)};
+}  // namespace
+
+boost::system::error_code Channel::open(const asio::ip::tcp& protocol) {
+    close();
+    const int descriptor = open_private([&] { return ::socket(protocol.family(), SOCK_STREAM | SOCK_CLOEXEC, 0); });
+    if (descriptor < 0) return {errno, boost::system::system_category()};
+    boost::system::error_code error;
+    socket_.assign(protocol, descriptor, error);
+    if (error) {
+        forget_private(descriptor);
+        ::close(descriptor);
+        return error;
     }
-    return failure(ErrorKind::kUnsupported, kLeftOut);
+    socket_.set_option(asio::ip::tcp::no_delay(true), error);
+    socket_.non_blocking(true, error);
+    return error;
 }
 
-}  // namespace
+asio::awaitable<boost::system::error_code> Channel::connect(std::vector<asio::ip::tcp::endpoint> endpoints) {
+    boost::system::error_code error = asio::error::host_not_found;
+    for (const auto& endpoint : endpoints) {
+        error = open(endpoint.protocol());
+        if (error) continue;
+        const auto [result] = co_await socket_.async_connect(endpoint, kAsValue);
+        error = socket_.is_open() ? result : asio::error::operation_aborted;
+        if (!error || error == asio::error::operation_aborted) break;
+    }
+    co_return error;
+}
 
 Result<void> Channel::load(const Tls& options) {
     if constexpr (kHasSecurity) {
@@ -93,6 +115,7 @@ void Channel::close() {
     boost::system::error_code ignored;
     tls_.reset();
     unwritten_.clear();
+    if (socket_.is_open()) forget_private(socket_.native_handle());
     socket_.close(ignored);
 }
 
@@ -133,11 +156,14 @@ Result<void> check(const Sasl& options) {
     return failure(ErrorKind::kUnsupported, kLeftOut);
 }
 
-std::future<Result<Login>> begin_login(const Sasl& options, const std::string& host) {
-    std::packaged_task<Result<Login>()> task([=] { return first_step(options, host); });
-    auto login = task.get_future();
-    std::thread(std::move(task)).detach();  // a client that is closed does not wait for it
-    return login;
+Result<Login> begin_login(const Sasl& options, const std::string& host) {
+    if constexpr (kHasSecurity) {
+        auto exchange = sasl::client_exchange(client_options(options), host);
+        auto first = exchange->step({});
+        if (!first) return std::unexpected(first.error());
+        return Login{std::move(exchange), std::move(first->token)};
+    }
+    return failure(ErrorKind::kUnsupported, kLeftOut);
 }
 
 }  // namespace zabd::client

@@ -9,11 +9,11 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include <future>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::tls {
 class Context;
@@ -26,8 +26,13 @@ namespace zabd::client {
 class Channel {
 public:
     explicit Channel(const boost::asio::any_io_executor& executor) : socket_(executor) {}
+    Channel(const Channel&) = delete;
+    Channel& operator=(const Channel&) = delete;
+    ~Channel() { close(); }
 
-    /// To connect and to wait. It must be non-blocking for all that follows.
+    /// Tries the addresses in their order. close() ends it early, with operation_aborted.
+    boost::asio::awaitable<boost::system::error_code> connect(std::vector<boost::asio::ip::tcp::endpoint> endpoints);
+    /// To wait. It must be non-blocking for all that follows, as it is after connect().
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
     /// Reads the files, unless they are unchanged since the last call.
     Result<void> load(const Tls& options);
@@ -44,6 +49,7 @@ public:
     [[nodiscard]] std::string explain(const boost::system::error_code& error);
 
 private:
+    boost::system::error_code open(const boost::asio::ip::tcp& protocol);
     Result<void> begin_tls(const Tls& options, const std::string& host);
 
     boost::asio::ip::tcp::socket socket_;
@@ -56,7 +62,7 @@ private:
 /// What is wrong with the settings, as far as neither a server nor a KDC is needed to tell.
 [[nodiscard]] Result<void> check(const Sasl& options);
 
-/// Does the first step on a thread of its own, because Kerberos may wait for its KDC.
-[[nodiscard]] std::future<Result<Login>> begin_login(const Sasl& options, const std::string& host);
+/// Does the first step. Kerberos may wait for its KDC.
+[[nodiscard]] Result<Login> begin_login(const Sasl& options, const std::string& host);
 
 }  // namespace zabd::client

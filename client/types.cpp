@@ -1,19 +1,21 @@
 #include "client/types.hpp"
 
+#include "client/process.hpp"
+
 namespace zabd::client {
 
 const AclList& open_acl() {
-    static const AclList kAcl{{wire::kAllPermissions, {"world", "anyone"}}};
+    static const auto& kAcl = immortal<AclList>(AclList{{wire::kAllPermissions, {"world", "anyone"}}});
     return kAcl;
 }
 
 const AclList& creator_acl() {
-    static const AclList kAcl{{wire::kAllPermissions, {"auth", ""}}};
+    static const auto& kAcl = immortal<AclList>(AclList{{wire::kAllPermissions, {"auth", ""}}});
     return kAcl;
 }
 
 const AclList& read_acl() {
-    static const AclList kAcl{{wire::kRead, {"world", "anyone"}}};
+    static const auto& kAcl = immortal<AclList>(AclList{{wire::kRead, {"world", "anyone"}}});
     return kAcl;
 }
 

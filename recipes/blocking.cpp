@@ -122,11 +122,13 @@ std::string BlockingQueue::put(Messages messages) {
 }
 
 std::optional<Messages> BlockingQueue::take(Millis limit) {
+    consumer_.thread()->refuse_forked_child();  // a thread of the parent may hold the mutex
     const std::scoped_lock one(taking_);
     return consumer_.run([limit](QueueConsumer& consumer) { return consumer.take_for(limit); });
 }
 
 std::optional<BlockingClaim> BlockingQueue::claim(Millis limit) {
+    consumer_.thread()->refuse_forked_child();  // a thread of the parent may hold the mutex
     const std::scoped_lock one(taking_);
     return held_by<BlockingClaim>(
         consumer_.thread(), consumer_.run([limit](QueueConsumer& consumer) { return consumer.claim_for(limit); }));

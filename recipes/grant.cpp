@@ -1,5 +1,6 @@
 #include "recipes/grant.hpp"
 
+#include "client/process.hpp"
 #include "recipes/grant_monitor.hpp"
 
 #include <utility>
@@ -39,7 +40,7 @@ Grant::~Grant() {
 Zxid Grant::token() const { return monitor_ ? monitor_->node().czxid() : Zxid{}; }
 
 const std::string& Grant::path() const {
-    static const std::string none;
+    static const auto& none = client::immortal<std::string>();
     return monitor_ ? monitor_->node().path() : none;
 }
 

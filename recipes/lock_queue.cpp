@@ -1,5 +1,6 @@
 #include "recipes/lock_queue.hpp"
 
+#include "client/process.hpp"
 #include "recipes/paths.hpp"
 #include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
@@ -76,7 +77,7 @@ asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::stri
 }  // namespace
 
 const std::error_category& lock_category() noexcept {
-    static const LockCategory category;
+    static const auto& category = client::immortal<LockCategory>();
     return category;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/blocking.hpp"
+#include "client/process.hpp"
 #include "recipes/blocking.hpp"
 #include "simple/zabd.hpp"
 
@@ -29,9 +30,12 @@ inline client::AclList inner_acl(const std::vector<Acl>& acl) {
 
 struct Client::Impl : client::BlockingClient {
     Impl(std::string_view servers, const client::Options& options)
-        : BlockingClient(servers, options), operation_timeout(options.operation_timeout) {}
+        : BlockingClient(servers, options),
+          operation_timeout(options.operation_timeout),
+          on_callback_error(options.on_callback_error) {}
 
     Millis operation_timeout;
+    client::CallbackErrorHandler on_callback_error;
 };
 
 struct Grant::Impl : recipes::BlockingGrant {
@@ -41,7 +45,8 @@ struct Grant::Impl : recipes::BlockingGrant {
 };
 
 struct Access {
-    static auto& inner(const Client& outer) { return *outer.impl_; }
+    /// Throws in a forked child.
+    static Client::Impl& inner(const Client& outer);
     static client::Multi inner(const Transaction& transaction);
     static Grant grant(recipes::BlockingGrant grant, Millis release_timeout) {
         return Grant(std::make_unique<Grant::Impl>(std::move(grant), release_timeout));

@@ -18,7 +18,8 @@ client::Options inner_options(const Options& outer) {
                             .operation_timeout = usable(outer.operation_timeout),
                             .connect_timeout = usable(outer.connect_timeout),
                             .log = outer.log,
-                            .follow_members = outer.follow_members};
+                            .follow_members = outer.follow_members,
+                            .on_callback_error = outer.on_callback_error};
     if (const auto& tls = outer.tls)
         options.tls = {tls->ca,          tls->certificate,      tls->key, tls->password, tls->ca_password,
                        tls->server_name, tls->check_server_name};
@@ -122,16 +123,23 @@ struct Watch::Impl {
     struct Shared {
         client::OnClientThread<client::Watch> events;
         std::function<void(const Event&)> callback;
+        std::string path;
+        client::CallbackErrorHandler on_error;
         std::atomic<bool> stopped{false};
     };
 
     explicit Impl(std::shared_ptr<Shared> given)
-        : shared(std::move(given)), thread([own = shared] { deliver(*own); }) {}
+        : shared(std::move(given)), thread(client::start_thread([own = shared] { deliver(*own); })) {}
     Impl(const Impl&) = delete;
     Impl& operator=(const Impl&) = delete;
     // post() throws only when memory is exhausted, and then the process may end.
     ~Impl() {  // NOLINT(bugprone-exception-escape)
         shared->stopped = true;
+        // Our thread does not exist in a forked child. It cannot end if the client's thread has called exit().
+        if (const auto& loop = *shared->events.thread(); loop.inherited() || loop.is_current()) {
+            client::immortal<std::thread>(std::move(thread));
+            return;
+        }
         try {
             shared->events.run([](client::Watch& watch) { watch.close(); });
         } catch (const boost::system::system_error&) {  // NOLINT(bugprone-empty-catch): the client has ended it
@@ -144,11 +152,20 @@ struct Watch::Impl {
             for (;;) {
                 auto event = own.events.run([](client::Watch& watch) { return watch.next(); });
                 if (own.stopped) return;
-                own.callback(outer_event(std::move(event)));
+                call(own, outer_event(std::move(event)));
             }
         } catch (const boost::system::system_error&) {  // NOLINT(bugprone-empty-catch): no event can come any more
+        }
+    }
+
+    static void call(const Shared& own, const Event& event) {
+        const auto report = [&] { client::report_callback_error(own.on_error, "the watch of " + own.path); };
+        try {
+            own.callback(event);
         } catch (const Error& error) {
-            if (error.code() != Errc::kClosed) throw;
+            if (error.code() != Errc::kClosed) report();  // no callback can avoid that one when the program ends
+        } catch (...) {
+            report();
         }
     }
 
@@ -166,13 +183,22 @@ Watch::~Watch() = default;
 Client::Client(std::string_view servers, const Options& options)
     : impl_(translated([&] { return std::make_shared<Impl>(servers, inner_options(options)); })) {}
 
+Client::Impl& Access::inner(const Client& outer) {
+    translated([&] { outer.impl_->thread()->refuse_forked_child(); });
+    return *outer.impl_;
+}
+
 void Client::close() {
     translated([&] { impl_->close(); });
 }
 
-State Client::state() const { return outer_state(impl_->async().state()); }
+State Client::state() const {
+    return impl_->thread()->inherited() ? State::kClosed : outer_state(impl_->async().state());
+}
 
-std::int64_t Client::session_id() const { return std::to_underlying(impl_->async().session_id()); }
+std::int64_t Client::session_id() const {
+    return impl_->thread()->inherited() ? 0 : std::to_underlying(impl_->async().session_id());
+}
 
 void Client::add_auth(std::string_view scheme, std::string_view auth) {
     translated([&] { impl_->add_auth(scheme, auth); });
@@ -245,8 +271,9 @@ void Client::sync() {
 Watch Client::watch(std::string_view path, std::function<void(const Event&)> callback, bool recursive) {
     if (!callback) throw Error(Errc::kBadArguments, "watch " + std::string(path) + ": there is no callback");
     auto events = translated([&] { return impl_->run(impl_->async().watch(std::string(path), recursive)); });
-    auto shared = std::make_shared<Watch::Impl::Shared>(client::OnClientThread(impl_->thread(), std::move(events)),
-                                                        std::move(callback));
+    auto shared =
+        std::make_shared<Watch::Impl::Shared>(client::OnClientThread(impl_->thread(), std::move(events)),
+                                              std::move(callback), std::string(path), impl_->on_callback_error);
     return Watch(std::make_unique<Watch::Impl>(std::move(shared)));
 }
 

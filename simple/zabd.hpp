@@ -11,12 +11,14 @@
 //           outlive it: they then fail with kClosed, and grants are lost. An object that was moved from may only be
 //           assigned or destroyed.
 // Limits    A recipe's time limit is for waiting for other clients. What is free is granted even with a limit of zero.
+// Fork      In a forked child, inherited objects act as if the client were closed. The parent's session is not affected.
 // Linking   zabd::simple in CMake, zabd-simple in pkg-config. The library exports nothing but this namespace.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -105,8 +107,11 @@ struct Options {
     std::optional<Tls> tls{};
     std::optional<Sasl> sasl{};
     bool follow_members = false;  // use the servers of /zookeeper/config in place of the connection string
-    /// Gets a line for each connection that is established, refused or lost. It must not block, throw or use the client.
+    /// Gets a line for each connection that is established, refused or lost. It must not block or use the client.
     std::function<void(const std::string& line)> log{};
+    /// Gets an exception that leaves `log` or the callback of a watch, on that callback's thread.
+    /// If empty, the exception is logged to standard error.
+    std::function<void(std::exception_ptr)> on_callback_error{};
 };
 
 // --- nodes -----------------------------------------------------------------------------------------------------------
@@ -179,7 +184,8 @@ struct Event {
 };
 
 /// Calls its callback until it is destroyed, also in later sessions of the client. Each watch has a thread of its own,
-/// so a callback may take long and use the client. If an exception other than kClosed leaves it, the program ends.
+/// so a callback may take long and use the client. If it throws, the watch goes on, and any exception other than
+/// kClosed goes to Options::on_callback_error.
 class Watch {
 public:
     Watch(Watch&&) noexcept;

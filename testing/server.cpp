@@ -67,6 +67,7 @@ std::string program() {
 }  // namespace
 
 Server::Server(const std::string& settings) : directory_(make_directory()) {
+    owner_.claim();
     std::ofstream(directory_ / "zoo.cfg") << kSettings << "dataDir=" << (directory_ / "data").string() << '\n'
                                           << settings << '\n';
     try {
@@ -78,6 +79,7 @@ Server::Server(const std::string& settings) : directory_(make_directory()) {
 }
 
 Server::~Server() {
+    if (owner_.inherited()) return;
     stop();
     std::error_code ignored;
     fs::remove_all(directory_, ignored);
@@ -100,7 +102,7 @@ void Server::start() {
     const int error = ::posix_spawn(&keeper_, "/bin/sh", &actions, nullptr, arguments.data(), environ);
     ::posix_spawn_file_actions_destroy(&actions);
     if (error != 0) throw std::system_error(error, std::generic_category(), "/bin/sh");
-    life_ = std::exchange(life.in, -1);
+    life_ = client::open_private([&] { return std::exchange(life.in, -1); });
     ::close(std::exchange(output.in, -1));  // so that read() reports the end when the server ends
     read_address(output.out);
 }
@@ -136,6 +138,7 @@ std::string Server::log_text() const {
 
 void Server::stop() {
     if (life_ < 0) return;
+    client::forget_private(life_);
     ::close(std::exchange(life_, -1));
     while (::waitpid(keeper_, nullptr, 0) < 0 && errno == EINTR) {
     }

@@ -10,10 +10,12 @@
 // Time      The server uses the machine's clock, which a test cannot move. Session timeouts may be as short as 100 ms
 //           (Options::session_timeout), and expire() ends a session at once.
 // Failure   If the server does not start, the constructor throws std::runtime_error with the server's log.
-// Lifetime  The server ends with this object, or with the test's process, even if that crashes.
+// Lifetime  The server ends with this object, or with the test's process, even if that crashes. A forked child
+//           neither keeps it alive nor ends it.
 #pragma once
 
 #include "client/client.hpp"
+#include "client/process.hpp"
 
 #include <sys/types.h>
 
@@ -51,6 +53,7 @@ private:
     [[nodiscard]] std::string log_text() const;
     void signal(int number) const;
 
+    client::ProcessOwner owner_;
     std::filesystem::path directory_;
     std::string address_;
     std::string port_ = "0";  // 0 lets the system choose a port; a restart uses the same one

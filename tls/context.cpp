@@ -4,6 +4,7 @@
 #include "tls/stores.hpp"
 #include "tls/subject.hpp"
 
+#include <openssl/crypto.h>
 #include <openssl/err.h>
 
 #include <algorithm>
@@ -144,6 +145,8 @@ Context::Context(Options options)
 Context::~Context() = default;
 
 Result<std::shared_ptr<const Context>> Context::open(const Options& options) {
+    // Otherwise exit() frees OpenSSL's state while threads and static objects use it. Only OpenSSL's first user decides.
+    ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     std::shared_ptr<Context> made(new Context(options));
     auto* context = made->context_.get();
     ::SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE |

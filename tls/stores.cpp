@@ -7,9 +7,10 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
-#include <fstream>
-#include <iterator>
+#include <cstdio>
+#include <memory>
 #include <utility>
 
 namespace zabd::tls {
@@ -22,10 +23,15 @@ std::unexpected<Error> refused(const fs::path& file, const std::string& why) {
 }
 
 Result<std::string> read(const fs::path& file) {
-    std::ifstream in(file, std::ios::binary);
-    std::error_code ignored;
-    if (!in || fs::is_directory(file, ignored)) return refused(file, "cannot be read by this user, or does not exist");
-    return std::string(std::istreambuf_iterator<char>(in), {});
+    // Not an ifstream, which lacks close-on-exec: a program that another thread starts would get the private key.
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> in(std::fopen(file.c_str(), "re"), std::fclose);
+    std::string bytes;
+    std::array<char, 4096> part{};
+    while (in && std::ferror(in.get()) == 0) {
+        if (std::feof(in.get()) != 0) return bytes;
+        bytes.append(part.data(), std::fread(part.data(), 1, part.size(), in.get()));
+    }
+    return refused(file, "cannot be read by this user, or does not exist");
 }
 
 /// Of a file only the first line counts, as people end it with a line break.

@@ -16,7 +16,9 @@
 #include <thread>
 #include <vector>
 
-using namespace zabd;
+namespace timings = zabd::timings;
+namespace wire = zabd::wire;
+using zabd::SessionId;
 using namespace zabd::client;
 using namespace zabd::client::tests;
 using boost::asio::ip::tcp;

@@ -33,7 +33,8 @@ def run(command, seconds_max, **environment):
 
 @pytest.mark.timed
 def test_client(server):
-    run([program("ZABD_CLIENT_TESTS", "tests/client/zabd-client-tests")], TESTS_SECONDS_MAX, ZABD_CONNECT=server.address)
+    run([program("ZABD_CLIENT_TESTS", "tests/client/zabd-client-tests")], TESTS_SECONDS_MAX, ZABD_CONNECT=server.address,
+        ZABD=program("ZABD_BINARY", "zabd/zabd"))
 
 
 def test_soak(server, seed):

@@ -1,5 +1,6 @@
 """The installed <zabd/zabd.hpp> in programs with another Boost or none, and what the other headers say to those."""
 
+import re
 import subprocess
 
 import pytest
@@ -86,6 +87,39 @@ def test_with_tls_and_sasl(prefix, certificates, tmp_path):
         schemes = harness.run(tmp_path / "program", f"localhost:{secure_port(server)}",
                               certificates.authority.certificate, certificates.app.pem)
     assert sorted(schemes.split()) == ["sasl", "x509"]
+
+
+@pytest.fixture(scope="module")
+def guest(prefix, certificates, tmp_path_factory):
+    """A function that runs a scenario of guest.cpp, and gives its standard output and error."""
+    folder = tmp_path_factory.mktemp("guest")
+    build_program(PROJECT / "guest.cpp", folder / "guest", prefix)
+    users = written(folder / "jaas", digest_section("Server", user_ann="secret"))
+    settings = {**secure_settings(certificates), JAAS: users, "maxSessionTimeout": "60000"}
+    with harness.zabd(folder / "server", settings) as server:
+        secured = [f"localhost:{secure_port(server)}", certificates.authority.certificate, certificates.app.pem]
+
+        def run(scenario, security="plain"):
+            done = subprocess.run([folder / "guest", scenario, *([server.address] if security == "plain" else secured)],
+                                  capture_output=True, text=True, timeout=120, check=False)
+            assert done.returncode == 0, done.stderr
+            return done.stdout, re.sub(r"/guest-\d+", "/guest", done.stderr)
+
+        yield run
+
+
+@pytest.mark.parametrize("security", ["plain", "tls and sasl"])
+@pytest.mark.parametrize("scenario", [
+    "blocks_signals_late", "forks", "starts_programs", "works_at_exit", "exits_in_watch", "exits_in_log"])
+def test_the_library_is_a_guest_of_a_program_that(guest, scenario, security):
+    assert guest(scenario, security) == ("", "")
+
+
+def test_exceptions_of_callbacks_are_logged_unless_a_handler_takes_them(guest):
+    known, unknown = "get /none: no such node\n", "not a std::exception\n"
+    logged = "zabd: exception in the watch of /guest: "
+    assert guest("throws_in_watch") == ("", logged + known + logged + unknown)
+    assert guest("handles_exceptions") == ("no log\n" + known, logged + unknown)
 
 
 def test_a_release_without_a_server_ends_in_time_and_goes_on(prefix, server, tmp_path):
