@@ -1,5 +1,6 @@
 #include "zabctl/command_line.hpp"
 #include "zabctl/event_loop.hpp"
+#include "zabctl/job/job_signals.hpp"
 #include "zabctl/runner.hpp"
 #include "zabctl/shell/shell.hpp"
 #include "zabctl/shell/tab_completion.hpp"
@@ -45,6 +46,7 @@ int run(const std::vector<std::string>& words) {
     const bool wants_shell = !invocation.command && invocation.answer.empty();
     const int code = wants_shell ? Shell(loop, context).run() : run_invocation(loop, context, invocation);
     loop.complete(context.close());
+    if (code == kInterrupted) JobSignals::repeat_ctrl_c();
     return code;
 }
 

@@ -45,7 +45,8 @@ void Output::raw(std::string_view bytes) const {
 }
 
 void Output::message(std::string_view text) const {
-    fmt::print(stderr, "{}\n", messages_to_terminal() ? line_for_terminal(text) : text);
+    const auto line = fmt::format("{}\n", messages_to_terminal() ? line_for_terminal(text) : text);
+    std::fwrite(line.data(), 1, line.size(), stderr);  // fmt::print would throw if nobody reads
 }
 
 void Output::failure(const Failure& failure) const {

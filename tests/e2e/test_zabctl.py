@@ -589,8 +589,10 @@ def test_sigterm_reaches_the_command_and_releases_the_lock(server, zk, base, end
 
 
 def test_under_nohup_a_hangup_does_not_end_the_command(server, base):
-    script = "kill -HUP $PPID; sleep 0.5; exit 3"
+    script = "read zabctl; kill -HUP $zabctl; sleep 0.5; exit 3"
     with inherited(signal.SIGHUP, signal.SIG_IGN), started(server, "lock", base, "--", "sh", "-c", script) as holder:
+        holder.stdin.write(b"%d\n" % holder.pid)
+        holder.stdin.flush()
         assert holder.wait(SECONDS) == 3
 
 

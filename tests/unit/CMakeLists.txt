@@ -28,6 +28,9 @@ target_link_libraries(zabd_unit_ops PRIVATE zabd_past zabd_scaling)
 zabd_catch_program(zabd_unit_layering layering_test.cpp)
 zabd_unit_test(layering zabd_unit_layering)
 
+zabd_catch_program(zabd_unit_zabctl zabctl/stop_schedule_test.cpp LINK zabd_base)      # needs only a header of zabctl
+zabd_unit_test(zabctl zabd_unit_zabctl)
+
 # These take as long as all others together, so they run in two halves.
 zabd_unit_test(storage-checkpoint zabd_unit_storage "[checkpoint],[snapshot]")
 zabd_unit_test(storage zabd_unit_storage "~[checkpoint]~[snapshot]${left_out}")

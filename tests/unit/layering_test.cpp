@@ -82,9 +82,9 @@ const std::map<std::string, Folder> kFolders{
 
 /// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.
 const std::set<std::string> kRooms{
-    "core/clients",    "core/ensemble",  "core/inspect",  "server/monitor", "server/upkeep",
-    "admin/audit",     "admin/commands", "admin/figures", "admin/locks",    "admin/page",
-    "zabctl/commands", "zabctl/shell",   "zab/election",  "zab/leader",     "zab/learner",
+    "core/clients",   "core/ensemble", "core/inspect", "server/monitor", "server/upkeep",   "admin/audit",
+    "admin/commands", "admin/figures", "admin/locks",  "admin/page",     "zabctl/commands", "zabctl/job",
+    "zabctl/shell",   "zab/election",  "zab/leader",   "zab/learner",
 };
 
 const std::set<std::string> kStandardNotForPure{

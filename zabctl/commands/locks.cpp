@@ -1,23 +1,24 @@
 // `lock` and `elect`: run a user's program while a lock or the leadership is held.
 #include "base/text.hpp"
+#include "client/as_value.hpp"
 #include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
+#include "recipes/within.hpp"
 #include "zabctl/command.hpp"
-#include "zabctl/commands/child_process.hpp"
+#include "zabctl/job/job.hpp"
+#include "zabctl/job/job_signals.hpp"
 #include "zabctl/subtree.hpp"
 
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/experimental/awaitable_operators.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <fmt/format.h>
 
-#include <csignal>
+#include <algorithm>
 #include <cstdlib>
 #include <exception>
 #include <optional>
+#include <utility>
 
 namespace zabd::zabctl {
 namespace {
@@ -26,47 +27,62 @@ namespace asio = boost::asio;
 using recipes::Grant;
 using recipes::GrantState;
 
-/// Returns when the grant is lost. Until then, reports when the connection is lost and restored.
-asio::awaitable<void> wait_until_lost(const Grant& grant, const Output& output) {
+JobLease lease_of(const client::Client& client) {
+    const auto timeout = client.session_timeout();
+    return JobLease::confirmed(instant_of(client.session_deadline()) - timeout, timeout);
+}
+
+/// Makes one request, after a pause. By itself the client pings too seldom for a lease, and would leave a silent server
+/// only after the lease has run out.
+asio::awaitable<void> probe_session(const client::Client& client, const Grant& grant) {
+    asio::steady_timer pause(client.get_executor(), client.session_timeout() / 10);
+    co_await pause.async_wait(asio::use_awaitable);
+    const client::ReadOptions options{.timeout = client.session_timeout() / 4};
+    const auto [error, stat] = co_await client.exists(grant.path(), options, client::kAsValue);
+    if (error == client::Errc::kOperationTimeout && grant.held()) client.drop_connection();
+}
+
+/// Renews the job's lease until the grant is lost, and reports when the connection is lost and restored.
+asio::awaitable<void> renew_until_lost(Job& job, const client::Client& client, const Grant& grant,
+                                       const Output& output) {
+    using namespace asio::experimental::awaitable_operators;
     for (auto state = grant.state(); state != GrantState::kLost;) {
-        state = co_await grant.changed(state);
+        co_await (grant.changed(state) || probe_session(client, grant));
+        const auto before = std::exchange(state, grant.state());
+        if (state == GrantState::kHeld) job.renew(lease_of(client));
+        if (state == before) continue;
         if (state == GrantState::kUncertain) output.message("zabctl: connection lost; the lock may be lost, too");
         if (state == GrantState::kHeld) output.message("zabctl: reconnected; the lock is still held");
     }
 }
 
-bool is_ignored(int signal) {
-    struct sigaction action{};
-    ::sigaction(signal, nullptr, &action);
-    return action.sa_handler == SIG_IGN;
-}
-
-/// Runs the program while the grant is held. Returns the program's exit code, or kLockLost.
-asio::awaitable<int> run_under(const Grant& grant, const std::vector<std::string>& words, const Output& output) {
+/// Runs the job while the grant is held. Returns the command's exit code, or kLockLost.
+asio::awaitable<int> run_under(const client::Client& client, const Grant& grant, const JobOptions& options,
+                               const Output& output) {
     using namespace asio::experimental::awaitable_operators;
     ::setenv("ZABD_LOCK_TOKEN", std::to_string(grant.token().value).c_str(), 1);
     ::setenv("ZABD_LOCK_PATH", grant.path().c_str(), 1);
-    const auto executor = co_await asio::this_coro::executor;
-    // These would end zabctl alone, and the program would go on without the lock. nohup ignores one, and that stays so.
-    asio::signal_set endings(executor);
-    for (const int signal : {SIGHUP, SIGQUIT}) {
-        if (!is_ignored(signal)) endings.add(signal);
+    Job job(client.get_executor(), options);
+    const auto first = co_await (job.ended() || renew_until_lost(job, client, grant, output));
+    const bool revoked = first.index() == 1;
+    if (revoked) {
+        job.revoke();
+        output.message("zabctl: the lock is lost; sending SIGTERM to the command");
+        co_await job.ended();
     }
-    ChildProcess child(executor, words);
-    bool interrupted = false;
-    try {
-        const auto outcome =
-            co_await (child.exited() || wait_until_lost(grant, output) || endings.async_wait(asio::use_awaitable));
-        if (outcome.index() == 0) co_return std::get<0>(outcome);
-        interrupted = outcome.index() == 2;
-    } catch (const std::exception&) {  // zabctl was interrupted, which cancels both operations
-        interrupted = true;
-    }
-    co_await asio::this_coro::reset_cancellation_state();
-    if (!interrupted) output.message("zabctl: the lock is lost; sending SIGTERM to the command");
-    child.send(SIGTERM);
-    const int code = co_await child.exited();
-    co_return interrupted ? code : static_cast<int>(kLockLost);
+    const auto code = job.result();
+    if (!code && !revoked)
+        output.message(
+            "zabctl: the lock is lost: no server confirmed it in time (--session-timeout); stopped the command");
+    co_return code.value_or(kLockLost);
+}
+
+/// Waits at most for --timeout, and not beyond the end of the session.
+asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant, const Context& context) {
+    const auto left = std::chrono::ceil<Millis>(client.session_deadline() - std::chrono::steady_clock::now());
+    const auto limit = std::clamp(left, Millis(0), context.settings.timeout);
+    const bool released = co_await recipes::within(limit, grant.release());
+    if (!released) context.output.message("zabctl: no server confirmed the release; the lock ends with the session");
 }
 
 /// Contest is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
@@ -78,6 +94,7 @@ class UnderGrant : public Command {
     std::string identifier_;
     std::string layout_ = "both";
     std::optional<double> wait_seconds_;
+    double kill_after_seconds_ = 10;
     std::optional<Grant> grant_;
     std::exception_ptr failure_;  // of the attempt to get grant_
 
@@ -94,6 +111,10 @@ class UnderGrant : public Command {
         app.add_option("--wait", wait_seconds_, "Give up after this time: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
+        app.add_option("--kill-after", kill_after_seconds_,
+                       "Longest time from SIGTERM to SIGKILL when the job must end (default: 10s)")
+            ->transform(time_in_seconds())
+            ->type_name(kTimeType);
         // Collect the program's arguments unparsed: a vector option of CLI11 would split an argument like [a,b].
         app.prefix_command()->fallthrough(false)->callback([this, &app] { arguments_ = app.remaining(); });
     }
@@ -107,11 +128,15 @@ class UnderGrant : public Command {
             co_return;
         }
         using namespace asio::experimental::awaitable_operators;
+        const JobSignals signals;
         co_await (contend(contest) || name_holder(contest, *client, context.output));
         if (failure_) std::rethrow_exception(failure_);
         auto grant = *std::move(grant_);
-        context.exit_code = co_await run_under(grant, words, context.output);
-        co_await grant.release();
+        const JobOptions options{.words = words,
+                                 .lease = lease_of(*client),
+                                 .grace = Millis(static_cast<std::int64_t>(kill_after_seconds_ * 1000))};
+        context.exit_code = co_await run_under(*client, grant, options, context.output);
+        co_await release_in_time(*client, grant, context);
     }
 
     [[nodiscard]] recipes::Flavor flavor() const {

@@ -1,0 +1,53 @@
+#include "zabctl/job/stop_schedule.hpp"
+
+#include "tests/catch.hpp"
+
+#include <vector>
+
+namespace zabd::zabctl {
+namespace {
+
+constexpr int kNever = -1;
+
+Instant at(int ms) { return Instant(Millis(ms)); }
+JobLease lease_from(int ms) { return JobLease::confirmed(at(ms), Millis(10'000)); }
+
+TEST_CASE("a job gets SIGTERM once, and SIGKILL before its session can expire", "[job]") {
+    using S = StopSchedule;
+    struct Case {
+        const char* name;
+        std::vector<void (S::*)(Instant)> events;  // after one second
+        bool renewed;
+        int terminated_ms;
+        int killed_ms;
+        bool lost;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"nothing happens", {}, true, kNever, kNever, false},
+        {"the lease runs out", {}, false, 6'000, 7'000, true},
+        {"the node is deleted", {&S::revoke}, false, 1'000, 2'000, true},
+        {"zabctl is killed", {&S::wrapper_ended}, false, 1'000, 7'000, true},
+        {"asked once", {&S::ask_to_stop}, true, 1'000, kNever, false},
+        {"asked once, in an outage", {&S::ask_to_stop}, false, 1'000, 7'000, true},
+        {"asked twice", {&S::ask_to_stop, &S::ask_to_stop}, true, 1'000, 21'000, false},
+        {"children outlive the command", {&S::command_ended}, true, 1'500, 21'500, false},
+    }));
+    CAPTURE(c.name);
+    StopSchedule schedule(lease_from(0), Millis(20'000));
+    int terminated_ms = kNever;
+    int killed_ms = kNever;
+    for (const auto event : c.events) (schedule.*event)(at(1'000));
+    for (int ms = 1'000; ms < 60'000 && killed_ms == kNever; ms += 100) {
+        if (c.renewed) schedule.renew(lease_from(ms));
+        if (at(ms) < schedule.next_signal_at()) continue;
+        const int signal = schedule.take_signal(at(ms));
+        if (signal == SIGTERM) terminated_ms = ms;
+        if (signal == SIGKILL) killed_ms = ms;
+    }
+    CHECK(terminated_ms == c.terminated_ms);
+    CHECK(killed_ms == c.killed_ms);
+    CHECK(schedule.lost() == c.lost);
+}
+
+}  // namespace
+}  // namespace zabd::zabctl

@@ -1,0 +1,47 @@
+// The processes that this process starts from now on, and all that those start, as /proc shows them.
+//
+// Orphans   This process adopts them (PR_SET_CHILD_SUBREAPER). So they stay its descendants, and no init has to reap
+//           them.
+// Daemons   An orphan in another session (setsid) does not count, unless that session has got a signal from here.
+#pragma once
+
+#include <sys/types.h>
+
+#include <set>
+#include <vector>
+
+namespace zabd::zabctl {
+
+class Descendants {
+public:
+    /// Throws Failure (kCannotRun) without /proc.
+    Descendants();
+    ~Descendants();
+    Descendants(const Descendants&) = delete;
+    Descendants& operator=(const Descendants&) = delete;
+
+    /// Counts this child even if it has begun a session.
+    void include(pid_t child);
+    /// Zombies count, because a process that ends during the search may have started one that the search misses.
+    [[nodiscard]] bool empty() const { return find().empty(); }
+    void send(int signal);
+
+private:
+    struct Process {
+        pid_t id = 0;
+        pid_t parent = 0;
+        pid_t group = 0;
+        pid_t session = 0;
+    };
+
+    [[nodiscard]] std::vector<Process> find() const;
+
+    pid_t shared_group_;  // also has processes that are no descendants
+    std::set<pid_t> sessions_;
+    std::set<pid_t> earlier_;  // such as the logger of `zabctl > >(logger)`
+};
+
+/// The entries of a directory of /proc that are numbers: processes or descriptors.
+[[nodiscard]] std::vector<int> numbered_entries(const char* directory);
+
+}  // namespace zabd::zabctl

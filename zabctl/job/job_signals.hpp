@@ -1,0 +1,28 @@
+// zabctl's signals during `lock` and `elect`. Asio's handler cannot serve here, because it does not tell Ctrl-C, which
+// the job gets too, from a SIGINT that was sent to zabctl alone.
+//
+// With a job   SIGINT, SIGTERM, SIGHUP and SIGQUIT become orders to the supervisor. An ignored one stays ignored.
+// Without      they act as before.
+// SIGPIPE      is ignored: a warning that nobody reads must not end the job.
+#pragma once
+
+namespace zabd::zabctl {
+
+/// At most one may exist at a time.
+class JobSignals {
+public:
+    JobSignals();
+    ~JobSignals();
+    JobSignals(const JobSignals&) = delete;
+    JobSignals& operator=(const JobSignals&) = delete;
+
+    /// `socket` leads to the supervisor; -1: there is no job.
+    static void forward_to(int socket);
+    /// If Ctrl-C was typed, ends this process by SIGINT. Only then does a calling bash script end too.
+    static void repeat_ctrl_c();
+};
+
+/// Sets the dispositions and the mask with which zabctl was started.
+void restore_inherited_signals();
+
+}  // namespace zabd::zabctl
