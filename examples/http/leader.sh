@@ -5,6 +5,7 @@
 set -euo pipefail
 # shellcheck source=examples/http/session.sh
 source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
+attempts=-1     # no limit: a candidate outlasts any outage
 
 lead() {
     acquire "elections$1"
