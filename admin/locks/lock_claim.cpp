@@ -83,20 +83,38 @@ asio::awaitable<std::string> create_contender(client::Handle owner, LockClaim::W
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
     const auto purpose = wanted.election ? recipes::Purpose::kLatch : recipes::Purpose::kLock;
-    const auto name = [&](std::string_view prefix, recipes::Flavor flavor) {
-        return fmt::format("{}/{}_c_{}-{}", wanted.path, prefix, guid, recipes::base_name(flavor, purpose));
+    const auto name = [&](std::string_view prefix, std::string_view base) {
+        return fmt::format("{}/{}_c_{}-{}", wanted.path, prefix, guid, base);
     };
-    const client::CreateOptions options{.mode = client::CreateMode::kEphemeralSequential};
-    const auto contender = name("", recipes::Flavor::kCurator);
+    const auto contender = name("", recipes::base_name(recipes::Flavor::kCurator, purpose));
     client::Multi creation;
-    creation.create(contender, wanted.identifier, options);
-    creation.create(name(client::kTwinPrefix, recipes::Flavor::kKazoo), wanted.identifier, options);
+    creation.create(contender, wanted.identifier, {.mode = client::CreateMode::kEphemeralSequential});
+    creation.create(name(client::kTwinPrefix, recipes::new_twin_name(purpose)), wanted.identifier,
+                    {.mode = client::CreateMode::kEphemeral});
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
     if (error == client::Errc::kNoNode)
         error = co_await create_ancestors(owner, contender, client::CreateMode::kContainer);
     throw_unless_among(error, {client::Errc::kNoNode, client::Errc::kConnectionLoss});
     co_return std::string();
+}
+
+/// See recipes::fitting_twin(). False: the twin did not fit, so look again.
+asio::awaitable<bool> fit_twin(client::Handle owner, const LockClaim::Wanted& wanted, const LockClaim::Nodes& own) {
+    auto [unlisted, children] = co_await owner.children(wanted.path, kAsValue);
+    throw_unless_among(unlisted, {client::Errc::kNoNode});
+    const auto queue = co_await in_queue_order(owner, wanted.path, std::move(children.names));
+    const auto place = recipes::place_of(queue, znode::base_name(own.contender));
+    if (!place || own.twin.empty()) co_return true;
+    const auto twin = recipes::fitting_twin(queue, *place);
+    if (twin == znode::base_name(own.twin)) co_return true;
+    client::Multi replacement;
+    replacement.remove(own.twin);
+    if (!twin.empty())
+        replacement.create(wanted.path + "/" + twin, wanted.identifier, {.mode = client::CreateMode::kEphemeral});
+    const auto [error, results] = co_await owner.multi(replacement, kAsValue);
+    throw_unless_among(error, {client::Errc::kNoNode, client::Errc::kConnectionLoss});
+    co_return false;
 }
 
 /// Sets the ACL that the node has, and returns its new version. nullopt: look again.
@@ -125,9 +143,10 @@ asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, Wanted wanted)
             add_removal(removal.check(own.front().contender), own.back());
             const auto [error, results] = co_await owner.multi(removal, kAsValue);
             throw_unless_among(error, {client::Errc::kNoNode, client::Errc::kConnectionLoss});
-        } else if (own.front().contender == created) {
-            co_return LockClaim(own.front(), 0);
         } else {
+            const bool fits = co_await fit_twin(owner, wanted, own.front());
+            if (!fits) continue;
+            if (own.front().contender == created) co_return LockClaim(own.front(), 0);
             const auto aversion = co_await raise_aversion(owner, own.front().contender);
             if (aversion) co_return LockClaim(own.front(), *aversion);
         }

@@ -1,6 +1,6 @@
 // One HTTP request's claim on its session's node in the queue of a lock or an election.
 //
-// Layout    that of recipes/contest.hpp with twins. A session has one contender in a queue. It is found among the
+// Layout    that of recipes/lock_queue.hpp with twins. A session has one contender in a queue. It is found among the
 //           session's ephemerals, so a repeated request needs nothing from the first one, and no name occurs twice.
 // Clients   enter() and release_lock() need a client of the owner's session. The rest takes any client of the same
 //           server, so that a wait neither keeps the session alive nor stands in the way of its renewals.
@@ -31,7 +31,7 @@ public:
         bool election = false;
         std::string identifier;  // the data of a new node
     };
-    /// Paths. The twin's is empty if somebody has deleted it.
+    /// Paths. The twin's is empty if there is none.
     struct Nodes {
         std::string contender;
         std::string twin;
