@@ -6,6 +6,7 @@ observers, which hold their calls meanwhile. The contenders connect to the voter
 
 import contextlib
 import os
+import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -14,7 +15,7 @@ import pytest
 import harness
 import recipe_servers
 from sequence_counters import near_the_end
-from waiting import SECONDS
+from waiting import SECONDS, eventually
 
 CASE_SECONDS_MAX = 3 * SECONDS
 CASES_AT_ONCE = 4
@@ -52,6 +53,15 @@ def test_recipes_at_the_end_of_their_sequence_counters(only_zabd, program, tmp_p
     parents = ["/lock", "/semaphore/locks", "/semaphore/leases", "/queue"]
     with near_the_end(harness.zabd(tmp_path), *parents, left=2) as server:
         assert not failures_of("[exhausted]", program, server)
+
+
+def test_zabctl_locks_with_an_acl_and_container_parents(only_zabd, tmp_path):
+    with recipe_servers.running("zabd", tmp_path) as server:
+        zabctl = [os.environ["ZABCTL_BINARY"], "--server", server.address]
+        shown = harness.run(*zabctl, "lock", "/orders/1/lock", "--acl", "world:anyone:cdr", "--container-parents", "--",
+                            *zabctl, "getAcl", "/orders/1")
+        assert re.search(r"\bcdr\b", shown)
+        eventually(lambda: "orders" not in harness.run(*zabctl, "ls", "/"))
 
 
 def cases_of(program, tags):

@@ -4,6 +4,7 @@
 #include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
 #include "recipes/within.hpp"
+#include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/job/job.hpp"
 #include "zabctl/job/job_signals.hpp"
@@ -93,6 +94,8 @@ class UnderGrant : public Command {
     std::vector<std::string> arguments_;  // the first one is "--" if it was given
     std::string identifier_;
     std::string layout_ = "both";
+    std::optional<std::string> acl_;
+    bool container_parents_ = false;
     std::optional<double> wait_seconds_;
     double kill_after_seconds_ = 10;
     std::optional<Grant> grant_;
@@ -108,6 +111,9 @@ class UnderGrant : public Command {
         app.add_option("--layout", layout_, "Whose clients respect this lock (default: both)")
             ->type_name("{both,curator,kazoo}")
             ->check(CLI::IsMember({"both", "curator", "kazoo"}).description(""));
+        app.add_option("--acl", acl_, "ACL of the nodes that are created (default: open to everybody)")
+            ->type_name("ACL");
+        app.add_flag("--container-parents", container_parents_, "Create missing ancestors as containers");
         app.add_option("--wait", wait_seconds_, "Give up after this time: 5m, 1h, or a number of seconds")
             ->transform(time_in_seconds())
             ->type_name(kTimeType);
@@ -120,8 +126,12 @@ class UnderGrant : public Command {
     }
 
     asio::awaitable<void> run(Context& context) override {
+        const recipes::LockOptions of_lock{.identifier = identifier_,
+                                           .flavor = flavor(),
+                                           .acl = acl_ ? parse_acl(*acl_) : client::AclList(),
+                                           .container_parents = container_parents_};
         auto* client = co_await context.client();
-        Contest contest(*client, path_, {.identifier = identifier_, .flavor = flavor()});
+        Contest contest(*client, path_, of_lock);
         const auto words = command_words();
         if (words.empty()) {
             co_await list(contest, context.output);
