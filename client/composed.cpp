@@ -1,9 +1,9 @@
 #include "client/composed.hpp"
 
 #include "client/as_value.hpp"
-#include "client/asked.hpp"
 #include "client/engine.hpp"
 #include "client/random_id.hpp"
+#include "client/request_description.hpp"
 #include "client/typed_call.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -47,7 +47,7 @@ auto ask(const std::shared_ptr<Engine>& engine, Request request) {
 }
 
 /// Throws the error of an internal request, with a text that names the operation that the caller called.
-[[noreturn]] void fail(const Engine& engine, const Asked& asked, const error_code& error) {
+[[noreturn]] void fail(const Engine& engine, const RequestDescription& asked, const error_code& error) {
     throw Failure(error, text_of(asked, &engine, error));
 }
 
@@ -181,7 +181,7 @@ private:
     std::string guid_;
     AclList acl_;
     CreateOptions options_;
-    Asked asked_;
+    RequestDescription asked_;
     std::string parent_;
     std::string path_;
     std::string twin_path_;  // empty: there is no twin
@@ -213,7 +213,7 @@ asio::awaitable<Twins> protected_twins(std::shared_ptr<Engine> engine, const std
 asio::awaitable<void> make_path(std::shared_ptr<Engine> engine, std::string path, CreateMode mode, AclList acl) {
     const RequestMaker below_chroot(engine->chroot());
     const auto [unknown, stat] = co_await ask<std::optional<Stat>>(engine, below_chroot.exists(path, {}));
-    const Asked asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
+    const RequestDescription asked{.op = wire::OpCode::kCreate, .path = engine->chroot() + path};
     if (unknown) fail(*engine, asked, unknown);
     if (mode != CreateMode::kPersistent && mode != CreateMode::kContainer) fail(*engine, asked, Errc::kBadArguments);
     if (stat) co_return;

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "client/answers.hpp"
-#include "client/asked.hpp"
 #include "client/completion.hpp"
 #include "client/engine.hpp"
 #include "client/error.hpp"
 #include "client/failure.hpp"
+#include "client/request_description.hpp"
 
 #include <boost/asio/any_completion_handler.hpp>
 #include <boost/asio/associated_cancellation_slot.hpp>
@@ -56,7 +56,7 @@ private:
         return failed_operation(results);
     }
 
-    Asked asked_;
+    RequestDescription asked_;
 };
 
 template <class Error>

@@ -1,4 +1,4 @@
-#include "client/asked.hpp"
+#include "client/request_description.hpp"
 
 #include "client/engine.hpp"
 #include "client/error.hpp"
@@ -50,7 +50,7 @@ std::string text_of(Millis time) {
     return whole ? std::to_string(time.count() / 1000) + " s" : std::to_string(time.count()) + " ms";
 }
 
-std::string text_of_no_session(const Asked& asked, const Engine& engine, std::error_code error) {
+std::string text_of_no_session(const RequestDescription& asked, const Engine& engine, std::error_code error) {
     const auto text = "no session with " + engine.servers();
     const auto cause = engine.connection_error();
     if (error == Errc::kBadArguments || (error == Errc::kAuthFailed && !cause.empty())) return text + ": " + cause;
@@ -61,7 +61,7 @@ std::string text_of_no_session(const Asked& asked, const Engine& engine, std::er
 
 }  // namespace
 
-std::string text_of(const Asked& asked, const Engine* engine, std::error_code error,
+std::string text_of(const RequestDescription& asked, const Engine* engine, std::error_code error,
                     std::optional<std::size_t> failed_operation) {
     if (engine && asked.op == OpCode::kCreateSession) return text_of_no_session(asked, *engine, error);
     const auto chroot = engine ? engine->chroot() : std::string();
