@@ -18,6 +18,7 @@ enum class Limit : std::uint8_t {
     // Of a subtree.
     kSoftQuota,
     kHardQuota,
+    kSequenceCounter,
     // Of every client.
     kConnectionWatches,
     kEphemeralPaths,
@@ -31,22 +32,12 @@ enum class Limit : std::uint8_t {
     kInFlight,
 };
 
-inline constexpr std::array<std::string_view, 16> kLimitNames{"requests",
-                                                              "bytes",
-                                                              "sessions",
-                                                              "watches",
-                                                              "ephemerals",
-                                                              "soft_quota",
-                                                              "hard_quota",
-                                                              "connection_watches",
-                                                              "ephemeral_paths",
-                                                              "multi_read_bytes",
-                                                              "transaction_bytes",
-                                                              "not_reading",
-                                                              "memory",
-                                                              "watch_memory",
-                                                              "disk",
-                                                              "in_flight"};
+inline constexpr std::array<std::string_view, 17> kLimitNames{
+    "requests",           "bytes",           "sessions",         "watches",
+    "ephemerals",         "soft_quota",      "hard_quota",       "sequence_counter",
+    "connection_watches", "ephemeral_paths", "multi_read_bytes", "transaction_bytes",
+    "not_reading",        "memory",          "watch_memory",     "disk",
+    "in_flight"};
 static_assert(kLimitNames.size() == static_cast<std::size_t>(Limit::kInFlight) + 1);
 
 [[nodiscard]] constexpr std::string_view name_of(Limit limit) { return kLimitNames[static_cast<std::size_t>(limit)]; }

@@ -29,8 +29,8 @@ void ImportedState::load(znode::State state, session::Table sessions, Zxid zxid)
     zxid_ = zxid;
 }
 
-bool ImportedState::replay(const wire::TxnHeader& header, std::string_view body) {
-    if (!znode::apply(header, body, *state_, changes_, znode::Fit::kFuzzy)) return false;
+bool ImportedState::replay(const wire::TxnHeader& header, std::string_view body, znode::Author author) {
+    if (!znode::apply(header, body, *state_, changes_, znode::Fit::kFuzzy, author)) return false;
     replay_session(header, body);
     zxid_ = std::max(zxid_, header.zxid);
     return true;

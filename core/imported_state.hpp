@@ -29,7 +29,8 @@ public:
     /// For transactions of zabd: only sessions that were opened up to `zxid` have ZooKeeper's passwords.
     void limit_zookeeper_passwords(Zxid zxid) { zookeeper_until_ = zxid; }
     /// False: the bytes are not a transaction.
-    [[nodiscard]] bool replay(const wire::TxnHeader& header, std::string_view body);
+    [[nodiscard]] bool replay(const wire::TxnHeader& header, std::string_view body,
+                              znode::Author author = znode::Author::kByDigest);
     /// Does what ZooKeeper does before it serves: deletes the ephemerals of sessions that are not open, and sets each
     /// quota's statistics to the real usage. Returns how many ephemerals were deleted.
     std::size_t settle();

@@ -54,6 +54,7 @@ std::string_view Proposer::prepare(const Asker& asker, const Operation& operatio
 std::uint64_t Proposer::prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out) {
     auto context = write_context(asker, next.zxid);
     context.room_bytes = state_room_.left(machine_.memory_bytes() + in_flight_.growth_bytes());
+    context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
     // An operation takes about as many units as it has bytes.

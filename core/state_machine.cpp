@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "wire/server_lines.hpp"
 #include "znode/path.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -51,8 +52,24 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
     images_.add_log_bytes(committed.txn.size());
     const DigestSample digest{header.zxid, state_.tree.digest()};
     if (exact) digests_.sample(digest);
-    if (exact && hard_state.mixed()) digests_.compare(digest, committed.txn.view(), out);
+    const auto fullest = state_.tree.inventory().fullest_sequence();
+    warn_of(fullest, out);
+    // At the end of a sequence counter, the digests that ZooKeeper proposes are not those of its own tree.
+    if (exact && hard_state.mixed() && fullest.percent < znode::kSequenceExhaustedPercent)
+        digests_.compare(digest, committed.txn.view(), out);
     return {.header = header, .before = std::exchange(zxid_applied_, header.zxid), .exact = exact};
+}
+
+void StateMachine::warn_of(znode::Inventory::SequenceUse fullest, Outputs& out) {
+    if (fullest.percent < znode::kSequenceWarningPercent) return;
+    const auto& node = state_.tree.at(fullest.slot);
+    const std::pair now(fullest.percent, node.id);
+    if (std::exchange(sequence_warned_, now) == now) return;
+    out.items.emplace_back(Event{Event::Kind::kWarning, SessionId::kNone, Zxid{},
+                                 "the sequence counter of " + state_.tree.path_of(node) + " is " +
+                                     std::to_string(fullest.percent) +
+                                     "% used. At 100%, sequential creates under it are refused: delete the node when "
+                                     "it is empty, and create it again"});
 }
 
 std::size_t StateMachine::nodes_per_slice() const {

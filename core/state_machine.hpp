@@ -30,6 +30,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 namespace zabd::core {
 
@@ -103,6 +104,8 @@ private:
     /// True: it was the last one.
     [[nodiscard]] bool apply_slice();
     void collect_images();
+    /// Once for each percent, from znode::kSequenceWarningPercent on.
+    void warn_of(znode::Inventory::SequenceUse fullest, Outputs& out);
     void apply_to_sessions(const wire::TxnHeader& header, std::string_view body, const HardState& hard_state);
 
     const Options& options_;
@@ -122,6 +125,7 @@ private:
     Digests digests_;
     std::optional<Replacement> replacement_;
     std::uint64_t replacements_ = 0;
+    std::pair<unsigned, NodeId> sequence_warned_{};  // percent and node
 };
 
 }  // namespace zabd::core

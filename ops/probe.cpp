@@ -48,6 +48,9 @@ void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answ
         if (const auto zxid = parse_hex(value)) answer.zxid = Zxid{*zxid};
     } else if (name == "Mode") {
         if (std::ranges::find(kModes, value) != kModes.end()) answer.role = value;
+    } else if (name == "Sequence counter") {
+        const auto hidden = value.find("…");  // stands for the rest of the path, and would be escaped
+        answer.sequence_counter = printable(value.substr(0, hidden)) + (hidden == std::string_view::npos ? "" : "...");
     } else if (name == "Server id") {
         answer.id = wire::parse_server_number(value);
     }

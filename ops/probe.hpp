@@ -31,8 +31,9 @@ struct SrvrAnswer {
     std::optional<std::uint64_t> nodes{};
     std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"
     std::optional<double> latency_avg_ms{};
-    std::optional<std::string> version{};  // its first 80 bytes
-    std::optional<ServerId> id{};          // ZooKeeper does not tell it
+    std::optional<std::string> version{};           // its first 80 bytes
+    std::optional<ServerId> id{};                   // ZooKeeper does not tell it
+    std::optional<std::string> sequence_counter{};  // only if one nears its end: "80% used at /locks/a"
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
     /// It is a member of an ensemble that has a quorum.

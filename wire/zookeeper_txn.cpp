@@ -68,4 +68,9 @@ std::optional<ZookeeperTxn> read_zookeeper_txn(std::string_view bytes) {
     return txn;
 }
 
+bool has_zookeeper_digest(OpCode type, std::string_view body) {
+    const auto size = record_size(type, body);
+    return size && is_digest(body.substr(*size));
+}
+
 }  // namespace zabd::wire

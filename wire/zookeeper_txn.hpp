@@ -25,4 +25,7 @@ struct ZookeeperTxn {
 /// nullopt if the bytes are not a transaction, or its type is unknown.
 [[nodiscard]] std::optional<ZookeeperTxn> read_zookeeper_txn(std::string_view bytes);
 
+/// Whether a digest follows the record in `body`. Only a ZooKeeper leader adds one.
+[[nodiscard]] bool has_zookeeper_digest(OpCode type, std::string_view body);
+
 }  // namespace zabd::wire

@@ -2,9 +2,11 @@
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
+#include "wire/zookeeper_txn.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 #include "znode/prefetch.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -133,8 +135,14 @@ void prefetch_nodes(const std::vector<TypedOperation>& operations, const Tree& t
 /// Applies one transaction.
 class Step {
 public:
-    Step(const wire::TxnHeader& header, State& state, Changes& changes, Fit fit)
-        : header_(header), state_(state), tree_(state.tree), changes_(changes), fuzzy_(fit == Fit::kFuzzy) {
+    Step(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, Fit fit, Author author)
+        : header_(header),
+          body_(body),
+          state_(state),
+          tree_(state.tree),
+          changes_(changes),
+          fuzzy_(fit == Fit::kFuzzy),
+          author_(author) {
         state_.acls.release_unused(changes_.acls);
     }
 
@@ -178,6 +186,9 @@ private:
     void on(const CloseWithoutList&, OperationResult&);
     void on(const wire::ErrorTxn& txn, OperationResult& result) { result.error = txn.error; }
 
+    [[nodiscard]] bool made_by_zookeeper() const {
+        return author_ == Author::kZookeeper || wire::has_zookeeper_digest(header_.type, body_);
+    }
     void remove(std::string_view path);  // this and the next two with events
     void remove(const Node& node, std::string_view path);
     void remove_ephemeral(std::string_view path);
@@ -194,10 +205,12 @@ private:
     void refresh_stats(std::optional<std::string_view> quota_path);
 
     const wire::TxnHeader& header_;
+    const std::string_view body_;
     State& state_;
     Tree& tree_;
     Changes& changes_;
     const bool fuzzy_;
+    const Author author_;
 };
 
 std::int64_t data_bytes(const Node& node) { return static_cast<std::int64_t>(node.data.size()); }
@@ -214,6 +227,7 @@ void Step::on(const CreateNode& create, OperationResult& result) {
         .time_ms = header_.time_ms,
         .parent_creations = txn.parent_creations,
         .parent_may_be_newer = fuzzy_,
+        .may_wrap = txn.parent_creations == kCreationsWrapped && !made_by_zookeeper(),
     });
     result.path = txn.path;
     result.stat = stat_of(node);
@@ -417,12 +431,13 @@ bool decodes(const wire::TxnHeader& header, std::string_view body) {
     return decode_alone(header.type, body, header.session).has_value();
 }
 
-bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, Fit fit) {
+bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, Fit fit,
+           Author author) {
     changes.clear();
     if (header.type == OpCode::kMulti) {
         const auto operations = decode_multi(body, header.session);
         if (!operations) return false;
-        Step step(header, state, changes, fit);
+        Step step(header, body, state, changes, fit, author);
         const bool failed = std::ranges::any_of(
             *operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
         if (failed) {
@@ -436,7 +451,7 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
     }
     const auto operation = decode_alone(header.type, body, header.session);
     if (!operation) return false;
-    Step step(header, state, changes, fit);
+    Step step(header, body, state, changes, fit, author);
     step.perform(header.type, *operation);
     step.finish();
     return true;
@@ -458,7 +473,7 @@ bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_m
     } else {
         changes.paths = state.tree.ephemerals_of(header_.session, nodes_max);
     }
-    Step step(header_, state, changes, Fit::kExact);
+    Step step(header_, {}, state, changes, Fit::kExact, Author::kByDigest);
     step.remove_ephemerals(changes.paths);
     step.finish();
     if (left > nodes_max) return false;

@@ -93,9 +93,15 @@ enum class Fit : std::uint8_t {
     kFuzzy,
 };
 
+/// Who made a transaction. It matters only at the end of a sequence counter (sequence_counter.hpp).
+enum class Author : std::uint8_t {
+    kByDigest,  // ZooKeeper if its digest follows the record, else zabd. Logs and backups keep that digest
+    kZookeeper,
+};
+
 /// Applies one transaction. Clears `changes` first. False: the bytes do not decode, and nothing has changed.
 [[nodiscard]] bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes,
-                         Fit fit = Fit::kExact);
+                         Fit fit = Fit::kExact, Author author = Author::kByDigest);
 
 /// Applies the end of a session in slices, to a tree that fits exactly. All slices together have the effect of apply().
 /// Between two of them the tree holds half a transaction, which nobody may see.

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "znode/owner.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -41,6 +42,7 @@ void Inventory::add(const Node& node, Slot slot, std::string_view path) {
         ZABD_ASSERT(added);
     }
     add_deadline(node, slot);
+    add_sequence(node, slot);
     if (const auto key = ephemeral_key(node)) ephemerals_.add(*key, slot, path);
 }
 
@@ -55,6 +57,7 @@ void Inventory::remove(const Node& node, std::string_view path) {
         ZABD_ASSERT(removed == 1);
     }
     remove_deadline(node);
+    if (const auto percent = sequence_used_percent(node.creations())) sequences_.erase({percent, node.id});
     if (const auto key = ephemeral_key(node)) ephemerals_.remove(*key, path);
 }
 
@@ -62,6 +65,23 @@ void Inventory::note_data(const Node& node, std::size_t bytes_before) {
     ZABD_ASSERT(bytes_ >= bytes_before);
     bytes_ = bytes_ - bytes_before + node.data.size();
     memory_bytes_ = memory_bytes_ - heap_bytes(bytes_before) + heap_bytes(node.data.size());
+}
+
+void Inventory::note_creations(const Node& node, Slot slot, std::int32_t before) {
+    const auto percent_before = sequence_used_percent(before);
+    if (percent_before == sequence_used_percent(node.creations())) return;
+    sequences_.erase({percent_before, node.id});
+    add_sequence(node, slot);
+}
+
+void Inventory::add_sequence(const Node& node, Slot slot) {
+    if (const auto percent = sequence_used_percent(node.creations())) sequences_[{percent, node.id}] = slot;
+}
+
+Inventory::SequenceUse Inventory::fullest_sequence() const {
+    if (sequences_.empty()) return {};
+    const auto& [key, slot] = *sequences_.rbegin();
+    return {key.first, slot};
 }
 
 void Inventory::add_deadline(const Node& node, Slot slot) {
@@ -86,6 +106,7 @@ void Inventory::check_against(const Inventory& anew) const {
         ZABD_ASSERT(ephemerals_.usages().of(key.first) == usages.of(key.first));
     ZABD_ASSERT(containers_ == anew.containers_);
     ZABD_ASSERT(ttl_deadlines_ == anew.ttl_deadlines_);
+    ZABD_ASSERT(sequences_ == anew.sequences_);
     ZABD_ASSERT(bytes_ == anew.bytes_);
     ZABD_ASSERT(memory_bytes_ == anew.memory_bytes_);
 }

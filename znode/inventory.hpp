@@ -1,9 +1,10 @@
 // What a tree knows of its nodes without walking them: how many bytes they take, and which of them end by themselves.
 //
-// Contents  The ephemerals by session, the containers, and the TTL nodes that have no children, by deadline.
+// Contents  The ephemerals by session, the containers, and the TTL nodes that have no children, by deadline. The nodes
+//           that have used 1% of their sequence counter or more, which takes 21 million creates.
 // Contract  The tree adds each node once, and removes it with the values that it has then. While a node is in here, the
-//           tree reports each change of its data and its new details. A deadline depends on the node's mtime and
-//           children, so the tree removes the deadline before it changes these, and adds it afterwards.
+//           tree reports each change of its data and its counter, and its new details. A deadline depends on the node's
+//           mtime and children, so the tree removes the deadline before it changes these, and adds it afterwards.
 // Slots     are kept for the nodes in the indexes. A node that moves to another slot is removed and added again.
 #pragma once
 
@@ -38,6 +39,8 @@ public:
 
     /// The node's data have just changed, and had `bytes_before`.
     void note_data(const Node& node, std::size_t bytes_before);
+    /// The node's count of creations has just changed, and was `before`.
+    void note_creations(const Node& node, Slot slot, std::int32_t before);
     /// A node is no longer plain.
     void note_details() { memory_bytes_ += sizeof(NodeDetails); }
     /// Both do nothing unless the node has a TTL and no children.
@@ -52,6 +55,12 @@ public:
     /// The TTL nodes without children, by mtime + TTL.
     using TtlDeadlines = std::map<std::pair<WallTime, NodeId>, Slot>;
     [[nodiscard]] const TtlDeadlines& ttl_deadlines() const { return ttl_deadlines_; }
+    struct SequenceUse {
+        unsigned percent = 0;
+        Slot slot = kNoSlot;  // kNoSlot at 0%
+    };
+    /// The node that has used most of its sequence counter; among equals, the youngest.
+    [[nodiscard]] SequenceUse fullest_sequence() const;
     /// Of all paths and data.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
@@ -60,9 +69,12 @@ public:
     void check_against(const Inventory& anew) const;
 
 private:
+    void add_sequence(const Node& node, Slot slot);
+
     Ephemerals ephemerals_;
     std::map<NodeId, Slot> containers_;
     TtlDeadlines ttl_deadlines_;
+    std::map<std::pair<unsigned, NodeId>, Slot> sequences_;  // by percent used
     std::uint64_t bytes_ = 0;
     std::uint64_t memory_bytes_ = 0;
 };

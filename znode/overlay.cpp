@@ -26,11 +26,6 @@ PendingNode pending(const Node& node) {
     return result;
 }
 
-/// Wraps around at the highest value, like ZooKeeper.
-std::int32_t wrapping_sum(std::int32_t left, std::int32_t right) {
-    return static_cast<std::int32_t>(static_cast<std::uint32_t>(left) + static_cast<std::uint32_t>(right));
-}
-
 }  // namespace
 
 std::optional<PendingNode> Overlay::find(const HashedPath& path) const {
@@ -59,7 +54,6 @@ void Overlay::begin(Zxid zxid) {
 void Overlay::create(const HashedPath& path, PendingNode node, const HashedPath& parent_path, PendingNode parent) {
     ZABD_ASSERT(node.exists);
     ZABD_ASSERT(parent.exists);
-    parent.creations = wrapping_sum(parent.creations, 1);
     ++parent.child_count;
     put(parent_path, std::move(parent));
     account(put(path, std::move(node)), 1);

@@ -56,7 +56,7 @@ public:
 
     /// Begins the changes of one transaction, which commit() or rollback() ends. Zxids must rise.
     void begin(Zxid zxid);
-    /// Adds `node`, and counts one more child and creation in `parent`, which find() has returned.
+    /// Adds `node`, and counts one more child in `parent`: what find() has returned, with its new count of creations.
     void create(const HashedPath& path, PendingNode node, const HashedPath& parent_path, PendingNode parent);
     /// Replaces an existing node. Its owner stays the same.
     void change(const HashedPath& path, PendingNode node) { put(path, std::move(node)); }

@@ -7,6 +7,7 @@
 #include "znode/path.hpp"
 #include "znode/prefetch.hpp"
 #include "znode/quota.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <map>
 #include <memory>
@@ -121,9 +122,9 @@ void put(const Record& record, std::string& bytes) {
 
 bool version_matches(std::int32_t wanted, std::int32_t actual) { return wanted == -1 || wanted == actual; }
 
-/// Wraps around at the highest value, like ZooKeeper.
+/// Wraps around at the highest value, like ZooKeeper. Skips -1, which would make a conditional write unconditional.
 std::int32_t successor(std::int32_t version) {
-    return static_cast<std::int32_t>(static_cast<std::uint32_t>(version) + 1);
+    return version == -2 ? 0 : static_cast<std::int32_t>(static_cast<std::uint32_t>(version) + 1);
 }
 
 bool open(const AclList& list) {
@@ -215,6 +216,10 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     if (!may(wire::kCreate, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
     std::string numbered;
     if (sequential(request.mode)) {
+        if (sequence_exhausted(parent->creations)) {
+            hit(Limit::kSequenceCounter, parent_at.path);
+            return ErrorCode::kBadArguments;
+        }
         numbered.append(request.path).append(sequence_suffix(parent->creations));
         path = HashedPath(numbered);
     }
@@ -227,7 +232,8 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
 
     PendingNode node;
     if (!open(*acl)) node.acl_in_flight = std::make_shared<const AclList>(*acl);
-    const auto creations = successor(parent->creations);
+    const auto creations = proposed_creations(parent->creations, !context_.mixed);
+    parent->creations = creations;
     if (op == OpCode::kCreateContainer) {
         put(wire::CreateContainerTxn{path.path, request.data, std::move(*acl), creations}, body);
     } else if (op == OpCode::kCreateTtl) {

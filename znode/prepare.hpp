@@ -48,6 +48,7 @@ struct WriteContext {
     std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
     /// Lowers PrepareOptions::txn_bytes_max, for servers that take less.
     std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
+    bool mixed = false;  // a ZooKeeper server is a member
 };
 
 struct Prepared {

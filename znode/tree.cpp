@@ -4,6 +4,7 @@
 #include "znode/digest.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,10 +18,6 @@ std::uint32_t digest_of(const Node& node, std::string_view path) {
 }
 
 constexpr NodeId kLastId{~std::uint64_t{0}};
-
-std::int32_t one_more(std::int32_t count) {
-    return static_cast<std::int32_t>(static_cast<std::uint32_t>(count) + 1);  // wraps, as in Java
-}
 
 NodeId after(NodeId id) { return static_cast<NodeId>(static_cast<std::uint64_t>(id) + 1); }
 
@@ -142,14 +139,15 @@ const Node& Tree::create(Creation creation) {
     ZABD_ASSERT(parent_slot != kNoSlot);
     Node& parent = store_.at(parent_slot);
     ZABD_ASSERT(kind_of(parent.owner()) != Kind::kEphemeral);
-    auto creations = creation.parent_creations;
-    if (creation.parent_may_be_newer && creations == -1) creations = one_more(parent.creations());
-    ZABD_ASSERT(creation.parent_may_be_newer || creations == one_more(parent.creations()));
-    if (creations == one_more(parent.creations()) || creations > parent.creations()) {  // the count may wrap around
+    const auto before = parent.creations(), proposed = creation.parent_creations;
+    ZABD_ASSERT(creation.parent_may_be_newer || sequence_exhausted(before) || sequence_exhausted(proposed) ||
+                proposed == before + 1);
+    if (const auto creations = applied_creations(before, proposed, creation.may_wrap); creations != before) {
         update(parent, parent_path_, [&](NodeDetails& details) {
             details.creations = creations;
             details.pzxid = creation.zxid;
         });
+        inventory_.note_creations(parent, parent_slot, before);
     }
 
     const Slot slot = add(hashed, parent_slot,

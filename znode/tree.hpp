@@ -81,6 +81,7 @@ public:
         /// The parent may already include later creations, so its count only rises, and its pzxid with it.
         /// parent_creations may then be -1: one more than the parent has (old logs do not contain the count).
         bool parent_may_be_newer = false;
+        bool may_wrap = true;  // see sequence_counter.hpp
     };
     const Node& create(Creation creation);
     /// Removes a node without children. The parent's pzxid rises to `zxid`, unless it is higher already.

@@ -190,6 +190,9 @@ void add_limits(Families& out, const core::Status& status, const server::ServerF
               static_cast<double>(status.state_bytes_max));
     out.gauge("zabd_watch_memory_bytes", "Memory of this server's watches, by estimate",
               static_cast<double>(status.watch_bytes));
+    out.gauge("zabd_sequence_counter_used_ratio",
+              "Of the fullest sequence counter, in steps of 0.01. At 1, sequential creates under its node are refused",
+              status.sequence_used_percent / 100.0);
     out.gauge("zabd_longest_turn_seconds",
               "Most processor time that one piece of work has kept all clients waiting, since the start or srst",
               static_cast<double>(figures.longest_turn_cpu_us) / kMicrosPerSecond);

@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: "Clients of {{ $labels.instance }} keep running into the limit {{ $labels.limit }}"
           description: Its log names them.
+      - alert: ZabdSequenceCounterRunsOut
+        expr: zabd_sequence_counter_used_ratio >= 0.75
+        labels: {severity: warning}
+        annotations:
+          summary: "A sequence counter is {{ $value | humanizePercentage }} used, says {{ $labels.instance }}"
+          description: Its log names the node. At 100%, sequential creates under it are refused. Delete it when it is empty.
       - alert: ZabdLatencyHigh
         expr: rate(zabd_request_seconds_sum[5m]) / rate(zabd_request_seconds_count[5m]) > 0.1
         for: 5m

@@ -9,6 +9,7 @@
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
 #include "wire/zookeeper_txn.hpp"
+#include "znode/sequence_counter.hpp"
 
 #include <fmt/format.h>
 
@@ -137,7 +138,7 @@ private:
             return failure(ErrorKind::kDamaged,
                            fmt::format("transactions between {} and {} are missing", hex(last), hex(zxid)));
         }
-        if (!state_->replay(txn->header, txn->body))
+        if (!state_->replay(txn->header, txn->body, znode::Author::kZookeeper))
             return failure(ErrorKind::kDamaged, "transaction " + hex(zxid) + " cannot be applied");
         ++report_.transactions;
         return compare_after(*txn);
@@ -162,7 +163,11 @@ private:
     Result<void> compare_after(const wire::ZookeeperTxn& txn) {
         const auto zxid = txn.header.zxid;
         if (auto compared = compare(digest_of_snapshot_); !compared) return compared;
-        if (txn.digest) {
+        // From the end of a sequence counter on, the digests in ZooKeeper's log are not those of its own tree.
+        const auto fullest = state_->state().tree.inventory().fullest_sequence();
+        if (fullest.percent == znode::kSequenceExhaustedPercent && !std::exchange(sequence_exhausted_, true))
+            note("a sequence counter is exhausted, so the log's digests are not compared from " + hex(zxid) + " on");
+        if (txn.digest && !sequence_exhausted_) {
             digest_last_ = {zxid, *txn.digest};
         } else if (digest_last_ && txn.header.type == wire::OpCode::kError) {
             digest_last_->zxid = zxid;
@@ -245,6 +250,7 @@ private:
     std::optional<storage::TreeDigest> digest_of_snapshot_;
     std::optional<storage::TreeDigest> digest_last_;  // the last one in the log
     bool digest_differed_ = false;
+    bool sequence_exhausted_ = false;
     ImportReport report_;
 };
 

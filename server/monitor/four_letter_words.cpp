@@ -165,6 +165,8 @@ std::string srvr_text(const core::Status& status, const ServerFigures& figures, 
     add_version(text, status);
     add_server(text, status, figures);
     if (self) text.add("Server id: {}\n", static_cast<int>(*self));
+    if (!status.sequence_path.empty())
+        text.add("Sequence counter: {}% used at {}\n", status.sequence_used_percent, status.sequence_path);
     return text.release();
 }
 

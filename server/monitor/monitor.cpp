@@ -245,6 +245,7 @@ std::vector<Figure> monitor_figures(const core::Status& status, const ServerFigu
         .add("zabd_io_uring", figures.io_uring ? 1 : 0)
         .add("zabd_server_log_lines_dropped", figures.server_log_lines_dropped)
         .add("zabd_longest_turn_cpu_us", figures.longest_turn_cpu_us)
+        .add("zabd_sequence_counter_used_percent", status.sequence_used_percent)
         .add("zabd_tree_memory_bytes", status.state_bytes)
         .add("zabd_tree_memory_max_bytes", status.state_bytes_max);
     for (std::size_t limit = 0; limit < kLimitNames.size(); ++limit)

@@ -52,6 +52,11 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kEphemerals: return fmt::format("its request is refused by the rule {} (zabctl limits)", detail);
         case kSoftQuota: return fmt::format("its write to {} exceeds a quota, and is allowed", detail);
         case kHardQuota: return fmt::format("its write to {} exceeds a hard quota, and is refused", detail);
+        case kSequenceCounter:
+            return fmt::format(
+                "its sequential create is refused, because the sequence counter of {} is exhausted. "
+                "Delete that node when it is empty, and create it again",
+                detail);
         case kConnectionWatches: return "it watches as many paths as a connection may, and is refused another";
         case kEphemeralPaths:
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);

@@ -109,7 +109,19 @@ class Status : public Command {
                                          (server.alive ? "NOT SERVING: " : "UNREACHABLE: ") + server.problem};
             rows.push_back(std::move(row));
         }
-        output.show(values, table_text(rows) + (health.empty() ? "" : "\n" + health));
+        output.show(values, table_text(rows) + sequence_warning(servers) + (health.empty() ? "" : "\n" + health));
+    }
+
+    /// The members have the same tree, so one of them speaks for all.
+    static std::string sequence_warning(const std::vector<ServerStatus>& servers) {
+        for (const auto& server : servers) {
+            if (!server.told.sequence_counter) continue;
+            return fmt::format(
+                "\nwarning: a sequence counter is {}. At 100%, sequential creates are refused there: "
+                "delete the node when it is empty, and create it again\n",
+                *server.told.sequence_counter);
+        }
+        return {};
     }
 
     static Json json_of(const ServerStatus& server) {
@@ -126,6 +138,7 @@ class Status : public Command {
                                          {"version", told.version}}) {
             if (!text.empty()) value[name] = number_or_text(text);
         }
+        if (server.told.sequence_counter) value["sequence_counter"] = *server.told.sequence_counter;
         if (value.contains("latency_ms")) value["latency_ms"] = latencies(told.latency);
         return value;
     }

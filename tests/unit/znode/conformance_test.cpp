@@ -73,23 +73,6 @@ TEST_CASE("plain creates use up sequence numbers too, deletes give none back", "
     CHECK(leader.create("/a/", CreateMode::kPersistentSequential).path == "/a/0000000001");
 }
 
-TEST_CASE("the sequence number wraps below zero", "[znode][conformance]") {
-    NodeRecord record;
-    record.id = NodeId::kRoot;
-    auto tree = Tree::empty();
-    REQUIRE(tree.restore(record, {}));
-    record.id = NodeId{2};
-    record.parent = NodeId::kRoot;
-    record.name = "a";
-    record.creations = INT32_MAX;
-    REQUIRE(tree.restore(record, {}));
-    Leader leader;
-    leader.state = State({}, std::move(tree));
-    CHECK(leader.create("/a/s", CreateMode::kPersistentSequential).path == "/a/s2147483647");
-    CHECK(leader.create("/a/s", CreateMode::kPersistentSequential).path == "/a/s-2147483648");
-    CHECK(leader.create("/a/s", CreateMode::kPersistentSequential).path == "/a/s-2147483647");
-}
-
 TEST_CASE("a failed write takes a zxid", "[znode][conformance]") {
     Leader leader;
     leader.create("/a");

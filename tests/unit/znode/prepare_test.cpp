@@ -687,6 +687,11 @@ TEST_CASE("versions wrap as ZooKeeper's do", "[znode][prepare]") {
     leader.state.tree.set_acl("/a", AclId::kOpen, INT32_MAX);
     CHECK(leader.write(OpCode::kSetData, wire::SetDataRequest{"/a", "", INT32_MAX}).stat.version == INT32_MIN);
     CHECK(leader.write(OpCode::kSetAcl, wire::SetAclRequest{"/a", kOpen, INT32_MAX}).stat.aversion == INT32_MIN);
+    // -1 would mean any version in the next request.
+    leader.state.tree.set_data({.path = "/a", .data = {}, .version = -2, .zxid = leader.context.zxid});
+    leader.state.tree.set_acl("/a", AclId::kOpen, -2);
+    CHECK(leader.write(OpCode::kSetData, wire::SetDataRequest{"/a", "", -2}).stat.version == 0);
+    CHECK(leader.write(OpCode::kSetAcl, wire::SetAclRequest{"/a", kOpen, -2}).stat.aversion == 0);
 }
 
 TEST_CASE("hard quotas are enforced when that is switched on", "[znode][prepare]") {
