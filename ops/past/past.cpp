@@ -203,7 +203,10 @@ private:
 
 }  // namespace
 
-std::int64_t creations_of(const wire::Stat& stat) { return (std::int64_t{stat.cversion} + stat.num_children) / 2; }
+std::int64_t creations_of(const wire::Stat& stat) {
+    // The cversion is negative from 2^30 creations on, and -1 in a new root.
+    return (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2;
+}
 
 std::optional<Past> Past::parse(std::string bytes) {
     if (auto past = wire::decoded<Past>(bytes)) return past;
