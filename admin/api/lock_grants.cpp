@@ -6,7 +6,9 @@
 #include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"
+#include "client/as_value.hpp"
 #include "client/next_event.hpp"
+#include "ops/past/export_reader.hpp"
 #include "znode/path.hpp"
 
 #include <boost/system/system_error.hpp>
@@ -24,6 +26,8 @@ namespace {
 
 namespace asio = boost::asio;
 using nlohmann::json;
+
+constexpr int kEntryAttemptsMax = 8;  // a reset of the sequence counter takes three
 
 std::string queue_path_of(const Call& call) {
     auto path = "/" + call.rest;
@@ -44,13 +48,97 @@ http::Response queue_failure_reply(const std::error_code& error, std::string_vie
     return interrupted ? interrupted_reply(path) : failure_reply(error, path);
 }
 
+/// How long a request may wait, and its seat while it does.
+class WaitLimit {
+public:
+    WaitLimit(const WaitingRoom& room, const Call& call, client::Millis limit)
+        : room_(room), call_(call), deadline_(Clock::now() + limit) {}
+
+    /// nullopt: the request may wait, and has a seat.
+    std::optional<http::Response> refusal(std::string_view path, std::string_view obstacle) {
+        if (over()) return error_reply(409, "NotGranted", fmt::format("{}: the wait is over, and {}", path, obstacle));
+        if (!seat_) seat_ = room_.enter();
+        if (!seat_) return room_.full_reply();
+        return std::nullopt;
+    }
+
+    /// Or the deadline, or the caller's leaving.
+    asio::awaitable<void> next_change(client::Watch& watch) const {
+        while (!over()) {
+            const auto until = std::min<Clock::time_point>(deadline_, Clock::now() + kWaitStep);
+            const auto event = co_await client::next_until(watch, until);
+            if (event) co_return;
+        }
+    }
+
+private:
+    using Clock = std::chrono::steady_clock;
+
+    [[nodiscard]] bool over() const { return Clock::now() >= deadline_ || call_.request.hung_up(); }
+
+    const WaitingRoom& room_;
+    const Call& call_;
+    Clock::time_point deadline_;
+    WaitingRoom::Seat seat_;
+};
+
+/// Resets the sequence counter of an empty node: one transaction replaces it by a persistent one with its data and ACL.
+/// Does nothing if another client changes the node first.
+asio::awaitable<void> recreate_node(client::Handle writer, std::string path) {
+    try {
+        const auto node = co_await writer.get(path);
+        const auto access = co_await writer.get_acl(path);
+        if (ops::past::hides_digests(access.acl))
+            throw boost::system::system_error(make_error_code(client::Errc::kNoAuth));
+        client::Multi replacement;
+        replacement.remove(path, node.stat.version).create(path, node.data, {.acl = &access.acl});
+        co_await writer.multi(replacement);
+    } catch (const boost::system::system_error& failure) {
+        using enum client::Errc;
+        if (failure.code() != kNoNode && failure.code() != kNotEmpty && failure.code() != kBadVersion) throw;
+    }
+}
+
+/// A request whose contender is refused, because the sequence counter of the lock's node is exhausted.
+class CounterReset {
+public:
+    CounterReset(Services& services, const Call& call, std::string path, WaitLimit& limit)
+        : services_(services), call_(call), path_(std::move(path)), limit_(limit) {}
+
+    /// Waits until the queue is empty, and resets the counter. nullopt: try to enter again.
+    asio::awaitable<std::optional<http::Response>> after_refusal(client::Handle shared) {
+        for (;;) {
+            auto watch = shared.make_watch();
+            const client::ReadOptions watched{.watch = &watch};
+            const auto [error, queue] = co_await shared.children(path_, watched, client::kAsValue);
+            if (error == client::Errc::kNoNode) co_return std::nullopt;
+            if (error) throw boost::system::system_error(error);
+            // A node that was not seen before the refusal may be the replacement, which another request has made.
+            if (std::exchange(czxid_seen_, queue.stat.czxid) != queue.stat.czxid) co_return std::nullopt;
+            if (queue.names.empty()) break;
+            auto refusal = limit_.refusal(path_, "its sequence counter is exhausted until it has no children");
+            if (refusal) co_return refusal;
+            co_await limit_.next_change(watch);
+        }
+        const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
+        if (!writer) co_return unable_reply();
+        co_await recreate_node(*writer, path_);
+        co_return std::nullopt;
+    }
+
+private:
+    Services& services_;
+    const Call& call_;
+    std::string path_;
+    WaitLimit& limit_;
+    Zxid czxid_seen_;
+};
+
 /// A request from its entry into the queue to its answer.
 class LockWait {
 public:
-    using Clock = std::chrono::steady_clock;
-
-    LockWait(Services& services, const Call& call, LockClaim claim, SessionId session, Clock::time_point deadline)
-        : services_(services), call_(call), claim_(std::move(claim)), session_(session), deadline_(deadline) {}
+    LockWait(Services& services, const Call& call, LockClaim claim, SessionId session, WaitLimit& limit)
+        : services_(services), call_(call), claim_(std::move(claim)), session_(session), limit_(limit) {}
 
     /// If it throws, the node stays, and a repeated request keeps its place.
     asio::awaitable<http::Response> answer(client::Handle shared) {
@@ -61,7 +149,7 @@ public:
             if (standing == LockClaim::Standing::kFirst) co_return co_await grant_reply(shared);
             auto refusal = reason_to_give_up(standing);
             if (!refusal) {
-                co_await next_change(watch);
+                co_await limit_.next_change(watch);
                 continue;
             }
             const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
@@ -77,21 +165,7 @@ private:
         if (standing == LockClaim::Standing::kMixed)
             return error_reply(409, "MixedContenders",
                                path() + ": Curator and kazoo clients use this path, and ignore each other");
-        if (Clock::now() >= deadline_ || call_.request.hung_up())
-            return error_reply(409, "NotGranted",
-                               fmt::format("{}: the wait is over, and {} holds it", path(), claim_.holder()));
-        if (!seat_) seat_ = services_.waiting_locks.enter();
-        if (!seat_) return services_.waiting_locks.full_reply();
-        return std::nullopt;
-    }
-
-    /// Or the deadline, or the caller's leaving.
-    asio::awaitable<void> next_change(client::Watch& watch) const {
-        while (Clock::now() < deadline_ && !call_.request.hung_up()) {
-            const auto until = std::min<Clock::time_point>(deadline_, Clock::now() + kWaitStep);
-            const auto event = co_await client::next_until(watch, until);
-            if (event) co_return;
-        }
+        return limit_.refusal(path(), claim_.holder() + " holds it");
     }
 
     asio::awaitable<http::Response> grant_reply(client::Handle shared) const {
@@ -114,8 +188,7 @@ private:
     const Call& call_;
     LockClaim claim_;
     SessionId session_;
-    Clock::time_point deadline_;
-    WaitingRoom::Seat seat_;
+    WaitLimit& limit_;
 };
 
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
@@ -124,19 +197,27 @@ asio::awaitable<http::Response> request_grant(Services& services, bool election,
     const LockClaim::Wanted wanted{.path = queue_path_of(call),
                                    .election = election,
                                    .identifier = body.text("identifier").value_or(call.request.remote_address)};
-    const client::Millis limit{body.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
+    const client::Millis wait_max{body.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     body.finish();
-    const auto deadline = LockWait::Clock::now() + limit;
-    auto visit = co_await services.owned_sessions.visit(call);
-    if (!visit) co_return visit.error();
-    const auto shared = co_await writer_for(services, call.caller);
-    if (!shared) co_return unable_reply();
+    WaitLimit limit(services.waiting_locks, call, wait_max);
+    CounterReset reset(services, call, wanted.path, limit);
     try {
-        const auto session = (*visit)->session_id();
-        auto claim = co_await LockClaim::enter(**visit, wanted);
-        visit->reset();
-        LockWait wait(services, call, std::move(claim), session, deadline);
-        co_return co_await wait.answer(*shared);
+        for (int attempt = 0; attempt < kEntryAttemptsMax; ++attempt) {
+            auto visit = co_await services.owned_sessions.visit(call);
+            if (!visit) co_return visit.error();
+            const auto shared = co_await writer_for(services, call.caller);
+            if (!shared) co_return unable_reply();
+            const auto session = (*visit)->session_id();
+            auto claim = co_await LockClaim::enter(**visit, wanted);
+            visit->reset();
+            if (claim) {
+                LockWait wait(services, call, std::move(*claim), session, limit);
+                co_return co_await wait.answer(*shared);
+            }
+            auto refusal = co_await reset.after_refusal(*shared);
+            if (refusal) co_return std::move(*refusal);
+        }
+        co_return interrupted_reply(wanted.path);
     } catch (const boost::system::system_error& failure) {
         co_return queue_failure_reply(failure.code(), wanted.path);
     }

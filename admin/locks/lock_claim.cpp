@@ -79,7 +79,8 @@ client::Multi& add_removal(client::Multi& multi, const LockClaim::Nodes& nodes) 
 }
 
 /// The new contender's path. Empty: look again, because the reply was lost or the parents had to be created first.
-asio::awaitable<std::string> create_contender(client::Handle owner, LockClaim::Wanted wanted) {
+/// nullopt: the sequence counter is exhausted.
+asio::awaitable<std::optional<std::string>> create_contender(client::Handle owner, LockClaim::Wanted wanted) {
     auto guid = client::random_id();
     for (const std::size_t end : {20, 16, 12, 8}) guid.insert(end, 1, '-');
     const auto purpose = wanted.election ? recipes::Purpose::kLatch : recipes::Purpose::kLock;
@@ -93,6 +94,7 @@ asio::awaitable<std::string> create_contender(client::Handle owner, LockClaim::W
                     {.mode = client::CreateMode::kEphemeral});
     auto [error, results] = co_await owner.multi(creation, kAsValue);
     if (!error) co_return std::move(results.at(0).path);
+    if (error == client::Errc::kBadArguments) co_return std::nullopt;
     if (error == client::Errc::kNoNode)
         error = co_await create_ancestors(owner, contender, client::CreateMode::kContainer);
     throw_unless_among(error, {client::Errc::kNoNode, client::Errc::kConnectionLoss});
@@ -131,12 +133,13 @@ asio::awaitable<std::optional<std::int32_t>> raise_aversion(client::Handle owner
 
 }  // namespace
 
-asio::awaitable<LockClaim> LockClaim::enter(client::Handle owner, Wanted wanted) {
-    std::string created;
+asio::awaitable<std::optional<LockClaim>> LockClaim::enter(client::Handle owner, Wanted wanted) {
+    std::optional<std::string> created;
     for (int attempt = 0; attempt < kClaimAttemptsMax; ++attempt) {
         const auto own = co_await own_contenders(owner, wanted.path);
         if (own.empty()) {
             created = co_await create_contender(owner, wanted);
+            if (!created) co_return std::nullopt;
         } else if (own.size() > 1) {
             // Requests at two members have each created one. The later node cannot be granted while the first exists.
             client::Multi removal;

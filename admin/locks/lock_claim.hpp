@@ -36,8 +36,9 @@ public:
         std::string contender;
         std::string twin;
     };
-    /// Finds the session's node, or creates it with missing parents as containers.
-    [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, Wanted wanted);
+    /// Finds the session's node, or creates it with missing parents as containers. nullopt: the parent's sequence
+    /// counter is exhausted.
+    [[nodiscard]] static boost::asio::awaitable<std::optional<LockClaim>> enter(client::Handle owner, Wanted wanted);
 
     enum class Standing : std::uint8_t {
         kFirst,
