@@ -30,6 +30,10 @@ namespace zabd::client {
 
 class RequestQueue {
 public:
+    RequestQueue() = default;
+    /// Xids go on after `last_xid`. After the highest comes 1, because negative ones have special meanings.
+    explicit RequestQueue(Xid last_xid) : last_xid_(last_xid) {}
+
     /// Queues a caller's request.
     RequestNumber submit(Request&& request, std::unique_ptr<Call> call, Instant now, Instant deadline);
     /// Queues a request of the client itself, which has no call and no deadline.

@@ -146,7 +146,7 @@ void Client::abandon(bool silently) {
 void Client::close_session() {
     if (phase_ != Phase::kOpen || closing_) return;
     closing_ = true;
-    send(++xid_last_, {.op = OpCode::kCloseSession, .path = {}, .body = {}});
+    ask({.op = OpCode::kCloseSession, .path = {}, .body = {}});
 }
 
 void Client::retire() {
@@ -185,7 +185,10 @@ bool Client::waits_for(OpCode op) const {
            std::ranges::any_of(asked_, [&](const Waiting& one) { return one.request.op == op; });
 }
 
-void Client::ask(const ClientRequest& request) { send(++xid_last_, request); }
+void Client::ask(const ClientRequest& request) {
+    xid_last_ = xid_last_ == INT32_MAX ? 1 : xid_last_ + 1;  // as in ZooKeeper's Java client
+    send(xid_last_, request);
+}
 
 void Client::send(Xid xid, const ClientRequest& request) {
     sent_ = stage_.queue.now();

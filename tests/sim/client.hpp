@@ -27,6 +27,7 @@ struct ClientOptions {
     Mix mix;
     bool pinned = false;        // stays with the server that it connected to first
     int looks_per_timeout = 6;  // how often it checks whether to ping, and whether its server is silent
+    Xid xid_last = 0;           // its xids go on after this one
 };
 
 class Client final : public LinkEnd {
@@ -118,7 +119,7 @@ private:
     wire::Password password_{};
     std::int32_t timeout_ms_ = 0;
     Zxid zxid_seen_;
-    Xid xid_last_ = 0;
+    Xid xid_last_ = options_.xid_last;
     ClientWatches watches_;
 
     struct Waiting {

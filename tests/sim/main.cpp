@@ -11,6 +11,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <optional>
 #include <string>
 
 namespace {
@@ -40,8 +41,9 @@ std::string replay_line(const WorldOptions& options, bool restores) {
     for (const auto& [bug, name] : kBugs)
         if (options.planted.is(bug)) planted = fmt::format(" --planted {}", name);
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
-    return fmt::format("zabd-sim --seed {}{}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
-                       options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "", planted);
+    return fmt::format("zabd-sim --seed {}{}{}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
+                       options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "",
+                       options.aged ? " --aged" : "", planted);
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
@@ -52,7 +54,10 @@ void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& t
     totals.faults.add(world.faults());
 }
 
-void run_world(const WorldOptions& options, bool prints_hash, Totals& totals) {
+void run_world(WorldOptions options, bool prints_hash, Totals& totals) {
+    Random random(options.seed);
+    std::optional<Origin> origin;
+    if (options.aged) options.origin = &origin.emplace(random);
     World world(options);
     world.run();
     conclude(world, options.seed, prints_hash, totals);
@@ -165,9 +170,11 @@ int main(int argc, char** argv) {
     app.add_flag("--restore", restores, "restore or recover further worlds from each")
         ->excludes(app.add_flag("--reconfigure", options.reconfigures, "change the members at random"));
     app.add_flag("--crowded", options.crowded, "large sessions, fan-outs and listings, slow readers, and small steps");
+    app.add_flag("--aged", options.aged, "versions, sequence counters and xids begin near their ends")
+        ->excludes("--restore", "--reconfigure", "--floors");
     app.add_option("--planted", planted, "plant this bug");
     app.add_flag("--degraded", degrades, "slow disks, thin links, stalls and saturating clients, with stricter checks")
-        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--planted", "--floors");
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--planted", "--floors");
     app.add_option("--case", case_name, "this kind of degraded run; else chosen by the seed")
         ->needs("--degraded")
         ->check(CLI::IsMember(degraded::case_names()));

@@ -21,6 +21,11 @@ std::string name_of(std::string_view path) { return std::string(path.substr(path
 
 bool version_fits(std::int32_t wanted, std::int32_t actual) { return wanted == -1 || wanted == actual; }
 
+std::int32_t wrapped(std::int64_t value) { return static_cast<std::int32_t>(value); }
+
+/// -1 means any version, so no write gives it.
+std::int32_t version_after(std::int32_t version) { return version == -2 ? 0 : wrapped(version + 1L); }
+
 bool may(const Model::Node& node, std::int32_t permission) { return (node.permissions & permission) != 0; }
 
 std::int32_t permissions_in(const std::optional<wire::AclList>& acl) {
@@ -65,6 +70,14 @@ Model::Model() {
     nodes_["/zookeeper"].stat.cversion = -2;
     nodes_["/zookeeper/config"].permissions = wire::kRead;
     nodes_["/zookeeper/config"].stat.aversion = -1;
+}
+
+void Model::set_counters(const std::string& path, const Counters& counters) {
+    auto& node = nodes_.at(path);
+    node.stat.version = counters.version;
+    node.stat.aversion = counters.aversion;
+    node.creations = counters.creations;
+    node.stat.cversion = wrapped(2L * counters.creations - std::ssize(node.children));
 }
 
 // --- transactions ----------------------------------------------------------------------------------------------------
@@ -164,14 +177,17 @@ Model::Done Model::create(OpCode op, const wire::CreateRequest& request, std::in
     const auto* parent = find(parent_path);
     if (!parent) return {.error = ErrorCode::kNoNode, .body = {}};
     if (!may(*parent, wire::kCreate)) return {.error = ErrorCode::kNoAuth, .body = {}};
+    if (is_sequential(request.mode) && (parent->creations < 0 || parent->creations == INT32_MAX))
+        return {.error = ErrorCode::kBadArguments, .body = {}};
     std::string path(request.path);
     if (is_sequential(request.mode)) path += fmt::format("{:010}", parent->creations);
     if (find(path)) return {.error = ErrorCode::kNodeExists, .body = {}};
     if (parent->kind == Kind::kEphemeral) return {.error = ErrorCode::kNoChildrenForEphemerals, .body = {}};
 
     auto& above = change(parent_path);
-    ++above.creations;
-    ++above.stat.cversion;
+    const bool again = above.creations == -2;  // an exhausted counter stays negative, and skips -1
+    above.creations = again ? INT32_MIN : wrapped(above.creations + 1L);
+    above.stat.cversion = wrapped(above.stat.cversion + (again ? 3L : 1L));
     above.stat.pzxid = place.zxid;
     above.children.push_back(name_of(path));
     auto& node = change(path);
@@ -216,7 +232,7 @@ Model::Done Model::set_data(const wire::SetDataRequest& request, const Place& pl
     auto& node = change(path);
     node.data.reset();
     if (request.data) node.data = std::string(*request.data);
-    ++node.stat.version;
+    node.stat.version = version_after(node.stat.version);
     node.stat.mzxid = place.zxid;
     node.stat.mtime = place.time_ms;
     cause(EventType::kNodeDataChanged, path, node);
@@ -233,7 +249,7 @@ Model::Done Model::set_acl(const wire::SetAclRequest& request) {
     if (!version_fits(request.version, before->stat.aversion)) return {.error = ErrorCode::kBadVersion, .body = {}};
     auto& node = change(path);
     node.permissions = permissions_in(request.acl);
-    ++node.stat.aversion;
+    node.stat.aversion = version_after(node.stat.aversion);
     return {
         .error = ErrorCode::kOk, .answered_as = OpCode::kSetAcl, .body = wire::encoded(wire::StatReply{stat_of(node)})};
 }
@@ -251,7 +267,7 @@ void Model::remove_node(const std::string& path, const Place& place) {
     const auto removed = change(path);
     auto& parent = change(parent_path);
     std::erase(parent.children, name_of(path));
-    ++parent.stat.cversion;
+    parent.stat.cversion = wrapped(parent.stat.cversion + 1L);
     parent.stat.pzxid = place.zxid;
     cause(EventType::kNodeDeleted, path, removed);
     cause(EventType::kNodeChildrenChanged, parent_path, parent);

@@ -59,6 +59,14 @@ public:
 
     Model();
 
+    struct Counters {
+        std::int32_t version = 0;
+        std::int32_t aversion = 0;
+        std::int32_t creations = 0;
+    };
+    /// As if the node had a long history.
+    void set_counters(const std::string& path, const Counters& counters);
+
     // --- transactions, in the order of their zxids ---
     Outcome write(wire::OpCode op, std::string_view body, const Place& place);
     void open_session(SessionId session, std::int32_t timeout_ms);

@@ -3,6 +3,7 @@
 #include "backup/file_reader.hpp"
 #include "backup/new_history.hpp"
 #include "base/assert.hpp"
+#include "tests/sim/workload.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,38 @@ Origin::Origin(Way way, Server& survivor, const History& history) : way_(way) {
     }
     model_ = history.model_at(checkpoint_.summary.zxid);
     for (const auto& record : records_) (void)History::carry_out(history.record(record.zxid), model_);
+}
+
+Origin::Origin(Random& random) : way_(Way::kRestoredWithId) {
+    const auto zxid = Zxid::of(1, 1);
+    const wire::AclList open{{wire::kAllPermissions, {"world", "anyone"}}};
+    znode::State young;
+    for (const auto top : kTops) {
+        const wire::CreateRequest request{top, std::nullopt, open, wire::CreateMode::kPersistent};
+        (void)model_.write(wire::OpCode::kCreate, wire::encoded(request), {.zxid = zxid});
+        young.tree.create({.path = top, .data{}, .zxid = zxid, .parent_creations = model_.find("/")->creations});
+    }
+    const auto near_end = [&] {
+        constexpr std::int32_t kEnds[] = {INT32_MAX, INT32_MAX, INT32_MAX / 2, -2};  // cversion counts twice as fast
+        const auto end = random.pick(kEnds);
+        return end - static_cast<std::int32_t>(random.below(6));
+    };
+    auto images = young.images();
+    auto aged = znode::Tree::empty();
+    for (auto& image : images.nodes) {
+        auto& record = image.record;
+        if (record.pzxid == zxid) {
+            record.version = near_end();
+            record.aversion = near_end();
+            record.creations = near_end();
+            model_.set_counters("/" + record.name, {record.version, record.aversion, record.creations});
+        }
+        const bool fits = aged.restore(record, image.data);
+        ZABD_ASSERT(fits);
+    }
+    images.zxid = zxid;
+    images.digest = aged.digest();
+    checkpoint_.add(images);
 }
 
 std::unique_ptr<core::ImportedState> Origin::state() const {

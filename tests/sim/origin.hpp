@@ -23,6 +23,9 @@ public:
     /// Cuts the power of `survivor`, and reads its disk. A restore takes the checkpoint for its backup.
     Origin(Way way, Server& survivor, const History& history);
 
+    /// A backup of the root and the workload's top nodes, each with its 32-bit counters a few steps before an end.
+    explicit Origin(Random& random);
+
     [[nodiscard]] Way way() const { return way_; }
     /// Sets the time on the operator's clock forward.
     void wait(Duration time) { waited_ += time; }

@@ -9,7 +9,6 @@ using wire::OpCode;
 
 namespace {
 
-constexpr std::string_view kTops[] = {"/a", "/b", "/c", "/d", "/e"};
 constexpr std::string_view kNames[] = {"/x", "/y", "/z"};
 constexpr std::size_t kLearntMax = 12;
 constexpr std::int32_t kPermissions[] = {wire::kAllPermissions, wire::kAllPermissions & ~wire::kWrite,

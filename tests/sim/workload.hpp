@@ -13,6 +13,8 @@
 
 namespace zabd::sim {
 
+inline constexpr std::string_view kTops[] = {"/a", "/b", "/c", "/d", "/e"};
+
 struct ClientRequest {
     wire::OpCode op = wire::OpCode::kNotification;
     std::string path;  // of a multi: the first one

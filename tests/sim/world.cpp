@@ -116,6 +116,7 @@ World::World(const WorldOptions& options)
         auto client_options = drawn_client(random, course_);
         client_options.mix.open_acls = options.reconfigures;
         client_options.mix.bulk = options.crowded;
+        if (options.aged) client_options.xid_last = INT32_MAX - static_cast<Xid>(random.below(100));
         client_options.pinned = ensemble() && random.per_mille(100);
         clients_.push_back(std::make_unique<Client>(stage_, id, client_options, addresses, checkers_));
     }

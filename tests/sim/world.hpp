@@ -35,6 +35,7 @@ struct WorldOptions {
     std::size_t voters = 0;     // 1, 3, 5 or 7; 0: chosen at random
     bool reconfigures = false;  // an operator changes the members
     bool crowded = false;       // clients have large sessions, and servers so little work and room that all is large
+    bool aged = false;          // clients begin with xids near their end. The origin has the other counters
     const Origin* origin = nullptr;  // of a world that does not begin empty
 };
 

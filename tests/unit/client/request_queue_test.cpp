@@ -49,6 +49,17 @@ TEST_CASE("the next connection gets reads and unsent writes, and neither sent wr
     CHECK(queue.expects(2));
 }
 
+TEST_CASE("after the highest xid comes 1", "[client][queue]") {
+    RequestQueue queue(INT32_MAX - 1);
+    for (const Xid xid : {INT32_MAX, 1, 2}) {
+        enqueue(queue, RequestMaker("").get("/a", {}));
+        CHECK(wire::Decoder(queue.to_send().substr(wire::kFramePrefixBytes)).get_int() == xid);
+        queue.sent(queue.to_send().size());
+        REQUIRE(queue.expects(xid));
+        CHECK_FALSE(queue.answer({}).error);
+    }
+}
+
 TEST_CASE("a request fails with the error of its guard, and its bytes are freed after the reply", "[client][queue]") {
     auto read = RequestMaker("").get("/a", {});
     read.after_sync = true;
