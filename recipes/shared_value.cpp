@@ -13,8 +13,10 @@ using client::Errc;
 
 namespace {
 
-/// Versions wrap.
-std::int32_t next_version(std::int32_t version) { return static_cast<std::int32_t>(std::int64_t{version} + 1); }
+/// Versions wrap, and zabd skips -1, which means any.
+std::int32_t next_version(std::int32_t version) {
+    return version == -2 ? 0 : static_cast<std::int32_t>(std::int64_t{version} + 1);
+}
 
 }  // namespace
 

@@ -8,7 +8,7 @@
 #include "admin/waiting_room.hpp"
 #include "client/as_value.hpp"
 #include "client/next_event.hpp"
-#include "ops/past/export_reader.hpp"
+#include "client/recreate.hpp"
 #include "znode/path.hpp"
 
 #include <boost/system/system_error.hpp>
@@ -82,23 +82,6 @@ private:
     WaitingRoom::Seat seat_;
 };
 
-/// Resets the sequence counter of an empty node: one transaction replaces it by a persistent one with its data and ACL.
-/// Does nothing if another client changes the node first.
-asio::awaitable<void> recreate_node(client::Handle writer, std::string path) {
-    try {
-        const auto node = co_await writer.get(path);
-        const auto access = co_await writer.get_acl(path);
-        if (ops::past::hides_digests(access.acl))
-            throw boost::system::system_error(make_error_code(client::Errc::kNoAuth));
-        client::Multi replacement;
-        replacement.remove(path, node.stat.version).create(path, node.data, {.acl = &access.acl});
-        co_await writer.multi(replacement);
-    } catch (const boost::system::system_error& failure) {
-        using enum client::Errc;
-        if (failure.code() != kNoNode && failure.code() != kNotEmpty && failure.code() != kBadVersion) throw;
-    }
-}
-
 /// A request whose contender is refused, because the sequence counter of the lock's node is exhausted.
 class CounterReset {
 public:
@@ -122,7 +105,7 @@ public:
         }
         const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
         if (!writer) co_return unable_reply();
-        co_await recreate_node(*writer, path_);
+        co_await client::recreate_node(*writer, path_);
         co_return std::nullopt;
     }
 

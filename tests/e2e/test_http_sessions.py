@@ -240,6 +240,24 @@ def test_kazoo_and_a_holder_over_http_exclude_each_other(members, zk, path):
     lock.release()
 
 
+@pytest.mark.parametrize("ahead, twin_ends", [("lock-", ["__lock__-0000000000"]), (f"_c_{'a' * 32}-lock-", []),
+                                              (f"{'a' * 32}__lock__", ["__lock__0000000001"])],
+                         ids=["curator", "go", "kazoo"])
+def test_a_twin_suits_the_library_that_is_ahead(members, zk, path, ahead, twin_ends):
+    def fits():
+        names = zk.get_children(path)
+        return len(names) > 1 and [name[name.index("__"):] for name in names if name.startswith("twin")] == twin_ends
+
+    first = zk.create(f"{path}/{ahead}", ephemeral=True, sequence=True, makepath=True)
+    owner = Owner(members[0])
+    with owner.waiting(members[0], f"locks{path}") as waiting:
+        eventually(fits)
+        zk.delete(first)
+        assert answer_on(waiting).status == 200
+    owner.done(members[0], "DELETE", f"locks{path}")
+    assert not children(members[0], path)
+
+
 def test_a_lock_that_both_kazoo_and_curator_use_is_refused(members, zk, path):
     with zk.Lock(path):
         zk.create(f"{path}/lock-", ephemeral=True, sequence=True)

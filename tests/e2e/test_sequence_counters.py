@@ -81,7 +81,7 @@ def test_a_node_moves_out_of_a_parent_whose_cversion_is_negative(tmp_path):
         assert answer.status == 200 and zk.exists("/b"), answer
 
 
-@pytest.mark.parametrize("route, left", [("locks/a", 2), ("elections/a", 3)])       # a contender takes two numbers
+@pytest.mark.parametrize("route, left", [("locks/a", 2), ("elections/a", 1)])       # its twin counts too
 def test_http_contenders_reset_the_counter_once_the_queue_is_empty(tmp_path, route, left):
     acl = [*OPEN_ACL_UNSAFE, make_digest_acl("ann", "password", read=True)]
     with near_the_end(admin_server(tmp_path, LONG_SESSIONS), "/a", left=left) as server, client_of(server) as zk:
