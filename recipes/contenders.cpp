@@ -158,13 +158,13 @@ std::string fitting_twin(const std::vector<Contender>& ordered, std::size_t plac
     ZABD_ASSERT(place < ordered.size());
     const auto& own = ordered[place];
     if (!own.twin.ends_with(kFirstPlace)) return own.twin;
-    const auto is_ahead = [&](Dialect dialect) {
-        return std::ranges::count(std::span(ordered).first(place), dialect, &Contender::dialect) > 0;
+    const auto ahead = std::span(ordered).first(place);
+    const auto numbered = [](const Contender& c) {
+        return c.dialect == Dialect::kKazoo || (!c.twin.empty() && !c.twin.ends_with(kFirstPlace));
     };
-    if (is_ahead(Dialect::kKazoo))
-        return own.twin.substr(0, own.twin.size() - kFirstPlace.size()) +
-               own.name.substr(own.name.size() - kNumberDigits);
-    return is_ahead(Dialect::kGoZk) ? "" : own.twin;
+    if (std::ranges::count(ahead, Dialect::kGoZk, &Contender::dialect) > 0) return {};
+    if (std::ranges::none_of(ahead, numbered)) return own.twin;
+    return own.twin.substr(0, own.twin.size() - kFirstPlace.size()) + own.name.substr(own.name.size() - kNumberDigits);
 }
 
 std::string new_twin_name(Purpose purpose) {

@@ -69,8 +69,9 @@ std::optional<std::size_t> place_of(const std::vector<Contender>& ordered, std::
 /// nullptr: it need not wait.
 const Contender* blocker_of(const std::vector<Contender>& ordered, std::size_t place);
 
-/// The twin that the contender at `place` needs in this queue. Behind kazoo's contender, its twin ends in __lock__N with
-/// the contender's own number. Earlier versions of go-zk fail on that name, so behind go-zk it has none: empty.
+/// The twin that the contender at `place` needs in this queue. After a node that kazoo orders by number, the
+/// twin ends in __lock__N with the contender's own number. Earlier versions of go-zk fail on that name, so after their
+/// contender there is no twin: empty.
 std::string fitting_twin(const std::vector<Contender>& ordered, std::size_t place);
 
 /// The naming convention for nodes that this library creates.

@@ -8,6 +8,7 @@
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/system/system_error.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::recipes {
@@ -19,6 +20,9 @@ using client::Errc;
 using client::Handle;
 
 namespace {
+
+/// A kazoo client that only tries the lock leaves if it sees our new twin. Without this wait, neither would get the lock.
+constexpr client::Millis kKazooGrace{200};
 
 class LockCategory : public std::error_category {
 public:
@@ -122,6 +126,7 @@ asio::awaitable<bool> LockQueue::await_turn(OwnNode& own, Deadline deadline) {
         if (const auto twin = fitting_twin(queue, *place); twin != queue[*place].twin) {
             const auto twin_path = twin.empty() ? twin : child_of(path_, twin);
             co_await own.replace_twin(twin_path, identifier_of(options_), options_.acl);
+            if (!twin.empty()) deadline = std::max(deadline, deadline_in(kKazooGrace));
             continue;
         }
         const auto* blocker = blocker_of(queue, *place);

@@ -9,6 +9,7 @@
 #include <boost/asio/detached.hpp>
 
 #include <utility>
+#include <vector>
 
 namespace zabd::recipes {
 
@@ -18,23 +19,24 @@ using boost::system::error_code;
 namespace {
 
 /// Both go in one transaction, because a node without its twin looks unsafe to other contenders. That fails if one of
-/// them is gone already.
-asio::awaitable<error_code> try_remove(client::Handle client, std::string path, std::string twin) {
-    if (!twin.empty()) {
+/// them is gone already. Then the node goes first.
+asio::awaitable<error_code> try_remove(client::Handle client, const std::vector<std::string>& paths) {
+    if (paths.size() > 1) {
         client::Multi both;
-        both.remove(path).remove(twin);
+        both.remove(paths[0]).remove(paths[1]);
         const auto [failed, results] = co_await client.multi(both, as_value);
         if (failed != client::Errc::kNoNode) co_return failed;
-        const auto [error] = co_await client.remove(twin, as_value);
-        if (error != client::Errc::kNoNode) co_return error;
     }
-    const auto [error] = co_await client.remove(path, as_value);
-    co_return error;
+    for (const auto& path : paths) {
+        const auto [error] = co_await client.remove(path, as_value);
+        if (error && error != client::Errc::kNoNode) co_return error;
+    }
+    co_return error_code();
 }
 
-asio::awaitable<void> remove_nodes(client::Handle client, std::string path, std::string twin, client::Watch watch) {
-    const auto attempt = [&] { return try_remove(client, path, twin); };
-    co_await retry_in_session(path, attempt);
+asio::awaitable<void> remove_nodes(client::Handle client, std::vector<std::string> paths, client::Watch watch) {
+    const auto attempt = [&] { return try_remove(client, paths); };
+    co_await retry_in_session(paths.front(), attempt);
     watch.close();
 }
 
@@ -46,6 +48,7 @@ OwnNode::OwnNode(const client::Handle& client, client::Created created, std::str
 OwnNode::OwnNode(OwnNode&& other) noexcept
     : created_(std::move(other.created_)),
       twin_(std::move(other.twin_)),
+      former_twin_(std::move(other.former_twin_)),
       executor_(std::move(other.executor_)),
       client_(std::exchange(other.client_, std::nullopt)) {}
 
@@ -54,6 +57,7 @@ OwnNode& OwnNode::operator=(OwnNode&& other) noexcept {
     discard();
     created_ = std::move(other.created_);
     twin_ = std::move(other.twin_);
+    former_twin_ = std::move(other.former_twin_);
     executor_ = std::move(other.executor_);
     client_ = std::exchange(other.client_, std::nullopt);
     return *this;
@@ -66,16 +70,16 @@ std::string_view OwnNode::name() const {
 
 asio::awaitable<void> OwnNode::replace_twin(std::string twin, std::string data, client::AclList acl) {
     ZABD_ASSERT(client_ && !twin_.empty());
-    OwnNode former(*client_, {.path = std::exchange(twin_, twin), .stat = {}});  // after a failure, either may exist
+    former_twin_ = std::exchange(twin_, twin);
     client::Multi multi;
-    multi.remove(former.path());
+    multi.remove(former_twin_);
     if (!twin.empty()) multi.create(twin, data, with_acl(acl, client::CreateMode::kEphemeral));
     for (;;) {
         const auto [error, results] = co_await client_->multi(multi, as_value);
         if (!error || error == client::Errc::kNoNode) break;  // kNoNode also if an earlier attempt was applied
-        if (error != client::Errc::kConnectionLoss) fail(error, former.path());
+        if (error != client::Errc::kConnectionLoss) fail(error, former_twin_);
     }
-    former.client_.reset();
+    former_twin_.clear();
 }
 
 // co_spawn() throws only when memory is exhausted, and then the process may end.
@@ -88,7 +92,10 @@ asio::awaitable<void> OwnNode::remove(client::Watch watch) {
 }
 
 asio::awaitable<void> OwnNode::removal(client::Watch watch) {
-    return remove_nodes(*std::exchange(client_, std::nullopt), path(), twin_, std::move(watch));
+    std::vector paths{path()};
+    for (const auto& twin : {twin_, former_twin_})
+        if (!twin.empty()) paths.push_back(twin);
+    return remove_nodes(*std::exchange(client_, std::nullopt), std::move(paths), std::move(watch));
 }
 
 }  // namespace zabd::recipes

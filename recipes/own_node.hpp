@@ -49,6 +49,7 @@ private:
 
     client::Created created_;
     std::string twin_;
+    std::string former_twin_;  // still exists in place of twin_ if replace_twin() has failed
     boost::asio::any_io_executor executor_;
     std::optional<client::Handle> client_;  // empty once the deletion has started
 };

@@ -61,14 +61,16 @@ asio::awaitable<std::optional<Grant>> Semaphore::acquire_within(client::Millis l
 asio::awaitable<std::optional<Grant>> Semaphore::try_acquire() { return acquire_until(kNoWait); }
 
 asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline) {
+    const bool kazoo = options_.flavor == Flavor::kKazoo;
+    if (kazoo) co_await check_limit();
     std::optional<Grant> lock;
-    if (options_.flavor == Flavor::kKazoo) {
-        const auto leases = co_await check_limit();
-        const auto until = std::max(deadline, leases < leases_max_ ? deadline_in(kReplyGrace) : kNoWait);
-        lock = co_await lock_.win_until(Purpose::kLock, until);
-        if (!lock) co_return std::nullopt;
-    } else if (!has_passed(deadline)) {
-        lock = co_await lock_.win_until(Purpose::kLock, deadline);
+    if (!has_passed(deadline)) lock = co_await lock_.win_until(Purpose::kLock, deadline);
+    if (!lock) {
+        // Curator's waiting client counts later leases too, so do not create one in vain.
+        const auto leases = co_await list_leases();
+        if (leases.size() >= leases_max_) co_return std::nullopt;
+        if (kazoo) lock = co_await lock_.win_until(Purpose::kLock, deadline_in(kReplyGrace));
+        if (kazoo && !lock) co_return std::nullopt;
     }
     auto lease = co_await create_lease(deadline);
     if (!lease) co_return std::nullopt;
@@ -78,10 +80,15 @@ asio::awaitable<std::optional<Grant>> Semaphore::acquire_until(Deadline deadline
 }
 
 asio::awaitable<std::vector<Participant>> Semaphore::holders() {
-    auto [error, children] = co_await client_.children(leases_path_, {}, as_value);
+    auto names = co_await list_leases();
+    co_return co_await read_participants(client_, leases_path_, std::move(names));
+}
+
+asio::awaitable<std::vector<std::string>> Semaphore::list_leases() {
+    auto [error, children] = co_await client_.children(leases_path_, {.linearizable = true}, as_value);
     if (error && error != Errc::kNoNode) fail(error, leases_path_);
     std::erase_if(children.names, [&](const auto& name) { return !is_lease(name); });
-    co_return co_await read_participants(client_, leases_path_, std::move(children.names));
+    co_return std::move(children.names);
 }
 
 /// kazoo counts every node below its path as a lease, so this does too. With Curator's layout other nodes are ignored.
@@ -110,13 +117,12 @@ asio::awaitable<bool> Semaphore::wait_for_lease(const OwnNode& lease, Deadline d
     }
 }
 
-/// Returns the number of leases.
-asio::awaitable<std::size_t> Semaphore::check_limit() {
+asio::awaitable<void> Semaphore::check_limit() {
     const auto limit = std::to_string(leases_max_);
     co_await client_.ensure_path(leases_path_, with_acl(options_.acl));
     for (;;) {
         const auto node = co_await client_.get(leases_path_);
-        if (node.data == limit) co_return static_cast<std::size_t>(node.stat.num_children);
+        if (node.data == limit) co_return;
         if (!node.data.empty()) fail(LockErrc::kLimitDiffers, leases_path_);
         const client::VersionOptions unchanged{.version = node.stat.version};
         const auto [error, stat] = co_await client_.set(leases_path_, limit, unchanged, as_value);

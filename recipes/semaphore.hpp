@@ -1,4 +1,4 @@
-// A semaphore: at most N leases at a time, granted in the order of the requests.
+// A semaphore: at most N leases at a time, granted to waiting clients in the order of their requests.
 //
 //     Semaphore uploads(client, "/uploads", 4);
 //     auto lease = co_await uploads.acquire();
@@ -43,7 +43,8 @@ private:
     [[nodiscard]] bool is_lease(std::string_view name) const;
     boost::asio::awaitable<std::optional<OwnNode>> create_lease(Deadline deadline);
     boost::asio::awaitable<bool> wait_for_lease(const OwnNode& lease, Deadline deadline);
-    boost::asio::awaitable<std::size_t> check_limit();
+    boost::asio::awaitable<void> check_limit();
+    boost::asio::awaitable<std::vector<std::string>> list_leases();
 
     client::Handle client_;
     LockOptions options_;

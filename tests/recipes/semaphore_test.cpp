@@ -144,6 +144,11 @@ TEST_CASE("clients that try a semaphore at the same time get all its leases", "[
         for (int i = 0; i < clients; ++i) tasks.start(take());
         co_await tasks.join();
         CHECK(leases.size() == 10);
+        co_await until_children(client, "/semaphore/leases", 10);
+        const auto before = co_await client.children("/semaphore/leases");
+        co_await take();
+        const auto after = co_await client.children("/semaphore/leases");
+        CHECK(after.stat.cversion == before.stat.cversion);
     });
 }
 

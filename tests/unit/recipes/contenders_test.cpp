@@ -193,6 +193,9 @@ TEST_CASE("a twin claims the first place unless kazoo or Go is ahead", "[recipes
     CHECK(fitting(first, kHex + "__lock__0000000001") == numbered);
     CHECK(fitting(numbered, kHex + "__lock__0000000001") == numbered);
     CHECK(fitting(first, "_c_" + kHex + "-lock-0000000001").empty());
+    const std::string other = "_c_00000000-0000-0000-0000-000000000000-";
+    const auto queue = parse_contenders({other + "lock-0000000000", "twin" + other + "__lock__0000000000", own, first});
+    CHECK(fitting_twin(queue, 1) == numbered);  // or kazoo would list it before the holder
 }
 
 TEST_CASE("ZooKeeper repeats the highest number, so it tells no order", "[recipes][contenders]") {
