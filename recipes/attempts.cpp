@@ -85,7 +85,8 @@ asio::awaitable<void> pause_for(Millis time) {
 Millis Backoff::next() {
     std::uniform_int_distribution<Millis::rep> pause(1, limit_.count());
     limit_ = std::min(2 * limit_, limit_max_);
-    return Millis{pause(random_)};
+    std::random_device random;  // only here: it is slow to open, and most work needs no retry
+    return Millis{pause(random)};
 }
 
 }  // namespace zabd::recipes

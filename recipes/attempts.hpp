@@ -51,7 +51,6 @@ private:
 
     client::Millis limit_{kMin};
     client::Millis limit_max_{kMax};
-    std::minstd_rand random_{std::random_device{}()};
 };
 
 }  // namespace zabd::recipes

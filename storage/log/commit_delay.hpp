@@ -2,7 +2,7 @@
 //
 // Purpose   Group commit joins only records that arrive during an fsync. But one commit often causes two writes a round
 //           trip apart: a lock's former holder queues again, and the next holder releases it. Those never meet.
-// Rule      The record waits for twice the time of an fsync, 1 ms at most. After each wait in vain, the number of records
+// Rule      The record waits for the time of four fsyncs, 1 ms at most. After each wait in vain, the number of records
 //           that do not wait doubles. So a lone writer waits for one write in a thousand.
 // Source    PostgreSQL's commit_delay, with feedback in place of commit_siblings.
 // Effects   none. The caller keeps the time.
@@ -17,7 +17,7 @@ class CommitDelay {
 public:
     using Duration = std::chrono::microseconds;
 
-    [[nodiscard]] static Duration length(Duration fsync) { return std::min(2 * fsync, kLengthMax); }
+    [[nodiscard]] static Duration length(Duration fsync) { return std::min(4 * fsync, kLengthMax); }
 
     /// For each such record. True: it waits, until end().
     [[nodiscard]] bool begin() {

@@ -22,7 +22,7 @@ TEST_CASE("records wait for a second one only while it usually comes", "[storage
 
 TEST_CASE("the commit delay follows the disk, up to a millisecond", "[storage][commit_delay]") {
     using namespace std::chrono_literals;
-    CHECK(CommitDelay::length(100us) == 200us);
+    CHECK(CommitDelay::length(100us) == 400us);
     CHECK(CommitDelay::length(8ms) == 1ms);
 }
 
