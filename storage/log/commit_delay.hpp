@@ -28,18 +28,19 @@ public:
     /// `joined`: another record has arrived. Waiting goes on as long as about six in seven waits succeed.
     void end(bool joined) {
         waiting_ = false;
-        skips_ = joined ? 0 : backoff_;
+        // An even number, or each wait might hit the second record of a pair.
+        skips_ = joined ? 0 : 2 * static_cast<int>(backoff_ / 2);
         backoff_ = joined ? backoff_ * 7 / 8 : std::min(2 * backoff_ + 1, kSkipsMax);
     }
     [[nodiscard]] bool waiting() const { return waiting_; }
 
 private:
     static constexpr Duration kLengthMax{1'000};
-    static constexpr int kSkipsMax = 1'000;
+    static constexpr double kSkipsMax = 1'000;
 
     bool waiting_ = false;
-    int skips_ = 0;    // records before the next one that waits
-    int backoff_ = 0;  // skips_ after the next wait in vain
+    int skips_ = 0;       // records before the next one that waits
+    double backoff_ = 0;  // skips_ after the next wait in vain
 };
 
 }  // namespace zabd::storage
