@@ -29,9 +29,11 @@ constexpr std::array kExplanations{
         "identity"},
     Explanation{Errc::kNoChildrenForEphemerals, kFailed,
                 "cannot create {}: its parent is ephemeral, and ephemeral nodes cannot have children"},
-    Explanation{Errc::kInvalidAcl, kFailed, "the server rejected the ACL for {}; the format is scheme:id:cdrwa"},
+    Explanation{Errc::kInvalidAcl, kFailed,
+                "the server rejected the ACL for {}; the format is scheme:id:cdrwa, and the scheme auth needs --auth"},
     Explanation{Errc::kBadArguments, kFailed,
-                "invalid path or arguments: '{}'; a path begins with / and has no part that is empty, . or .."},
+                "invalid path or arguments: '{}'; a path begins with / and has no part that is empty, . or ..; a "
+                "sequential create also fails if its parent's sequence counter is exhausted, which `status` shows"},
     Explanation{Errc::kQuotaExceeded, kFailed,
                 "the write would exceed the hard quota of {} or of a node above it; `listquota` shows a quota"},
     Explanation{Errc::kNoWatcher, kFailed, "this session has no such watch on {}"},

@@ -82,8 +82,15 @@ asio::awaitable<int> run_under(const client::Client& client, const Grant& grant,
 asio::awaitable<void> release_in_time(const client::Client& client, Grant& grant, const Context& context) {
     const auto left = std::chrono::ceil<Millis>(client.session_deadline() - std::chrono::steady_clock::now());
     const auto limit = std::clamp(left, Millis(0), context.settings.timeout);
-    const bool released = co_await recipes::within(limit, grant.release());
-    if (!released) context.output.message("zabctl: no server confirmed the release; the lock ends with the session");
+    std::string cause = "no server confirmed the release";
+    try {
+        const bool released = co_await recipes::within(limit, grant.release());
+        if (released) co_return;
+    } catch (const boost::system::system_error& error) {
+        if (error.code() != client::Errc::kNoAuth) throw;
+        cause = "the ACL of the lock does not permit its release";
+    }
+    context.output.message("zabctl: " + cause + "; the lock ends with the session");
 }
 
 /// Contest is recipes::Lock for `lock` and recipes::LeaderLatch for `elect`.
@@ -165,7 +172,12 @@ class UnderGrant : public Command {
     /// Does not throw, because || would then wait for the other operation.
     asio::awaitable<void> contend(Contest& contest) {
         try {
-            grant_.emplace(co_await at(path_, acquire(contest)));
+            grant_.emplace(co_await acquire(contest));
+        } catch (const boost::system::system_error& error) {
+            // Only the recipe's text tells which node or step was refused.
+            const bool refused = error.code() == client::Errc::kNoAuth || error.code() == client::Errc::kBadArguments;
+            const auto failure = failure_of(error.code(), path_);
+            failure_ = std::make_exception_ptr(refused ? Failure(failure.code(), printable(error.what())) : failure);
         } catch (...) {
             failure_ = std::current_exception();
         }
