@@ -63,6 +63,10 @@ asio::awaitable<int> run_under(const client::Client& client, const Grant& grant,
     using namespace asio::experimental::awaitable_operators;
     ::setenv("ZABD_LOCK_TOKEN", std::to_string(grant.token().value).c_str(), 1);
     ::setenv("ZABD_LOCK_PATH", grant.path().c_str(), 1);
+    if (client.session_timeout() < JobLease::kSessionTimeoutMin)
+        output.message(
+            "zabctl: with a session timeout below 4 s, the command may outlive the lock; raise --session-timeout or "
+            "the servers' maxSessionTimeout");
     Job job(client.get_executor(), options);
     const auto first = co_await (job.ended() || renew_until_lost(job, client, grant, output));
     const bool revoked = first.index() == 1;

@@ -26,7 +26,10 @@ Descendants::Descendants() : shared_group_(::getpgrp()), sessions_{::getsid(0)} 
 
 Descendants::~Descendants() { ::prctl(PR_SET_CHILD_SUBREAPER, 0); }
 
-void Descendants::include(pid_t child) { sessions_.insert(child); }  // a session has the id of its first process
+void Descendants::spare_daemons(pid_t command) {
+    daemons_spared_ = true;
+    sessions_.insert(command);  // a session has the id of its first process
+}
 
 void Descendants::send(int signal) {
     std::set<pid_t> targets;
@@ -48,14 +51,16 @@ std::vector<Descendants::Process> Descendants::find() const {
         std::string text;
         std::getline(std::ifstream("/proc/" + std::to_string(id) + "/stat"), text, '\0');
         std::istringstream fields(text.substr(text.rfind(')') + 1));  // after the name, which may have any character
-        Process process{.id = id};
+        Process process{.id = id, .supervisor = text.contains(kSupervisorName)};
         char state = 0;
         if (fields >> state >> process.parent >> process.group >> process.session)
             children[process.parent].push_back(process);
     }
     auto found = children[::getpid()];
-    std::erase_if(
-        found, [&](const Process& child) { return earlier_.contains(child.id) || !sessions_.contains(child.session); });
+    std::erase_if(found, [&](const Process& child) {
+        const bool daemon = !child.supervisor && !sessions_.contains(child.session);
+        return earlier_.contains(child.id) || (daemon && daemons_spared_);
+    });
     for (std::size_t i = 0; i < found.size(); ++i) {
         const auto& next = children[found[i].id];
         found.insert(found.end(), next.begin(), next.end());

@@ -2,7 +2,8 @@
 //
 // Orphans   This process adopts them (PR_SET_CHILD_SUBREAPER). So they stay its descendants, and no init has to reap
 //           them.
-// Daemons   An orphan in another session (setsid) does not count, unless that session has got a signal from here.
+// Daemons   are orphans in another session (setsid) that has got no signal from here. The supervisor of a nested
+//           zabctl is never one.
 #pragma once
 
 #include <sys/types.h>
@@ -12,6 +13,8 @@
 
 namespace zabd::zabctl {
 
+inline constexpr const char* kSupervisorName = "job-supervisor";
+
 class Descendants {
 public:
     /// Throws Failure (kCannotRun) without /proc.
@@ -20,8 +23,8 @@ public:
     Descendants(const Descendants&) = delete;
     Descendants& operator=(const Descendants&) = delete;
 
-    /// Counts this child even if it has begun a session.
-    void include(pid_t child);
+    /// From now on daemons do not count. A session that `command` has begun still does.
+    void spare_daemons(pid_t command);
     /// Zombies count, because a process that ends during the search may have started one that the search misses.
     [[nodiscard]] bool empty() const { return find().empty(); }
     void send(int signal);
@@ -32,11 +35,13 @@ private:
         pid_t parent = 0;
         pid_t group = 0;
         pid_t session = 0;
+        bool supervisor = false;
     };
 
     [[nodiscard]] std::vector<Process> find() const;
 
     pid_t shared_group_;  // also has processes that are no descendants
+    bool daemons_spared_ = false;
     std::set<pid_t> sessions_;
     std::set<pid_t> earlier_;  // such as the logger of `zabctl > >(logger)`
 };

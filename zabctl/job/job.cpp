@@ -38,14 +38,14 @@ Job::Job(const asio::any_io_executor& executor, const JobOptions& options)
     supervisor_ = ::fork();
     if (supervisor_ == 0) supervise(ends[1], options);
     const int error = errno;
-    if (supervisor_ > 0) JobSignals::forward_to(ends[0]);
+    if (supervisor_ > 0) JobSignals::forward_to(supervisor_, ends[0]);
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
     ::close(ends[1]);
     if (supervisor_ < 0) throw cannot_run(program_, error);
 }
 
 Job::~Job() {
-    JobSignals::forward_to(-1);
+    JobSignals::forward_to(0, -1);
     ::kill(supervisor_, SIGKILL);
     while (::waitpid(supervisor_, nullptr, 0) < 0 && errno == EINTR) {
     }
@@ -68,9 +68,6 @@ std::optional<int> Job::result() {
     return report.lost ? std::nullopt : std::optional(report.exit_code);
 }
 
-void Job::send(const JobOrder& order) {
-    order.send(socket_.native_handle());
-    ::kill(supervisor_, SIGCONT);  // it cannot block SIGSTOP
-}
+void Job::send(const JobOrder& order) { order.send(socket_.native_handle()); }
 
 }  // namespace zabd::zabctl

@@ -32,6 +32,7 @@ private:
 
 const SignalState kInheritedSignals;
 SignalState signals_before_job;
+std::atomic<pid_t> supervisor_id = 0;
 std::atomic<int> supervisor_socket = -1;
 std::atomic<bool> ctrl_c_typed = false;
 
@@ -54,6 +55,12 @@ void handle_job_signal(int signal, siginfo_t* info, void*) {
     errno = error;
 }
 
+void continue_supervisor(int) {
+    const int error = errno;
+    if (const pid_t id = supervisor_id; id > 0) ::kill(id, SIGCONT);
+    errno = error;
+}
+
 }  // namespace
 
 JobSignals::JobSignals() {
@@ -64,11 +71,19 @@ JobSignals::JobSignals() {
     for (const int signal : {SIGINT, SIGTERM, SIGHUP, SIGQUIT})
         if (signals_before_job.handler(signal) != SIG_IGN) ::sigaction(signal, &action, nullptr);
     std::signal(SIGPIPE, SIG_IGN);
+    std::signal(SIGCHLD, continue_supervisor);
+    sigset_t child;
+    ::sigemptyset(&child);
+    ::sigaddset(&child, SIGCHLD);
+    ::pthread_sigmask(SIG_UNBLOCK, &child, nullptr);
 }
 
 JobSignals::~JobSignals() { signals_before_job.restore(); }
 
-void JobSignals::forward_to(int socket) { supervisor_socket = socket; }
+void JobSignals::forward_to(pid_t supervisor, int socket) {
+    supervisor_id = supervisor;
+    supervisor_socket = socket;
+}
 
 void JobSignals::repeat_ctrl_c() {
     if (ctrl_c_typed) end_by(SIGINT);

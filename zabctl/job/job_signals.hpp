@@ -4,7 +4,10 @@
 // With a job   SIGINT, SIGTERM, SIGHUP and SIGQUIT become orders to the supervisor. An ignored one stays ignored.
 // Without      they act as before.
 // SIGPIPE      is ignored: a warning that nobody reads must not end the job.
+// SIGCHLD      continues the supervisor, which cannot block SIGSTOP.
 #pragma once
+
+#include <sys/types.h>
 
 namespace zabd::zabctl {
 
@@ -16,8 +19,8 @@ public:
     JobSignals(const JobSignals&) = delete;
     JobSignals& operator=(const JobSignals&) = delete;
 
-    /// `socket` leads to the supervisor; -1: there is no job.
-    static void forward_to(int socket);
+    /// `socket` leads to the supervisor. 0 and -1: there is no job.
+    static void forward_to(pid_t supervisor, int socket);
     /// If Ctrl-C was typed, ends this process by SIGINT. Only then does a calling bash script end too.
     static void repeat_ctrl_c();
 };

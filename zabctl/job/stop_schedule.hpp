@@ -15,6 +15,9 @@
 namespace zabd::zabctl {
 
 struct JobLease {
+    /// Below it, a partitioned member answers for longer than confirmed() assumes.
+    static constexpr Millis kSessionTimeoutMin{4000};
+
     Instant terminate_at{};
     Instant kill_at{};
 

@@ -101,7 +101,6 @@ private:
             ::close(gate_);
             become_command(gate[1], words);
         }
-        processes_.include(command_);
         if (group != 0) or_throw(::setpgid(command_, group));
         or_throw(::setsid());
         for (const int descriptor : numbered_entries("/proc/self/fd"))
@@ -162,6 +161,7 @@ private:
             if (child != command_) continue;
             report_ = {.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
                        .lost = schedule_.lost()};
+            if (WIFEXITED(status)) processes_.spare_daemons(command_);
             schedule_.command_ended(monotonic_now());
         }
     }
@@ -181,7 +181,8 @@ private:
 void JobOrder::send(int socket) const { ::send(socket, this, sizeof *this, MSG_DONTWAIT | MSG_NOSIGNAL); }
 
 void supervise(int socket, JobOptions options) noexcept {
-    ::prctl(PR_SET_NAME, "job-supervisor");  // so that `killall zabctl` leaves it to its work
+    ::prctl(PR_SET_NAME, kSupervisorName);  // so that `killall zabctl` leaves it to its work
+    ::prctl(PR_SET_PDEATHSIG, SIGCONT);     // in case it is stopped then
     JobReport report;
     try {
         report = Supervisor(socket, options).run(options.words);
