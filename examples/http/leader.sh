@@ -7,14 +7,10 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
 attempts=-1     # no limit: a candidate outlasts any outage
 
-lead() {
-    acquire "elections$1"
-    exec "${@:2}"
-}
-
+[[ $# -ge 2 && $1 == /* ]] || usage /PATH
 while true; do
     open_session
-    while_session_lives lead "$@" && code=0 || code=$?
+    acquire "elections$1" && while_session_lives "${@:2}" && code=0 || code=$?
     ((code == 75)) || exit "$code"
     close_session
 done

@@ -7,10 +7,7 @@ set -euo pipefail
 # shellcheck source=examples/http/session.sh
 source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
 
-locked() {
-    acquire "locks$1"
-    exec "${@:2}"
-}
-
+[[ $# -ge 2 && $1 == /* ]] || usage /PATH
 open_session
-while_session_lives locked "$@"
+acquire "locks$1"
+while_session_lives "${@:2}"

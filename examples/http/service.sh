@@ -7,6 +7,7 @@ set -euo pipefail
 # shellcheck source=examples/http/session.sh
 source "$(dirname "${BASH_SOURCE[0]}")/session.sh"
 
+[[ $# -ge 3 && $1 == /* ]] || usage '/PATH ADDRESS'
 open_session
-request 10 PUT "raw$1/$(field id)?ephemeral=true&parents=true" "$2" || fail "not registered"
+request 10 PUT "raw$(url_encoded "$1")/$(field id)?ephemeral=true&parents=true" "$2" || fail "not registered"
 while_session_lives "${@:3}"

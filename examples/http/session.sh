@@ -5,7 +5,7 @@
 # ZABD_TOKEN   an operator's token
 read -ra members <<< "${ZABD_URLS:-http://127.0.0.1:8080}"
 : "${ZABD_TOKEN:?must be the token of an operator}"
-member=0 secret='' attempts=20 grant_file=''
+member=0 secret='' attempts=20 granted=''
 # shellcheck source=examples/http/job.sh
 source "$(dirname "${BASH_SOURCE[0]}")/job.sh"
 
@@ -14,10 +14,14 @@ source "$(dirname "${BASH_SOURCE[0]}")/job.sh"
 try() {
     asked=$SECONDS
     # The headers come from a pipe, because every user of this machine can read a command line.
-    answer=$(curl --silent --max-time "$1" --request "$2" --data-raw "${4:-}" --write-out '%{http_code}' \
+    answer=$(curl --silent --path-as-is --max-time "$1" --request "$2" --data-raw "${4:-}" --write-out '%{http_code}' \
         --header @<(printf '%s\n' "Authorization: Bearer $ZABD_TOKEN" "X-Zabd-Session: $secret" \
             'X-Zabd-Request: 1' 'Content-Type: application/json') "${members[member]}/api/v1/$3") || answer=000
     status=${answer: -3} answer=${answer%???}
+    member_served
+}
+
+member_served() {
     [[ $status == 000 || $status == 50[34] ]] || return 0
     member=$(((member + 1) % ${#members[@]}))
     return 1
@@ -35,6 +39,15 @@ request() {
 
 field() { [[ $answer =~ \"$1\":\"?([^\",\}]*) ]] && echo "${BASH_REMATCH[1]}"; }
 fail() { echo "$1: ${answer:-no member answers}" >&2 && exit 1; }
+usage() { echo "usage: ${0##*/} $1 COMMAND [ARGUMENT...]" >&2 && exit 2; }
+
+url_encoded() {
+    local LC_ALL=C i byte
+    for ((i = 0; i < ${#1}; i++)); do
+        printf -v byte %d "'${1:i:1}"
+        if [[ ${1:i:1} == [/a-zA-Z0-9._-] ]]; then printf %s "${1:i:1}"; else printf %%%02X $((byte & 255)); fi
+    done
+}
 
 # The last request has renewed the session. Like every client, trust that for two thirds of the timeout.
 note_renewal() {
@@ -43,17 +56,19 @@ note_renewal() {
 }
 
 open_session() {
-    secret=''
+    secret='' granted=''
     request 10 POST sessions '{"timeout_ms": 15000}' || fail "no session"
     timeout_ms=$(field timeout_ms)
     note_renewal
     trap close_session EXIT
+    # A lease must have room for the grace, and for a renewal that gets no answer.
+    ((timeout_ms >= 10000)) ||
+        answer="raise the servers' maxSessionTimeout to 10000" fail "a session timeout of $timeout_ms ms is too short"
 }
 
 # Stops the job first: its lock is free as soon as the session ends.
 close_session() {
     end_job
-    rm -f "$grant_file"
     for _ in "${members[@]}"; do
         try 2 POST sessions/close && break
     done
@@ -62,35 +77,66 @@ close_session() {
 
 # Fails if the session or the granted node is gone.
 renew() {
-    local granted=''
-    [[ ! -s $grant_file ]] || granted=$(< "$grant_file")
     try 2 POST sessions/renew && lease_lasts || return 0
     [[ $status == 200 ]] || return 1
     note_renewal
-    extend_lease
+    [[ ! $job ]] || tell_watchdog
     [[ $granted ]] && try 2 GET "raw/$granted" || return 0
     [[ $status != 404 ]]
 }
 
+# Renews the session if that is due. Fails if it may be lost.
+keep_session() {
+    if lease_lasts && ((SECONDS >= renew_at)); then renew || revoke_lease; fi
+    lease_lasts
+}
+
 # Runs a command, and renews the session meanwhile. Fails with 75 before the session can have expired.
 while_session_lives() {
-    grant_file=$(mktemp) || grant_file=''     # acquire runs in the job, and names its node here
+    lease_lasts || return 75
     start_job "$@"
-    while lease_lasts && kill -0 "$job" 2> /dev/null; do
-        ((SECONDS < renew_at)) || renew || revoke_lease
-        sleep 0.2 || true
-    done
+    while kill -0 "$job" 2> /dev/null && keep_session; do sleep 0.2 || true; done
     lease_lasts || return 75
     job_result
 }
 
-# acquire locks/PATH or elections/PATH: waits for the grant, and exports its token.
-acquire() {
-    until request 65 POST "$1" "{\"wait_ms\": 60000, \"identifier\": \"$HOSTNAME:$$\"}"; do
-        [[ $status != 410 ]] || exit 75
-        [[ $(field code) == NotGranted || $(field code) == ContenderGone ]] || fail "no grant"
+# await_answer PATH: asks for a grant, renews the session meanwhile, and sets status and answer. Fails if the renewals
+# turn to another member, or the wait is nearly over. The request stays open then, so the next one takes over its place.
+await_answer() {
+    local asked_member=$member repeat_at=$((SECONDS + 50)) pipe part reply='' code=0
+    exec {pipe}< <(
+        exec 2> /dev/null
+        try 65 POST "$1" "{\"wait_ms\": 60000, \"identifier\": \"$HOSTNAME:$$\"}" || true
+        echo "$status $answer"
+    )
+    while ((code != 1)) && keep_session && ((member == asked_member && SECONDS < repeat_at)); do
+        IFS='' read -r -d '' -t 0.5 -u "$pipe" part || code=$?      # 1: end of file
+        reply+=${part:-} part=''
     done
-    [[ $grant_file && $answer =~ \"node\":\"[^\"]*(/[^/\"]+)\" ]] && echo "${1#*/}${BASH_REMATCH[1]}" > "$grant_file"
-    ZABD_FENCING_TOKEN=$(field token)
-    export ZABD_FENCING_TOKEN
+    exec {pipe}<&-
+    ((code == 1)) && read -r status answer <<< "$reply"
+}
+
+# acquire locks/PATH or elections/PATH: waits for the grant, and exports its token. Fails with 75 if the session may be
+# lost.
+acquire() {
+    local path failures=0
+    path=$(url_encoded "$1")
+    while keep_session; do
+        if ! await_answer "$path"; then
+            failures=0
+        elif ! member_served; then
+            ((++failures != attempts)) || fail "no grant"
+            sleep 0.5
+        elif [[ $status == 200 && $answer =~ (/_c_[a-z0-9-]+)\" ]]; then
+            granted=${path#*/}${BASH_REMATCH[1]}
+            ZABD_FENCING_TOKEN=$(field token)
+            export ZABD_FENCING_TOKEN
+            return 0
+        else
+            [[ $status != 410 ]] || break
+            [[ $(field code) == NotGranted || $(field code) == ContenderGone ]] || fail "no grant"
+        fi
+    done
+    return 75
 }

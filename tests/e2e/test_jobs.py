@@ -68,8 +68,8 @@ class Holder:
     """A wrapper with its job, in a new session. `caller` is a bash script in which "$@" runs the wrapper."""
 
     def __init__(self, server, wrapper, script, caller='exec "$@"', terminal=False, options=(), port=None,
-                 kill_after=0.2):
-        self.path = f"/job{next(_numbers)}"
+                 kill_after=0.2, suffix=""):
+        self.path = f"/job{next(_numbers)}{suffix}"
         self.pids = []
         self._script, self._seen = script, b""
         words = [EXAMPLES / wrapper, self.path] if wrapper.endswith(".sh") else [
@@ -117,6 +117,14 @@ class Holder:
 
     def session(self):
         return [int(name) for name in os.listdir("/proc") if name.isdigit() and stat(name)[3:] == (self.process.pid,)]
+
+    def named(self, name):
+        pids = []
+        for pid in self.session():
+            with contextlib.suppress(OSError):
+                if name in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
+                    pids.append(pid)
+        return pids
 
     def supervisor(self):
         """Of zabctl."""
@@ -168,6 +176,20 @@ def lose(way, holder, server, zk, mesh=None, link=None):
             os.kill(wrapper, signal.SIGSTOP)
             os.kill(holder.supervisor(), signal.SIGKILL)
             os.kill(wrapper, signal.SIGKILL)
+        case "both stopped, one killed":
+            for pid in (wrapper, holder.supervisor()):
+                os.kill(pid, signal.SIGSTOP)
+                eventually(lambda pid=pid: stat(pid)[0] == "T")
+            os.kill(wrapper, signal.SIGKILL)
+        case "supervisor stopped in an outage":
+            mesh.cut(link, "server")
+            holder.until("connection lost")
+            os.kill(holder.supervisor(), signal.SIGSTOP)
+        case "killed by name":
+            eventually(lambda: holder.named(b"job-watchdog"))
+            for pid in holder.named(b"lock.sh"):
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
         case "node deleted":
             zk.delete(node)
         case "session closed":
@@ -192,7 +214,9 @@ MATRIX = [      # wrapper, way, shape, on a terminal
     *itertools.product(["lock.sh"], ["node deleted", "session closed", "partitioned", "group killed"], ["family"],
                        [False]),
     ("lock", "asked twice", "stubborn", False), ("lock", "supervisor killed", "family", True),
-    ("lock.sh", "killed", "stubborn", False)]
+    ("lock", "supervisor killed", "other groups", False), ("lock", "both stopped, one killed", "plain", False),
+    ("lock", "supervisor stopped in an outage", "plain", False), ("lock.sh", "terminated", "other groups", False),
+    ("lock.sh", "killed", "stubborn", False), ("lock.sh", "killed by name", "plain", False)]
 
 
 def play(server, zk, mesh, case):
@@ -258,6 +282,40 @@ def test_a_command_that_begins_a_session_is_still_the_job(server):
         assert holder.code() == 128 + signal.SIGTERM and not holder.alive()
 
 
+@pytest.mark.parametrize("victim", ["inner zabctl", "outer supervisor"])
+def test_the_job_of_a_nested_zabctl_ends_under_the_outer_lock(server, victim):
+    inner = [str(binary()), "--server", server.address, *PATIENT, "lock", f"/{victim}", "--", "sh", "-c", STUBBORN]
+    with Holder(server, "lock", f"{shlex.join(inner)}; exit {FAILED}") as holder:
+        holder.await_job()
+        inner_supervisor = stat(holder.pids[0])[1]
+        os.kill(stat(inner_supervisor)[1] if victim == "inner zabctl" else holder.supervisor(), signal.SIGKILL)
+        assert holder.code() == FAILED and not holder.alive()
+
+
+def test_a_script_releases_a_lock_of_any_name_when_its_command_fails(server, zk):
+    with Holder(server, "lock.sh", f"sleep 600 & {WAITING}", suffix=' ?#%41"[é') as holder:
+        holder.await_job()
+        assert not zk.Lock(holder.path).acquire(blocking=False)
+        holder.type("\n")
+        assert holder.code() == 7 and zk.Lock(holder.path).acquire(blocking=False)
+
+
+@pytest.mark.parametrize("wrapper", ["lock.sh", "leader.sh", "service.sh"])
+def test_a_script_needs_a_command(server, wrapper):
+    with Holder(server, wrapper, "", 'exec "$1" "$2"') as holder:
+        holder.until(f"usage: {wrapper} /PATH")
+        assert holder.code() == 2
+
+
+def test_a_short_session_timeout_is_reported(tmp_path):
+    with admin.admin_server(tmp_path, {**CONFIG, "maxSessionTimeout": 3999}) as capped:
+        with Holder(capped, "lock", "true") as holder:
+            holder.until("session timeout below 4 s")
+        with Holder(capped, "leader.sh", "true") as holder:
+            holder.until("3999 ms is too short")
+            assert holder.code() == 1
+
+
 # --- outages ----------------------------------------------------------------------------------------------------------
 
 def test_a_warning_that_nobody_reads_does_not_end_the_job(server, zk):
@@ -285,6 +343,20 @@ def test_a_holder_leaves_a_silent_server_before_its_lease_ends(server):
         holder.until("the lock is still held")
         holder.type("\n")
         assert holder.code() == 7
+
+
+def test_a_waiting_script_leaves_a_silent_member_and_keeps_its_place(server, zk):
+    caller = f'read; ZABD_URLS+=" http://127.0.0.1:{server.admin_port}" exec "$@"'
+    with Mesh() as mesh, Holder(server, "lock.sh", "echo $((ZABD_FENCING_TOKEN))", caller,
+                                port=mesh.add("a", "b", server.admin_port)) as holder:
+        with zk.Lock(holder.path):
+            holder.type("\n")
+            eventually(lambda: len(zk.get_children(holder.path)) > 1)
+            [node] = [f"{holder.path}/{name}" for name in zk.get_children(holder.path) if name.startswith("_c_")]
+            token = zk.exists(node).czxid
+            mesh.hold("b", "a")
+            eventually(lambda: zk.exists(node).aversion > 0)        # the repeated request has claimed it
+        assert int(holder.until("\n")) == token and holder.code() == 0
 
 
 def test_the_release_has_a_deadline(server):
