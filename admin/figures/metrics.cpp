@@ -190,7 +190,7 @@ void add_limits(Families& out, const core::Status& status, const server::ServerF
               static_cast<double>(status.state_bytes_max));
     out.gauge("zabd_watch_memory_bytes", "Memory of this server's watches, by estimate",
               static_cast<double>(status.watch_bytes));
-    out.gauge("zabd_sequence_counter_used_ratio",
+    out.gauge("zabd_sequence_used_ratio",
               "Of the fullest sequence counter, in steps of 0.01. At 1, sequential creates under its node are refused",
               status.sequence_used_percent / 100.0);
     out.gauge("zabd_longest_turn_seconds",

@@ -106,7 +106,7 @@ groups:
           summary: "Clients of {{ $labels.instance }} keep running into the limit {{ $labels.limit }}"
           description: Its log names them.
       - alert: ZabdSequenceCounterRunsOut
-        expr: zabd_sequence_counter_used_ratio >= 0.75
+        expr: zabd_sequence_used_ratio >= 0.75
         labels: {severity: warning}
         annotations:
           summary: "A sequence counter is {{ $value | humanizePercentage }} used, says {{ $labels.instance }}"

@@ -45,7 +45,7 @@ FAULTS = {
     "ZabdMemoryShort": {"zabd_tree_memory_bytes": "900+0", "zabd_tree_memory_max_bytes": "1000+0"},
     "ZabdMemoryFull": {'zabd_limit_hits_total{limit="memory"}': "0+1"},
     "ZabdClientAtLimit": {'zabd_limit_hits_total{limit="requests"}': "0+1"},
-    "ZabdSequenceCounterRunsOut": {"zabd_sequence_counter_used_ratio": "0.75+0"},
+    "ZabdSequenceCounterRunsOut": {"zabd_sequence_used_ratio": "0.75+0"},
     "ZabdLatencyHigh": {"zabd_request_seconds_sum": "0+2", "zabd_request_seconds_count": "0+10"},
     "ZabdRequestsQueue": {"outstanding_requests": "600+0"},
     "ZabdConnectionsRejected": {"connection_rejected": "0+1"},

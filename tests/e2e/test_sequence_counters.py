@@ -42,7 +42,7 @@ def status(server, *options):
 
 def warning(server):
     [told] = json.loads(status(server, "--json"))
-    return metric(server, "zabd_sequence_counter_used_ratio"), told.get("sequence_counter")
+    return metric(server, "zabd_sequence_used_ratio"), told.get("sequence_counter")
 
 
 def test_an_exhausted_counter_refuses_and_warns_until_its_node_is_deleted(tmp_path):
