@@ -113,7 +113,8 @@ def run_python(text: str, directory: pathlib.Path) -> None:
 
 
 def run_cpp(text: str, directory: pathlib.Path) -> None:
-    run("cmake", "--install", BUILD, "--prefix", directory / "installed", directory=directory)
+    if not (directory / "installed").exists():
+        run("cmake", "--install", BUILD, "--prefix", directory / "installed", directory=directory)
     (directory / "program.cpp").write_text(text)
     build_program(directory / "program.cpp", directory / "program", directory / "installed")
     run("./program", directory=directory)
