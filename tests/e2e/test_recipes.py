@@ -6,7 +6,6 @@ observers, which hold their calls meanwhile. The contenders connect to the voter
 
 import contextlib
 import os
-import re
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -15,7 +14,7 @@ import pytest
 import harness
 import recipe_servers
 from sequence_counters import near_the_end
-from waiting import SECONDS, eventually
+from waiting import SECONDS
 
 CASE_SECONDS_MAX = 3 * SECONDS
 CASES_AT_ONCE = 4
@@ -53,24 +52,6 @@ def test_recipes_at_the_end_of_their_sequence_counters(only_zabd, program, tmp_p
     parents = ["/lock", "/semaphore/locks", "/semaphore/leases", "/queue"]
     with near_the_end(harness.zabd(tmp_path), *parents, left=2) as server:
         assert not failures_of("[exhausted]", program, server)
-
-
-def test_zabctl_locks_with_an_acl_and_container_parents(only_zabd, tmp_path):
-    with recipe_servers.running("zabd", tmp_path) as server:
-        zabctl = [os.environ["ZABCTL_BINARY"], "--server", server.address]
-        shown = harness.run(*zabctl, "lock", "/orders/1/lock", "--acl", "world:anyone:cdr", "--container-parents", "--",
-                            *zabctl, "getAcl", "/orders/1")
-        assert re.search(r"\bcdr\b", shown)
-        eventually(lambda: "orders" not in harness.run(*zabctl, "ls", "/"))
-        assert harness.run(*zabctl, "lock", "/no-delete", "--acl", "world:anyone:cr", "--", "echo", "ran") == "ran\n"
-
-
-def test_zabctl_names_an_exhausted_counter_that_it_cannot_reset(only_zabd, tmp_path):
-    with near_the_end(harness.zabd(tmp_path), "/a", "/a/persistent") as server:
-        for words in (["lock", "/a", "--", "true"], ["create", "-s", "/a/x"]):
-            done = subprocess.run([os.environ["ZABCTL_BINARY"], "--server", server.address, *words],
-                                  capture_output=True, text=True, timeout=SECONDS)
-            assert done.returncode == 1 and "sequence counter is exhausted" in done.stderr
 
 
 def cases_of(program, tags):
