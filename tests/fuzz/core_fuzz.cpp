@@ -299,8 +299,8 @@ public:
     /// Everybody goes, and time passes, not in jumps: all sessions end.
     void end() {
         for (std::size_t i = 0; i < kConnectionsMax; ++i) disconnect(i);
-        for (int seconds = 0; seconds < 16; ++seconds) {
-            pass(Millis(1000));
+        for (int turns = 0; turns < 160; ++turns) {
+            pass(Millis(100));
             sync(log_.size());
         }
         const auto status = core_->status();
