@@ -17,6 +17,7 @@ std::optional<Header> Header::parse(std::string_view bytes) {
     const auto decode = [&](auto&... field) { (wire::decode(in, field), ...); };
     decode(header.kind, header.server, header.from, header.to, header.members);
     if (!in.rest().empty()) decode(header.lineage, header.of_archive);
+    if (!in.rest().empty()) decode(header.timelines);
     if (in.failed() || (header.kind != Kind::kBase && header.kind != Kind::kLog)) return std::nullopt;
     return header;
 }

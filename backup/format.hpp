@@ -9,6 +9,7 @@
 
 #include "base/ids.hpp"
 #include "base/lineage.hpp"
+#include "base/timeline.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -42,9 +43,10 @@ struct Header {
     // 0.2.0 neither writes nor reads the rest.
     Lineage lineage{};
     bool of_archive = false;  // else a backup, between which and the file before it no log is expected
+    Timelines timelines{};    // since 0.4.0
 
     static void fields(auto& self, auto&& visit) {
-        visit(self.kind, self.server, self.from, self.to, self.members, self.lineage, self.of_archive);
+        visit(self.kind, self.server, self.from, self.to, self.members, self.lineage, self.of_archive, self.timelines);
     }
     /// nullopt: malformed.
     static std::optional<Header> parse(std::string_view bytes);

@@ -20,12 +20,13 @@ struct Present {
     std::int32_t server = 0;
     std::string members{};
     Lineage lineage{};
+    Timelines timelines{};
     bool serving = true;    // else the ensemble may be further
     bool confirmed = true;  // else the state is a snapshot of ZooKeeper with transactions that may never commit
 
     /// Of a file that ends here.
     [[nodiscard]] Header header(Kind kind, const Point& from) const {
-        return {kind, server, from, point, members, lineage};
+        return {kind, server, from, point, members, lineage, false, timelines};
     }
 };
 

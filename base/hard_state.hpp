@@ -3,6 +3,7 @@
 
 #include "base/ids.hpp"
 #include "base/lineage.hpp"
+#include "base/timeline.hpp"
 
 #include <array>
 #include <cstddef>
@@ -30,6 +31,7 @@ struct HardState {
     Zxid mixed_until{};
     std::string members{};  // with dynamic reconfiguration: zab::Members::stored()
     Lineage lineage{};      // without an id if the key's number says all: see zab::lineage_of()
+    Timelines timelines{};
 
     [[nodiscard]] bool mixed() const { return mixed_until == kZxidUnknown; }
     /// A ZooKeeper server was a member at this zxid, or later.

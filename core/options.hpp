@@ -91,8 +91,10 @@ struct Options {
     /// While a ZooKeeper server is a member, sessions get the passwords that ZooKeeper computes.
     bool zookeeper_passwords = true;
     Millis renewal_max{8000};  // see renewal_time()
-    bool repairs = true;       // this and the next: see zab::Options
+    bool repairs = true;       // this and the next three: see zab::Options
     std::optional<Instant> repaired_at;
+    std::uint64_t timeline_seed = 0;
+    std::vector<Branch> archived;
     bool audit = false;      // report clients' changes as Audited
     Millis slow_request{0};  // report requests that take at least this long, with their stages (Event); 0: none
     bool linearizable_reads = false;  // a quorum confirms every read, as if the client had sent a sync before it

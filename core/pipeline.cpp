@@ -32,7 +32,9 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
             .priority = options.leader_priority,
             .repairs = options.repairs,
             .repaired_at = options.repaired_at,
-            .serves_read_only = options.read_only_enabled};
+            .serves_read_only = options.read_only_enabled,
+            .timeline_seed = options.timeline_seed,
+            .archived = options.archived};
 }
 
 }  // namespace

@@ -38,6 +38,7 @@ public:
                 .server = server,
                 .members = members_of(context.core()),
                 .lineage = zab::lineage_of(state, point.zxid),
+                .timelines = state.timelines,
                 .serving = status.serving && status.state != core::ServerState::kReadOnly,
                 .confirmed = state.has_history && !state.provisional && point.zxid >= state.fuzzy_until};
         });

@@ -38,6 +38,7 @@
 #include <algorithm>
 #include <csignal>
 #include <optional>
+#include <random>
 #include <utility>
 
 namespace zabd::server {
@@ -256,6 +257,8 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         share_memory(memory_.budget(), options);
         options.repairs = config_.backup.repairs;
         options.repaired_at = last_repair->at;
+        std::random_device device;
+        options.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
         core_.open(options, std::move(recovered));
     };

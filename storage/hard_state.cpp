@@ -58,6 +58,15 @@ Result<HardStateFound> found_in(std::string_view content, const std::filesystem:
     return HardStateFound{.newest = valid.front(), .twice = twice, .may_be_outdated = without_copy};
 }
 
+/// False: torn or damaged. Releases before 0.4.0 write zeros in their place, which mean that there are none.
+bool decode_timelines(std::string_view slot, Timelines& timelines) {
+    wire::Decoder in(slot.substr(kSlotBytesUsed + kLineageBytes));
+    if (is_zeros(in.rest().substr(0, sizeof(std::int32_t) + sizeof(TimelineId)))) return true;
+    wire::decode(in, timelines);
+    const auto sum = crc32c(slot.substr(0, slot.size() - in.rest().size()));
+    return static_cast<std::uint32_t>(in.get_int()) == sum && !in.failed() && timelines.size() <= kTimelinesMax;
+}
+
 constexpr const char* kMembersFile = "members";
 
 /// The first line of the file of the members.
@@ -88,6 +97,11 @@ std::string encode_slot(const HardStateSlot& slot) {
         sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
         ZABD_ASSERT(out.size() == kSlotBytesUsed + kLineageBytes);
     }
+    if (slot.copied && !slot.state.timelines.empty()) {
+        wire::encode(sealed, slot.state.timelines);
+        sealed.put_int(static_cast<std::int32_t>(crc32c(out)));
+    }
+    ZABD_ASSERT(out.size() <= kHardStateSlotBytes);
     out.resize(kHardStateSlotBytes);
     return out;
 }
@@ -118,6 +132,7 @@ std::optional<HardStateSlot> decode_slot(std::string_view bytes) {
     wire::decode(in, slot.state.lineage);
     const auto sum = crc32c(bytes.substr(0, kSlotBytesUsed + kLineageBytes - sizeof crc));
     if (slot.copied && static_cast<std::uint32_t>(in.get_int()) != sum) return std::nullopt;
+    if (slot.copied && !decode_timelines(bytes, slot.state.timelines)) return std::nullopt;
     return slot;
 }
 

@@ -19,6 +19,7 @@ constexpr std::int32_t kFlagMissesLeader = 2;
 constexpr std::int32_t kFlagAsks = 4;
 constexpr std::int32_t kFlagDiskFull = 8;
 constexpr std::int32_t kFlagNamesHistory = 16;
+constexpr std::int32_t kFlagNamesBranch = 32;
 
 constexpr std::int64_t kHelloOneAddress = -65536;
 constexpr std::int64_t kHelloAddresses = -65535;
@@ -41,6 +42,8 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.disk_full = (flags & kFlagDiskFull) != 0;
     zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if ((flags & kFlagNamesHistory) != 0) decode(extension, zabd.history);
+    if ((flags & kFlagNamesBranch) != 0) decode(extension, zabd.branch);
+    if (zabd.branch.timelines.size() > kTimelinesMax) extension.fail();
     return extension.failed() ? std::nullopt : std::optional(zabd);
 }
 
@@ -100,8 +103,10 @@ std::string encoded_notification(const Notification& notification) {
         encoder.put_long(static_cast<std::int64_t>(zabd->ensemble));
         encoder.put_int((zabd->established ? kFlagEstablished : 0) | (zabd->misses_leader ? kFlagMissesLeader : 0) |
                         (zabd->asks ? kFlagAsks : 0) | (zabd->disk_full ? kFlagDiskFull : 0) |
+                        (zabd->branch.timelines.empty() ? 0 : kFlagNamesBranch) |
                         (zabd->history != HistoryId::kNone ? kFlagNamesHistory : 0) | zabd->priority << kPriorityShift);
         if (zabd->history != HistoryId::kNone) encode(encoder, zabd->history);
+        if (!zabd->branch.timelines.empty()) encode(encoder, zabd->branch);
     }
     return out;
 }

@@ -6,6 +6,7 @@
 
 #include "base/ids.hpp"
 #include "base/lineage.hpp"
+#include "base/timeline.hpp"
 
 #include <cstdint>
 #include <limits>
@@ -30,6 +31,7 @@ struct NotificationExtension {
     bool disk_full = false;      // of the sender
     std::uint8_t priority = 0;   // the sender's zabd.leaderPriority
     HistoryId history{};         // stored in the sender's hard state
+    Branch branch{};             // the sender's own, whomever it votes for. Sent only if it has timelines
 
     friend bool operator==(const NotificationExtension&, const NotificationExtension&) = default;
 };

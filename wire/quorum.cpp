@@ -19,6 +19,7 @@ constexpr std::int32_t kFlagNoSecret = 128;
 constexpr std::int32_t kFlagReconfigures = 256;
 constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kFlagMultiAddress = 1024;
+constexpr std::int32_t kFlagTimelines = 2048;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -83,7 +84,8 @@ Bytes encoded_info(const LearnerInfo& info) {
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
                                    (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
                                    (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
-                                   (info.multi_address ? kFlagMultiAddress : 0) | info.priority << kPriorityShift);
+                                   (info.multi_address ? kFlagMultiAddress : 0) |
+                                   (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
         if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
@@ -97,7 +99,9 @@ Bytes encoded_info(const LeaderInfo& info) {
     encoder.put_int(info.protocol);
     if (info.secret || info.withholds_secret)
         put_extension(encoder, kFlagZabd | (info.mixed ? kFlagMixed : 0) | (info.forms_new ? kFlagFormsNew : 0) |
-                                   (info.withholds_secret ? kFlagNoSecret : 0));
+                                   (info.withholds_secret ? kFlagNoSecret : 0) |
+                                   (info.timelines.empty() ? 0 : kFlagTimelines));
+    if (!info.timelines.empty()) encode(encoder, info.timelines);
     if (info.secret) encoder.put_raw({reinterpret_cast<const char*>(info.secret->data()), info.secret->size()});
     const bool names_history = info.secret && info.lineage != Lineage{};
     if (info.recorded.first != 0 || names_history) encode(out, info.recorded);
@@ -122,6 +126,7 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.knows_alive = (flags & kFlagKnowsAlive) != 0;
     info.reconfigures = (flags & kFlagReconfigures) != 0;
     info.multi_address = (flags & kFlagMultiAddress) != 0;
+    info.keeps_timelines = (flags & kFlagTimelines) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
@@ -144,6 +149,10 @@ std::optional<LeaderInfo> decode_leader_info(std::string_view data) {
     info.protocol = in.get_int();
     if (in.failed()) return std::nullopt;
     const auto flags = get_extension(in);
+    if ((flags & kFlagTimelines) != 0) {
+        decode(in, info.timelines);
+        if (in.failed() || info.timelines.size() > kTimelinesMax) return std::nullopt;
+    }
     info.withholds_secret = (flags & kFlagNoSecret) != 0;
     if (info.withholds_secret || ((flags & kFlagZabd) != 0 && in.rest().size() >= kClusterSecretBytes)) {
         info.mixed = (flags & kFlagMixed) != 0;

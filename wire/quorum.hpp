@@ -91,6 +91,7 @@ struct LearnerInfo {
     /// Up to its current epoch. If present, it also understands the clocks in ALIVE.
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
+    bool keeps_timelines = false;
 };
 /// LEADERINFO.
 struct LeaderInfo {
@@ -101,7 +102,8 @@ struct LeaderInfo {
     bool withholds_secret = false;        // the leader is zabd, but the link is not fit for the key
     /// Up to the new epoch. If there are any, it also understands Revalidation::claim.
     RecordedEpochs recorded{};
-    Lineage lineage{};  // as the leader has stored it; sent only with the key
+    Lineage lineage{};      // as the leader has stored it; sent only with the key
+    Timelines timelines{};  // up to that of the new epoch; only for a learner that keeps them
 };
 [[nodiscard]] Bytes encoded_info(const LearnerInfo& info);
 [[nodiscard]] Bytes encoded_info(const LeaderInfo& info);

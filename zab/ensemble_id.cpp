@@ -1,6 +1,7 @@
 #include "zab/ensemble_id.hpp"
 
 #include "wire/ensemble_key.hpp"
+#include "zab/branches.hpp"
 
 #include <algorithm>
 
@@ -55,6 +56,16 @@ HistoryId id_due(const HardState& state, Zxid last) {
     return static_cast<HistoryId>(number_in_key(state));
 }
 
+std::int64_t reported_id(const HardState& state) {
+    if (state.lineage.id != HistoryId::kNone) return static_cast<std::int64_t>(state.lineage.id);
+    return static_cast<std::int64_t>(wire::ensemble_number(state.secret).value_or(0));
+}
+
+bool known_as(const HardState& state, std::int64_t id) {
+    const auto own = reported_id(state);
+    return id == own || (own == 0 && id == static_cast<std::int64_t>(wire::key_number(state.secret)));
+}
+
 void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders) {
     // A leader without an id runs 0.2.0, or is about to name the history as we did.
     if (leaders.id != HistoryId::kNone || !wire::of_one_ensemble(state.secret, key)) state.lineage = leaders;
@@ -71,6 +82,8 @@ HistoryIdentity identity_of(const HardState& state, Zxid last) {
 
 Kinship kinship(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said) {
     const auto other = said.zabd.value_or(wire::NotificationExtension{});
+    if (const auto relation = compare(own.branch, other.branch); relation != Relation::kUnknown)
+        return relation == Relation::kForked ? Kinship::kForeign : Kinship::kSame;
     if (foreign(own, {.ensemble = other.ensemble, .history = other.history}))
         return own.unused && own.ensemble == other.ensemble ? Kinship::kSibling : Kinship::kForeign;
     if (own.history != HistoryId::kNone && own.history == other.history) return Kinship::kSame;

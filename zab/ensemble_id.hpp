@@ -1,5 +1,5 @@
-// Which history a server has, and whether another server has the same. Two histories may have the same zxids for
-// different transactions, so a member with records compares before it follows a leader.
+// The ids of a whole history. They decide where timelines cannot (branches.hpp): beside ZooKeeper and releases before
+// 0.4.0, before the first write after a restore, and if two chains do not overlap.
 //
 // Ensemble  All versions announce the number in the key, if the key was marked when the ensemble formed. A server that
 //           took over ZooKeeper's files announces 1, and one that ever had a ZooKeeper server beside it 0.
@@ -28,6 +28,10 @@ inline constexpr Epoch kRestoreEpochGap = 500;
 [[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);
 /// The id that a server without one gives its history, when it serves and has its leader's key. None: it is not due.
 [[nodiscard]] HistoryId id_due(const HardState& state, Zxid last);
+/// The id in this server's reports (member_review.hpp); 0: it has none yet.
+[[nodiscard]] std::int64_t reported_id(const HardState& state);
+/// Whether that is `id`, or would be if these data had got their id.
+[[nodiscard]] bool known_as(const HardState& state, std::int64_t id);
 /// Stores what a zabd leader has sent with its history.
 void adopt_identity(HardState& state, const ClusterSecret& key, const Lineage& leaders);
 
@@ -37,6 +41,7 @@ struct HistoryIdentity {
     HistoryId history = HistoryId::kNone;  // as stored
     std::uint64_t key = 0;                 // the number in the key; 0 without a history
     bool unused = false;                   // restored, and nothing was logged since
+    Branch branch{};                       // empty without a history that counts
 };
 [[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);
 

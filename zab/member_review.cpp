@@ -4,11 +4,6 @@
 
 namespace zabd::zab {
 
-bool is_old_copy(const wire::Standing& start, const wire::MemberReport& report) {
-    const auto& known = report.receiver;
-    return known.ensemble == start.ensemble && std::pair(start.epoch, start.zxid) < std::pair(known.epoch, known.zxid);
-}
-
 void MemberReview::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
     if (report.sender.epoch == 0) {

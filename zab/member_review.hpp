@@ -1,8 +1,6 @@
 // What members tell each other of their states, and what one concludes about its own (docs/zab.md).
 //
-// Old copy  What a member has applied is committed and on its disk, so it never has less again. If it starts with less
-//           than another member remembers of it, its directory was set back, and it may have lost transactions that it
-//           acknowledged (hazard Z-15).
+// Memory    A report tells its receiver how far the sender last knew it to be.
 // Odd one   A member whose digest differs from that of a majority, which agrees within itself and has the same history,
 //           has the wrong tree.
 // Effects   none. Time passes in rounds.
@@ -18,9 +16,6 @@
 #include <vector>
 
 namespace zabd::zab {
-
-/// `start`: the current epoch and the end of the log when this member started.
-[[nodiscard]] bool is_old_copy(const wire::Standing& start, const wire::MemberReport& report);
 
 class MemberReview {
 public:

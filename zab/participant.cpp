@@ -52,7 +52,7 @@ struct Participant::Impl {
     void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
     void on(const LogRead& read, Outputs& out);
-    void on(const HardStateSaved&, Outputs& out);
+    void on(const HardStateSaved& saved, Outputs& out);
     void on(const LinkOpened& opened, Outputs& out);
     void on(const DialFailed& failed, Outputs& out);
     void on(const LinkClosed& closed, Outputs& out);
@@ -174,8 +174,8 @@ void Participant::Impl::on(const SnapshotInstalled& installed, Outputs& out) {
     on_disk(out);
 }
 
-void Participant::Impl::on(const HardStateSaved&, Outputs& out) {
-    replica.disk().finish_save(replica.lived());
+void Participant::Impl::on(const HardStateSaved& saved, Outputs& out) {
+    replica.on(saved, out);
     on_disk(out);
 }
 
@@ -259,6 +259,7 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 // --- election --------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
+    self_check.on(message, out);
     if (self_check.distrusts() || compare_members(message, out)) return;
     voter.on(now, message, out);
     inquiry.on(now, message);
@@ -319,7 +320,7 @@ std::string Participant::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (leader) return leader->why_not_serving();
     if (learner) return learner->why_not_serving();
-    return voter.why_no_leader(now);
+    return self_check.claim().empty() ? voter.why_no_leader(now) : self_check.claim();
 }
 
 /// Changes of role that an input has brought about.
@@ -329,7 +330,7 @@ void Participant::Impl::after_step(Outputs& out) {
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && voter.election().superseded())
         end_role("a quorum follows another server", out);
-    if (self_check.distrusts() && !serving) {
+    if (self_check.distrusts() && (!serving || !self_check.claim().empty())) {
         if (leader || learner) end_role("this server distrusts its data", out);
         voter.withdraw(out);
         return early_learners.refuse(out);

@@ -61,6 +61,9 @@ struct Options {
     std::optional<Instant> repaired_at{};  // when they last were
 
     bool serves_read_only = false;  // without a role, so a partitioned member gains by leaving it
+    /// Random, and another at each start. 0: this server keeps no timelines, like releases before 0.4.0.
+    std::uint64_t timeline_seed = 0;
+    std::vector<Branch> archived{};  // at the start: see why_behind_archive()
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
     [[nodiscard]] Millis election_patience() const { return silence * 3 / 2; }

@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
+#include "zab/branches.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,10 +13,36 @@ Replica::Replica(const Options& options, const Recovered& recovered)
     : options_(options),
       history_(recovered.log_begin, recovered.applied, recovered.epoch_ends),
       hard_state_(recovered.hard_state),
+      leaders_timelines_(hard_state_.timelines),
       members_(options, hard_state_.members),
       durable_(recovered.applied),
       committed_(recovered.applied),
       delivered_(recovered.applied) {}
+
+HistoryIdentity Replica::identity() const {
+    auto identity = identity_of(hard_state_, history_.last());
+    if (hard_state_.has_history && !unfinished())
+        identity.branch = {hard_state_.timelines, history_.last(), hard_state_.provisional ? Zxid{} : committed_};
+    return identity;
+}
+
+void Replica::begin_timeline(Zxid first) {
+    ZABD_ASSERT(first > history_.last());
+    if (options_.timeline_seed == 0) return leaders_timelines_.clear();
+    constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so that successive ids do not look alike
+    const Timeline own{.id = static_cast<TimelineId>(options_.timeline_seed + kOdd * timelines_begun_++),
+                       .after = history_.last(),
+                       .first = first,
+                       .alone = members_.fixed() && members_.joint().voters().size() == 1};
+    leaders_timelines_ = extended(hard_state_.timelines, own);
+}
+
+void Replica::save_timelines_for(Zxid zxid, Outputs& out) {
+    if (writer_of(hard_state_.timelines, zxid) == writer_of(leaders_timelines_, zxid)) return;
+    auto state = hard_state_;
+    state.timelines = leaders_timelines_;
+    save(state, out);
+}
 
 void Replica::recover(const Logged& logged) {
     if (const auto valid = members_.log(logged.zxid, logged.txn.view()); !valid)
@@ -29,7 +56,12 @@ Result<void> Replica::append(LogRecord record, Outputs& out) {
     if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
     save_members(out);
     if (settled()) disk_.note_progress(lived_);
-    out.emplace_back(AppendToLog{record.zxid, record.txn});
+    save_timelines_for(record.zxid, out);
+    if (timelines_unsaved_) {
+        held_appends_.push_back({record.zxid, record.txn});
+    } else {
+        out.emplace_back(AppendToLog{record.zxid, record.txn});
+    }
     history_.append(std::move(record));
     ++in_flight_;
     return {};
@@ -39,6 +71,7 @@ void Replica::truncate(Zxid up_to, Outputs& out) {
     if (up_to == history_.last()) return;
     ZABD_ASSERT(up_to < history_.last());
     ZABD_ASSERT(up_to >= committed_);
+    ZABD_ASSERT(held_appends_.empty());
     if (settled()) disk_.note_progress(lived_);
     history_.truncate(up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
@@ -53,6 +86,8 @@ void Replica::truncate(Zxid up_to, Outputs& out) {
 
 void Replica::install(Zxid zxid, Outputs& out) {
     ZABD_ASSERT(zxid.epoch() <= hard_state_.accepted_epoch);
+    ZABD_ASSERT(held_appends_.empty());
+    save_timelines_for(zxid, out);  // the shell installs only after the saves before
     if (settled()) disk_.note_progress(lived_);
     history_.reset(zxid);
     in_flight_ = 0;
@@ -70,6 +105,7 @@ void Replica::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
     if (settled()) disk_.note_progress(lived_);
+    timelines_unsaved_ = timelines_unsaved_ || state.timelines != hard_state_.timelines;
     hard_state_ = state;
     disk_.begin_save();
     out.emplace_back(SaveHardState{state});
@@ -161,6 +197,13 @@ void Replica::on(const LogDurable& durable) {
     if (durable.up_to <= durable_) return;
     durable_ = durable.up_to;
     disk_.note_progress(lived_);
+}
+
+void Replica::on(const HardStateSaved&, Outputs& out) {
+    disk_.finish_save(lived_);
+    if (disk_.saving()) return;
+    timelines_unsaved_ = false;
+    for (auto& append : std::exchange(held_appends_, {})) out.emplace_back(std::move(append));
 }
 
 void Replica::on(const SnapshotInstalled& installed) {

@@ -5,6 +5,8 @@
 // Disk      writes that were started in an earlier role count once they are done. settled(): no write is pending.
 // Members   when other members are committed, nothing is delivered or acknowledged until they are on disk. Else the
 //           checkpoint could pass their transaction, or a restart could leave us with the former ones.
+// Timelines a record goes to the log only when the timeline that wrote it is on disk. Else a crash could leave it under
+//           the name of another one.
 // Invariants delivered <= committed <= last of the history; durable <= last of the history. The current epoch is not
 //           above the accepted one, and neither ever falls. Only a snapshot takes back what is committed.
 #pragma once
@@ -48,7 +50,14 @@ public:
     [[nodiscard]] Instant lived() const { return lived_; }
     void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
-    [[nodiscard]] HistoryIdentity identity() const { return identity_of(hard_state_, history_.last()); }
+    [[nodiscard]] HistoryIdentity identity() const;
+
+    /// Those of our leader, or ours as the leader. The hard state gets them with the current epoch, or with the first
+    /// record or snapshot that needs them.
+    [[nodiscard]] const Timelines& leaders_timelines() const { return leaders_timelines_; }
+    void follow_timelines(Timelines timelines) { leaders_timelines_ = std::move(timelines); }
+    /// We lead, and our first transaction will have this zxid.
+    [[gnu::cold]] void begin_timeline(Zxid first);
 
     /// They end with our current epoch, or there are none. Only in memory: after a restart the others tell us.
     [[nodiscard]] const wire::RecordedEpochs& recorded() const { return recorded_; }
@@ -103,6 +112,7 @@ public:
     void deliver(Outputs& out);
 
     void on(const LogDurable& durable);
+    void on(const HardStateSaved& saved, Outputs& out);
     void on(const SnapshotInstalled& installed);
     void on(const LogBegins& begins) { history_.begin_at(begins.after); }
     /// False: the records were read for somebody else.
@@ -115,12 +125,18 @@ private:
     /// The core gets the time at least every 100 ms. What is longer was a pause.
     static constexpr Millis kPauseMin{150};
 
+    /// If the hard state lacks the timeline of this zxid.
+    void save_timelines_for(Zxid zxid, Outputs& out);
     void deliver_up_to(Zxid bound, Outputs& out);
     void deliver(const LogRecord& record, Outputs& out);
 
     Options options_;
     History history_;
     HardState hard_state_;
+    Timelines leaders_timelines_;
+    std::uint64_t timelines_begun_ = 0;
+    bool timelines_unsaved_ = false;
+    std::vector<AppendToLog> held_appends_;  // until they are saved
     Members members_;
     std::optional<std::uint64_t> revision_saved_;  // of the members
     Instant now_{};

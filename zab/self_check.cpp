@@ -2,8 +2,9 @@
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
-#include "wire/ensemble_key.hpp"
+#include "zab/branches.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,20 +17,22 @@ std::string text_of(const wire::Standing& standing) {
     return "epoch=" + std::to_string(standing.epoch) + " zxid=" + hex(standing.zxid);
 }
 
+wire::Standing standing_of(const HardState& state, Zxid zxid) {
+    return {reported_id(state), state.current_epoch, zxid};
+}
+
+/// An epoch without transactions counts too: the member has acknowledged its beginning.
+Branch branch_of(const wire::Standing& standing) {
+    const auto last = std::max(standing.zxid, start_of(static_cast<Epoch>(standing.epoch)));
+    return {.last = last, .committed = last};
+}
+
 }  // namespace
 
 void SelfCheck::start() {
     const auto log_end = replica_.history().last();
     const auto& state = replica_.hard_state();
-    if (state.has_history && log_end >= state.fuzzy_until) start_ = standing_at(log_end);
-}
-
-wire::Standing SelfCheck::standing_at(Zxid zxid) const {
-    const auto& state = replica_.hard_state();
-    const auto history = state.lineage.id != HistoryId::kNone
-                             ? std::to_underlying(state.lineage.id)
-                             : static_cast<std::int64_t>(wire::ensemble_number(state.secret).value_or(0));
-    return {history, state.current_epoch, zxid};
+    if (state.has_history && log_end >= state.fuzzy_until) start_ = {state, log_end};
 }
 
 void SelfCheck::on(const ReportReceived& received, Outputs& out) {
@@ -37,13 +40,37 @@ void SelfCheck::on(const ReportReceived& received, Outputs& out) {
     reporting_.insert(from);
     review_.on_report(from, report);
     if (!start_ || !replica_.members().committed().membership.votes(from)) return;
-    auto named = *start_;  // the copy may be from before the history got its id
-    if (named.ensemble == 0) named.ensemble = static_cast<std::int64_t>(wire::key_number(replica_.hard_state().secret));
-    if (!is_old_copy(*start_, report) && !is_old_copy(named, report)) return;
+    const auto had = standing_of(start_->state, start_->last);
+    if (!known_as(start_->state, report.receiver.ensemble) || includes(branch_of(had), branch_of(report.receiver)))
+        return;
     distrust(
-        {DistrustData::Cause::kOldCopy, "this member's directory is an old copy: it has " + text_of(*start_) +
-                                            ", but " + server_name(from) + " knew it at " + text_of(report.receiver)},
+        {DistrustData::Cause::kOldCopy, "this member's directory is an old copy: it has " + text_of(had) + ", but " +
+                                            server_name(from) + " knew it at " + text_of(report.receiver)},
         out);
+}
+
+void SelfCheck::on(const ElectionMessage& message, Outputs& out) {
+    const auto& said = message.notification;
+    const auto& state = replica_.hard_state();
+    const auto& ours = replica_.members().latest();
+    const auto self = replica_.options().self;
+    // After a reconfig or a recovery, former members may have come back.
+    const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
+                              ours.version().counter() == 0 && !state.lineage.restored();
+    if (distrusts_ || !always_alone || !state.has_history || !said.zabd || !said.zabd->established) return;
+    auto identity = replica_.identity();
+    identity.branch = whole_epoch(state.timelines, state.current_epoch);
+    if (kinship(identity, state.current_epoch, said) != Kinship::kForeign) return;
+    const auto theirs = Configuration::parse(said.config);
+    if (!theirs || !(theirs->membership.votes(self) || theirs->membership.observers().contains(self))) return;
+    distrusts_ = true;
+    claim_ = "this server is configured as the only voter, but " + server_name(message.from) +
+             " serves another history in an ensemble that has it as a member. So it does not serve, and keeps its data "
+             "up to " +
+             branch_text(replica_.identity().branch) +
+             ". To join that ensemble, stop this server, list all members in its zoo.cfg, and move zabd/ out of its "
+             "dataDir and dataLogDir.";
+    out.emplace_back(Alarm{claim_});
 }
 
 void SelfCheck::on(Instant now, const OwnData& own, bool serving, Outputs& out) {
@@ -75,7 +102,7 @@ MemberReview::Own SelfCheck::reviewed(const OwnData& own) const {
     const auto& members = replica_.members();
     const auto& membership = members.committed().membership;
     const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
-    return {standing_at(own.digests.back().zxid), own.digests, own.damaged,
+    return {standing_of(replica_.hard_state(), own.digests.back().zxid), own.digests, own.damaged,
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }
 

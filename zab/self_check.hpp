@@ -1,7 +1,10 @@
 // Whether this member may go on with the data that it has. It acts on what member_review.hpp concludes.
 //
-// Old copy  must not vote. Reports come before the notification that they are part of, so it knows before it has counted
-//           a vote of the member that remembers more.
+// Old copy  What a member has reported is committed and on its disk. If it starts with less than another member
+//           remembers of it, it was rolled back, and may have lost what it acknowledged (hazard Z-15). Reports come
+//           before their notification, so it knows before it has counted a vote of that member.
+// Claimed   A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another history
+//           has it as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg.
 // Repair    of damaged files or of a tree that differs: once a day at most. Their cause may stay, and each one takes room.
 // End       DistrustData comes once at most. From then on the member takes part in no election.
 // Effects   none. Time is an argument.
@@ -25,23 +28,30 @@ public:
     /// The log is recovered.
     void start();
     void on(const ReportReceived& received, Outputs& out);
+    void on(const ElectionMessage& message, Outputs& out);
     /// Another kind of server may be at the end of the next link.
     void on(const ElectionLink& link) { reporting_.erase(link.peer); }
     /// A round of the review. Members that report get a report.
     void on(Instant now, const OwnData& own, bool serving, Outputs& out);
 
     [[nodiscard]] bool distrusts() const { return distrusts_; }
+    /// Why this member must stop serving at once, and stay out with its data. Empty: it need not.
+    [[nodiscard]] const std::string& claim() const { return claim_; }
     [[nodiscard]] const MemberReview& review() const { return review_; }
 
 private:
-    [[nodiscard]] wire::Standing standing_at(Zxid zxid) const;
     [[nodiscard]] MemberReview::Own reviewed(const OwnData& own) const;
     void distrust(DistrustData verdict, Outputs& out);
 
     const Replica& replica_;
     MemberReview review_;
-    std::optional<wire::Standing> start_;  // if this member had a history, until it has served
+    struct AtStart {
+        HardState state;
+        Zxid last;
+    };
+    std::optional<AtStart> start_;  // if this member had a history, until it has served
     std::set<ServerId> reporting_;
+    std::string claim_;
     bool distrusts_ = false;
 };
 

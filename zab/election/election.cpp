@@ -34,14 +34,15 @@ bool wants_votes(const Notification& said) {
 
 }  // namespace
 
-Election::Election(ServerId self, Membership membership, std::string config_text, bool may_form_ensemble)
+Election::Election(ServerId self, Membership membership, std::string config_text, bool may_form_ensemble,
+                   std::vector<Branch> archived)
     : self_(self),
       membership_(std::move(membership)),
       config_text_(std::move(config_text)),
       may_form_(may_form_ensemble),
       new_ensemble_(self_, membership_),
       attendance_(self_, membership_, new_ensemble_),
-      kin_(new_ensemble_),
+      kin_(self_, new_ensemble_, std::move(archived)),
       ranking_(membership_) {}
 
 // --- a round ---------------------------------------------------------------------------------------------------------
@@ -128,7 +129,7 @@ void Election::on(Instant now, const ElectionMessage& message, std::vector<Outpu
     if (!looking()) return check_superseded(message);
     const bool leads = said.state == PeerState::kLeading && said.leader == number(message.from);
     if (leads && reconfigurable_) {
-        if (!membership_.may_lead(self_) && !kin_.foreign(message.from)) return decide(vote_of(said));
+        if (!membership_.may_lead(self_) && kin_.may_lead(message.from)) return decide(vote_of(said));
         // Its quorum may not be enough without us.
         tally_.note_settled(message.from, {vote_of(said), said.round, said.state});
     }
@@ -208,7 +209,7 @@ void Election::handle_settled(ServerId from, const PeerVote& peer) {
 /// Do a quorum and the leader itself agree with this voter?
 bool Election::quorum_agrees(Tally::Among among, const PeerVote& peer) const {
     return membership_.has_quorum(tally_.agreeing(among, peer)) && leader_agrees(among, peer) &&
-           !kin_.foreign(*server_id(peer.vote.leader));
+           kin_.may_lead(*server_id(peer.vote.leader));
 }
 
 /// The server that we elected may have been too late, so that a quorum follows another one.
@@ -286,7 +287,7 @@ void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& o
 void Election::look_for_quorum(Instant now) {
     if (!looking() || part_ != Part::kTakes) return;
     auto servers = tally_.voters_for(vote_);
-    if (standing_ == Standing::kSupports && vote_.leader == number(self_)) servers.clear();
+    if (vote_.leader == number(self_) && (standing_ == Standing::kSupports || !kin_.may_lead(self_))) servers.clear();
     if (!membership_.has_quorum(servers)) return decide_at_.reset();
     if (all_heard()) return decide(vote_);
     if (!decide_at_) decide_at_ = now + kBetterVotes;
@@ -390,7 +391,8 @@ Notification Election::notification() const {
                                                 .established = established_,
                                                 .disk_full = !merit.has_room,
                                                 .priority = merit.priority,
-                                                .history = kin_.identity().history}};
+                                                .history = kin_.identity().history,
+                                                .branch = kin_.identity().branch}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------
@@ -411,7 +413,7 @@ std::string Election::why_no_leader(Instant now) const {
                 " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start again";
         text += ".";
     }
-    return text;
+    return text + kin_.obstacles();
 }
 
 }  // namespace zabd::zab

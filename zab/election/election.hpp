@@ -15,7 +15,7 @@
 //           until the link to that follower breaks. Then it votes as usual.
 // Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
 //           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: new_ensemble.hpp.
-// Foreign   a voter with a history follows no leader whose history is of another ensemble (kin.hpp).
+// Foreign   a voter with a history follows no leader that would take it away (kin.hpp).
 // Members   only the committed ones elect. During a change their leader needs servers that have no vote yet, so these
 //           follow a server as soon as it says that it leads.
 // Lifetime  one object for the whole process: it answers voters that look for a leader also while we do not.
@@ -44,8 +44,9 @@ namespace zabd::zab {
 
 class Election {
 public:
-    /// `may_form_ensemble`: voters without a history may form a new ensemble.
-    Election(ServerId self, Membership membership, std::string config_text, bool may_form_ensemble = true);
+    /// `may_form_ensemble`: voters without a history may form a new ensemble. `archived`: see kin.hpp.
+    Election(ServerId self, Membership membership, std::string config_text, bool may_form_ensemble = true,
+             std::vector<Branch> archived = {});
     Election(const Election&) = delete;
     Election& operator=(const Election&) = delete;
 

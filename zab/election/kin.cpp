@@ -1,7 +1,10 @@
 #include "zab/election/kin.hpp"
 
 #include "base/assert.hpp"
+#include "zab/branches.hpp"
 #include "zab/membership.hpp"
+
+#include <algorithm>
 
 namespace zabd::zab {
 namespace {
@@ -18,7 +21,9 @@ void Kin::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_r
 
 void Kin::established(const HistoryIdentity& identity, Epoch epoch) {
     identity_ = identity;
+    identity_.branch = whole_epoch(identity.branch.timelines, epoch);
     current_epoch_ = epoch;
+    archived_.clear();
 }
 
 Kinship Kin::kinship_of(ServerId server) const {
@@ -27,15 +32,26 @@ Kinship Kin::kinship_of(ServerId server) const {
     return kinship(identity_, current_epoch_, last->second.notification);
 }
 
+/// A server without timelines does not say what it has.
+bool Kin::behind_archive(ServerId server) const {
+    if (archived_.empty()) return false;
+    if (server == self_) return !why_behind_archive(identity_.branch, archived_).empty();
+    const auto last = heard_.messages().find(server);
+    if (last == heard_.messages().end()) return false;
+    const auto& said = last->second.notification.zabd;
+    return said && !said->branch.timelines.empty() && !why_behind_archive(said->branch, archived_).empty();
+}
+
 bool Kin::may_elect(const Vote& vote, const Vote& own) const {
     const auto leader = server_id(vote.leader);
     ZABD_ASSERT(leader.has_value());
+    if (behind_archive(*leader)) return false;
     const auto relation = kinship_of(*leader);
     return relation == Kinship::kSame || (relation == Kinship::kSibling && vote.zxid == own.zxid);
 }
 
 void Kin::report(Instant now, ServerId server, std::vector<Output>& out) {
-    ZABD_ASSERT(kinship_of(server) != Kinship::kSame);
+    if (kinship_of(server) == Kinship::kSame) return;
     const auto reported = reported_at_.find(server);
     if (reported != reported_at_.end() && now - reported->second < kForeignPause) return;
     reported_at_[server] = now;
@@ -46,10 +62,33 @@ void Kin::report(Instant now, ServerId server, std::vector<Output>& out) {
                      "from this server. If the last restore has missed it, stop it and move zabd/ out of its dataDir",
                  true}));
     }
-    out.emplace_back(Note{server_name(server) +
-                              " has the history of another ensemble, so it cannot work together with this server. "
-                              "To make one of them join the other, stop it and move zabd/ out of its dataDir",
-                          true});
+    out.emplace_back(Note{why_foreign(server), true});
+}
+
+std::string Kin::why_foreign(ServerId server) const {
+    const auto said = heard_.messages().at(server).notification.zabd.value_or(wire::NotificationExtension{});
+    const bool forked = compare(identity_.branch, said.branch) == Relation::kForked &&
+                        !zab::foreign(identity_, {.ensemble = said.ensemble, .history = said.history});
+    if (!forked) {
+        return server_name(server) +
+               " has the history of another ensemble, so it cannot work together with this server. To make one of "
+               "them join the other, stop it and move zabd/ out of its dataDir";
+    }
+    return "the history has forked: " + server_name(server) + " has " + branch_text(said.branch) +
+           ", and this server has " + branch_text(identity_.branch) +
+           ". One of them was copied, rolled back or started alone. To give up a branch, stop its servers and run "
+           "`mv zabd zabd.forked` in their dataDir and dataLogDir. To keep a minority's branch, use zabd recover";
+}
+
+std::string Kin::obstacles() const {
+    const auto& heard = heard_.messages();
+    const auto other = std::ranges::find_if(heard, [&](const auto& entry) { return foreign(entry.first); });
+    if (other != heard.end()) return " This server stays out, because " + why_foreign(other->first) + ".";
+    const auto why = why_behind_archive(identity_.branch, archived_);
+    if (why.empty()) return {};
+    return " This server " + why +
+           ", so it waits for a leader that has as much. If all members were rolled back, use zabd restore to get the "
+           "archive's state, or zabd recover to go on with this one as a new history.";
 }
 
 }  // namespace zabd::zab

@@ -1,7 +1,9 @@
-// Whose history the other voters have, compared with ours, by their last notifications (ensemble_id.hpp).
+// Whose history the other voters have, compared with ours, by their last notifications (branches.hpp).
 //
-// Foreign   By following a server of another ensemble we would lose our history. It gets no vote, and we do not follow
-//           it.
+// Foreign   By following a server of another ensemble, or of a forked branch, we would lose our history. It gets no
+//           vote, and we do not follow it.
+// Archive   Nor does a server that lacks what the archive has, be it we ourselves. A rightful leader lacks nothing that
+//           is committed.
 // Sibling   A server that was restored from the same state by another command gets no vote once it has written.
 // Empty     A server without records has nothing to lose, so nobody is foreign to it.
 // Reports   The operator hears of each such server, and again after ten minutes at the earliest.
@@ -14,6 +16,8 @@
 #include "zab/events.hpp"
 
 #include <map>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace zabd::zab {
@@ -21,7 +25,8 @@ namespace zabd::zab {
 class Kin {
 public:
     /// `heard` has the last message of each voter, and outlives this.
-    explicit Kin(const NewEnsemble& heard) : heard_(heard) {}
+    Kin(ServerId self, const NewEnsemble& heard, std::vector<Branch> archived)
+        : self_(self), heard_(heard), archived_(std::move(archived)) {}
 
     /// We begin a round with this history.
     void begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records);
@@ -30,15 +35,22 @@ public:
 
     [[nodiscard]] const HistoryIdentity& identity() const { return identity_; }
     [[nodiscard]] bool foreign(ServerId server) const { return kinship_of(server) == Kinship::kForeign; }
+    [[nodiscard]] bool may_lead(ServerId server) const { return !foreign(server) && !behind_archive(server); }
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
-    /// The server is foreign, or a sibling that gets no vote.
+    /// Whole sentences, each after a space: what keeps us from electing somebody.
+    [[nodiscard, gnu::cold]] std::string obstacles() const;
+    /// Tells the operator if the server is foreign, or a sibling. Call it when the server gets no vote.
     [[gnu::cold]] void report(Instant now, ServerId server, std::vector<Output>& out);
 
 private:
     [[nodiscard]] Kinship kinship_of(ServerId server) const;
+    [[nodiscard]] bool behind_archive(ServerId server) const;
+    [[nodiscard]] std::string why_foreign(ServerId server) const;
 
+    ServerId self_;
     const NewEnsemble& heard_;
+    std::vector<Branch> archived_;  // until we have served
     HistoryIdentity identity_;
     Epoch current_epoch_ = 0;
     bool has_records_ = false;  // our history is not empty

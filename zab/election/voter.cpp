@@ -21,7 +21,7 @@ constexpr Millis kTellPause{100};  // between two answers to servers that know o
 Voter::Voter(Replica& replica)
     : replica_(replica),
       election_(replica.options().self, replica.options().membership, replica.options().config_text,
-                replica.options().may_form_ensemble) {}
+                replica.options().may_form_ensemble, replica.options().archived) {}
 
 void Voter::tick(Instant now, Outputs& out) {
     if (looking()) election_.tick(now, out);

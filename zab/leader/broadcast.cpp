@@ -51,6 +51,9 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     ZABD_ASSERT(!replica_.members().proposed());
     ZABD_ASSERT(submit.zxid == next_zxid());
     ZABD_ASSERT(epoch_.alone() || submit.zxid.epoch() == epoch_.number());
+    // A standalone server has no election in which to begin one, and a start without a write needs none.
+    if (epoch_.alone() && (replica_.history().last() == epoch_.history_initial() || submit.zxid.counter() == 1))
+        replica_.begin_timeline(submit.zxid);
     slow_commits_.proposed(now, submit.zxid);
     const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());

@@ -130,6 +130,7 @@ std::optional<Objection> Discovery::choose_epoch(Outputs& out) {
     wire::RecordedEpochs recorded;
     if (!replica_.disk().log_short()) recorded = {first_recorded_epoch(chosen), chosen};
     epoch_.choose(chosen, recorded);
+    replica_.begin_timeline(Zxid::of(chosen, 1));
     auto state = replica_.hard_state();
     state.accepted_epoch = chosen;
     if (epoch_.history_initial() == Zxid{}) wire::mark_as_new(state.secret);
@@ -209,6 +210,7 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
     auto state = replica_.hard_state();
     state.current_epoch = epoch_.number();
     state.has_history = true;
+    state.timelines = replica_.leaders_timelines();
     replica_.save(state, out);
     replica_.set_recorded(epoch_.recorded());
     for (auto& [link, learner] : learners_)

@@ -64,6 +64,7 @@ void LearnerHandler::send_leader_info(Instant now, Instant confirmed_at, Outputs
     ours.withholds_secret = info_.zabd && exposed_;
     if (info_.zabd && !exposed_) ours.secret = state.secret;
     ours.lineage = state.lineage;
+    if (info_.keeps_timelines) ours.timelines = replica_.leaders_timelines();
     ours.mixed = state.mixed();
     ours.forms_new = epoch_.phase() < LeaderEpoch::Phase::kSyncing && epoch_.history_initial() == Zxid{};
     if (info_.recorded) ours.recorded = epoch_.recorded();

@@ -4,6 +4,7 @@
 #include "base/bytes.hpp"
 #include "wire/ensemble_key.hpp"
 #include "wire/jute.hpp"
+#include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/participant.hpp"
 
@@ -34,7 +35,8 @@ void Promise::send_info(bool observes, Outputs& out) {
         .multi_address = replica_.options().multi_address,
         .priority = replica_.options().priority,
         .recorded = replica_.recorded(),
-        .history = identity.unused ? HistoryId::kNone : identity.history};
+        .history = identity.unused ? HistoryId::kNone : identity.history,
+        .keeps_timelines = replica_.options().timeline_seed != 0};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }
@@ -55,6 +57,10 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
         return link_.blame("leads in the old epoch " + std::to_string(epoch_) + ": we know of " +
                            std::to_string(known));
     if (epoch_ >= kEpochMax) return link_.blame("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
+    const auto ours = replica_.identity().branch;
+    if (const auto offered = whole_epoch(info->timelines, epoch_); compare(ours, offered) == Relation::kForked)
+        return link_.blame("offers " + branch_text(offered) + ", which does not continue our " + branch_text(ours));
+    replica_.follow_timelines(info->timelines);
     secret_ = info->secret;
     lineage_ = info->lineage;
     recorded_ = info->recorded;
@@ -98,6 +104,7 @@ void Promise::adopt_epoch(HardState state, Outputs& out) {
     ZABD_ASSERT(!replica_.disk().rewriting());
     state.current_epoch = epoch_;
     state.has_history = true;
+    state.timelines = replica_.leaders_timelines();
     if (secret_) adopt_identity(state, *secret_, lineage_);
     replica_.save(state, out);
     replica_.set_recorded(recorded_);

@@ -7,6 +7,8 @@
 //           here, and no earlier: if this leader fails before, the ensemble must not use its key. There are two
 //           exceptions, both saved with the promise: the key of a new ensemble, and the leader's history id if we have
 //           written nothing since a restore.
+// Forks     We promise nothing to a leader whose timelines do not continue our branch. Elections avoid such leaders, but
+//           go by messages that may be old. This check is the one on which safety rests.
 // Errors    A LEADERINFO that we cannot accept fails the link.
 #pragma once
 

@@ -53,16 +53,15 @@ TEST_CASE("a member repairs itself only if a majority without it is well", "[zab
     CHECK(repairs(members, lag) == expected);
 }
 
-TEST_CASE("a member that starts with less than it had is an old copy", "[zab]") {
+TEST_CASE("a member hears how far it was before it started again", "[zab]") {
     MemberReview other(ServerId{1});
     other.on_report(ServerId{2}, {.sender = {7, 3, Zxid::of(3, 5)}});
     other.on_report(ServerId{2}, {});  // it has started again
     const auto report = other.report_for(ServerId{2});
-    CHECK(is_old_copy({7, 3, Zxid::of(3, 4)}, report));
-    CHECK(is_old_copy({7, 2, Zxid::of(2, 9)}, report));
-    CHECK_FALSE(is_old_copy({7, 3, Zxid::of(3, 5)}, report));
-    CHECK_FALSE(is_old_copy({8, 1, Zxid::of(1, 1)}, report));
-    CHECK_FALSE(is_old_copy({}, other.report_for(ServerId{3})));
+    CHECK(report.receiver.ensemble == 7);
+    CHECK(report.receiver.epoch == 3);
+    CHECK(report.receiver.zxid == Zxid::of(3, 5));
+    CHECK(other.report_for(ServerId{3}).receiver.epoch == 0);
 }
 
 TEST_CASE("a report leaves its notification as it is, also for servers that know none", "[zab]") {
