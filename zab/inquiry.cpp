@@ -62,7 +62,7 @@ std::optional<std::string> Inquiry::check(Instant now, Learner& learner, Outputs
 }
 
 void Inquiry::call_absent_members(Instant now, const Learners& learners, Outputs& out) {
-    if (replica_.members().fixed() || now < call_at_) return;
+    if (now < call_at_) return;
     call_at_ = now + std::min(kCallPause, replica_.ticks(1));
     if (auto absent = learners.absent(); !absent.empty()) voter_.tell(std::move(absent), {}, out);
 }

@@ -69,7 +69,7 @@ void SelfCheck::on(const ElectionMessage& message, Outputs& out) {
              "up to " +
              branch_text(replica_.identity().branch) +
              ". To join that ensemble, stop this server, list all members in its zoo.cfg, and move zabd/ out of its "
-             "dataDir and dataLogDir.";
+             "dataDir and dataLogDir. If these data are the right ones, empty the other members instead.";
     out.emplace_back(Alarm{claim_});
 }
 
