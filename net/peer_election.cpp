@@ -399,7 +399,8 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
                  "this server has the same id: check the myid files of both");
         return drop(one);
     }
-    if (options.admits_guests) admit(received, one.address());
+    // A server without peers must hear of an ensemble that has it as a member.
+    if (options.admits_guests || options.peers.size() == 1) admit(received, one.address());
     const auto found = peers.find(received.server);
     if (found == peers.end()) {
         one.warn(PeerWarning::Kind::kNotConfigured, "server=" + std::to_string(received.server),

@@ -6,7 +6,7 @@
 //           not repeated on a new one, because it may be out of date: on on_election_link(peer, true), send the current
 //           vote. Only servers of the configuration are accepted and dialled. Frames that are posted wait behind these
 //           messages, in order, and are lost with their connection.
-// Guests    With admits_guests, up to incoming_max other servers get a connection, too, whenever they ask for one.
+// Guests    With admits_guests, or without peers, up to incoming_max other servers get a connection when they ask.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
 // Observers ZooKeeper's dial observer_port of any voter. A learner relays them to its leader (observer_relays.hpp). For
 //           every other server that port is a second quorum port.

@@ -282,9 +282,10 @@ void Runtime::Impl::join_ensemble() {
     auto links = security_.for_peers();
     links.incoming_max = descriptor_budget(config_, descriptor_limit()).strangers;
     links.observer_port = config_.observer_master_port;
-    if (config_.reconfig_enabled) config_.set_members(core_->members().committed());
-    // A sole voter must hear of an ensemble that has it as a member.
-    links.admits_guests = config_.reconfig_enabled || config_.ensemble->membership.voters().size() == 1;
+    if (config_.reconfig_enabled) {
+        config_.set_members(core_->members().committed());
+        links.admits_guests = true;
+    }
     peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_, [this](wire::MemberMessage message) {
         if (observer_) observer_->on_message(std::move(message));
     });

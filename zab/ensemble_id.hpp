@@ -6,6 +6,8 @@
 // History   Where that number does not tell histories apart, the hard state has an id of its own (base/lineage.hpp). A
 //           restore draws it. A migrated ensemble takes the number of its key, once a quorum has that key and no
 //           ZooKeeper server is a member. 0.2.0 neither stores nor announces this id.
+// Neither   A server with neither id stays out of an ensemble that never had a ZooKeeper server, unless it has that
+//           ensemble's key. It also stays out if the ensemble is more than kRestoreEpochGap ahead.
 // Siblings  Members that were restored from one state by several commands may have different ids. As long as one has
 //           logged nothing it has nothing to lose, so it may take a sibling's id. But it votes for no sibling with
 //           records: that may be a member which was missed when the same backup was restored again.

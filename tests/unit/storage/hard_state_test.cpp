@@ -32,6 +32,8 @@ StoredHardState state_of(Epoch epoch) {
     state.mixed_from = Zxid::of(epoch, 12);
     state.mixed_until = Zxid::of(epoch, 13);
     state.lineage = {HistoryId{epoch + 14}, HistoryId{15}, Zxid::of(epoch, 16), Zxid::of(epoch, 17)};
+    state.timelines.assign(epoch % 3 * kTimelinesMax / 2,
+                           {TimelineId{18}, Zxid::of(epoch, 19), Zxid::of(epoch, 20), true});
     return state;
 }
 
@@ -51,12 +53,12 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
     REQUIRE(back);
     CHECK(back->write == slot.write);
     CHECK(back->state == slot.state);
-    for (std::size_t at = 0; at < 136; ++at) {
+    for (std::size_t at = 0; at < 144 + 25 * kTimelinesMax; ++at) {
         auto changed = bytes;
         changed[at] ^= 1;
         CAPTURE(at);
         CHECK_FALSE(decode_slot(changed));
-        CHECK_FALSE(decode_slot(bytes.substr(0, at)));
+        if (at < 136 || at >= 140) CHECK_FALSE(decode_slot(bytes.substr(0, at)));
     }
     CHECK_FALSE(decode_slot(std::string(kHardStateSlotBytes, '\0')));
 }
@@ -128,6 +130,7 @@ TEST_CASE("Z-16: an invalid slot of 0.2.0 may have been the newer one, so the ot
           "[storage][hard_state]") {
     auto older = state_of(1), newer = state_of(2);
     older.lineage = newer.lineage = {};
+    older.timelines = newer.timelines = {};
     auto content = encode_slot({.write = 4, .state = newer, .copied = false}) +
                    encode_slot({.write = 3, .state = older, .copied = false});
     MemoryFileSystem files;

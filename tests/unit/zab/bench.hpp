@@ -39,7 +39,7 @@ struct Bench {
         return found;
     }
     void finish_saves() {
-        while (replica.disk().saving()) replica.disk().finish_save(replica.lived());
+        while (replica.disk().saving()) replica.on(HardStateSaved{}, out);
     }
     /// The process runs all that time.
     void wait(Millis time) {

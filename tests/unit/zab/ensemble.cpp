@@ -38,6 +38,7 @@ void Ensemble::start(int id) {
     options.counter_max = setup_.counter_max;
     options.window_bytes_max = setup_.window_bytes_max;
     options.catch_up_bytes = 200;
+    options.timeline_seed = ++starts_;
     it.state = it.checkpoint;
     it.role = {};
     Recovered recovered{last_of(it.checkpoint), it.log_begin, it.hard, {}};

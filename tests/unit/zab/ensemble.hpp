@@ -117,6 +117,7 @@ private:
     };
     std::vector<Letter> letters_;
     std::set<std::pair<ServerId, ServerId>> cuts_;
+    std::uint64_t starts_ = 0;
     std::uint64_t link_last_ = 0;
     std::size_t snapshots_ = 0;
     std::map<Zxid, std::string> acknowledged_;  // delivered anywhere

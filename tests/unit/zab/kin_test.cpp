@@ -11,7 +11,7 @@ TEST_CASE("a server of another ensemble is foreign only to one with records", "[
     NewEnsemble heard(kOne, membership);
     heard.on(Instant{},
              {kTwo, {.leader = 2, .zxid = 9, .epoch = 1, .zabd = wire::NotificationExtension{.ensemble = 22}}});
-    Kin kin(heard);
+    Kin kin(kOne, heard, {});
     kin.begin({.ensemble = 11}, 1, false);
     CHECK(kin.may_elect({2, 9, 1}, {1, 0, 1}));
     kin.begin({.ensemble = 11}, 1, true);
@@ -21,6 +21,25 @@ TEST_CASE("a server of another ensemble is foreign only to one with records", "[
     std::vector<Output> out;
     for (const int minute : {0, 9, 10}) kin.report(Instant(Millis(minute * 60'000)), kTwo, out);
     CHECK(out.size() == 2);
+}
+
+TEST_CASE("nobody may lead who lacks the end of the archive, until we have served", "[zab][election]") {
+    const auto up_to = [](Counter counter) {
+        return Branch{{{TimelineId{1}, Zxid{}, Zxid::of(1, 1)}}, Zxid::of(1, counter), Zxid::of(1, counter)};
+    };
+    const Membership membership({kOne, kTwo, kThree});
+    NewEnsemble heard(kOne, membership);
+    heard.on(Instant{}, {kTwo, {.leader = 2, .zabd = wire::NotificationExtension{.branch = up_to(6)}}});
+    heard.on(Instant{}, {kThree, {.leader = 3, .zabd = wire::NotificationExtension{.branch = up_to(7)}}});
+    Kin kin(kOne, heard, {up_to(7)});
+    kin.begin({.branch = up_to(5)}, 1, true);
+    CHECK_FALSE(kin.may_lead(kOne));
+    CHECK_FALSE(kin.may_lead(kTwo));
+    CHECK(kin.may_lead(kThree));
+    CHECK(kin.obstacles().contains("the archive has this history up to zxid=0x100000007"));
+    kin.established({.branch = up_to(7)}, 2);
+    CHECK(kin.may_lead(kTwo));
+    CHECK(kin.obstacles().empty());
 }
 
 }  // namespace
