@@ -42,8 +42,10 @@ std::optional<NotificationExtension> read_extension(const Decoder& in) {
     zabd.disk_full = (flags & kFlagDiskFull) != 0;
     zabd.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if ((flags & kFlagNamesHistory) != 0) decode(extension, zabd.history);
-    if ((flags & kFlagNamesBranch) != 0) decode(extension, zabd.branch);
-    if (zabd.branch.timelines.size() > kTimelinesMax) extension.fail();
+    if ((flags & kFlagNamesBranch) != 0) {
+        decode(extension, zabd.branch);
+        if (zabd.branch.timelines.empty() || zabd.branch.timelines.size() > kTimelinesMax) extension.fail();
+    }
     return extension.failed() ? std::nullopt : std::optional(zabd);
 }
 

@@ -419,6 +419,10 @@ bool Participant::hears_quorum() const {
     return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
+bool Participant::stays_out() const {
+    return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->self_check.claim().empty());
+}
+
 bool Participant::partitioned() const { return impl_->partitioned(); }
 
 Instant Participant::lived() const { return impl_->replica.lived(); }

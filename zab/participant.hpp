@@ -105,6 +105,8 @@ public:
 
     [[nodiscard]] Role role() const;
     [[nodiscard]] bool serving() const;
+    /// We do not serve, and our data are worse than stale: the ensemble serves another history.
+    [[nodiscard]] bool stays_out() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
     /// We keep our role, but miss our leader or our quorum.

@@ -52,6 +52,12 @@ void Resuming::take_up_waiting(Outputs& out) {
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void Resuming::time_passed(Outputs& out) {
+    if (availability_.read_only().active() && core_.zab().stays_out()) {
+        end_read_only(out);
+        out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(),
+                                     "not read-only any more: the ensemble serves another history",
+                                     RoleTaken{.state = ServerState::kLooking}});
+    }
     if (!availability_.in_doubt()) return;
     const bool no_leader =
         !member_.serving() && core_.now.monotonic - member_.unserved_since() >= core_.options.hold_max;
@@ -59,7 +65,7 @@ void Resuming::time_passed(Outputs& out) {
     // have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
                            (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
-    if (no_leader && core_.options.read_only_enabled && has_state) {
+    if (no_leader && core_.options.read_only_enabled && has_state && !core_.zab().stays_out()) {
         begin_read_only(out);
     } else {
         turn_away_waiting(out);

@@ -46,7 +46,7 @@ def test_a_member_that_wrote_alone_stays_out_and_keeps_its_data(tmp_path):
 
 
 def test_a_majority_that_was_rolled_back_does_not_take_the_third_member_along(tmp_path):
-    with Ensemble(tmp_path) as ensemble:
+    with Ensemble(tmp_path, config={"readonlymode.enabled": "true"}) as ensemble:
         create(ensemble[1], "/monday")
         ensemble.kill_all()
         for number in 1, 2:
@@ -60,8 +60,12 @@ def test_a_majority_that_was_rolled_back_does_not_take_the_third_member_along(tm
         ensemble.await_all_in()
         create(ensemble[1], "/wednesday", "/thursday")
 
+        ensemble.kill_all()
         ensemble[3].launch()
-        ensemble[3].await_in_log("the history has forked")
+        ensemble.await_mode(3, "read-only")
+        ensemble.launch(1, 2)
+        ensemble.await_all_in()
+        ensemble[3].await_in_log("(?s)the history has forked.*not read-only any more")
         create(ensemble[2], "/friday")
         assert ensemble.mode(3) is None and ensemble[3].stop() == 0
         with alone_on(ensemble[3], tmp_path / "alone") as alone:

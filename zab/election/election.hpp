@@ -77,6 +77,8 @@ public:
     [[nodiscard]] std::optional<ServerId> winner() const;
     /// After the decision, a quorum reported that it follows another server, which says that it leads.
     [[nodiscard]] bool superseded() const { return superseded_; }
+    /// See Kin.
+    [[nodiscard]] bool outvoted() const { return kin_.outvoted(); }
     /// We treat the ensemble as new: our empty log is its whole history.
     [[nodiscard]] bool forms_new() const { return standing_ == Standing::kNew; }
     /// The highest epoch that other voters reported when we treated the ensemble as new. We may have promised it

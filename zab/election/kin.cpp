@@ -50,6 +50,13 @@ bool Kin::may_elect(const Vote& vote, const Vote& own) const {
     return relation == Kinship::kSame || (relation == Kinship::kSibling && vote.zxid == own.zxid);
 }
 
+bool Kin::outvoted() const {
+    return std::ranges::any_of(heard_.messages(), [&](const auto& entry) {
+        const auto& said = entry.second.notification.zabd;
+        return said && said->established && foreign(entry.first);
+    });
+}
+
 void Kin::report(Instant now, ServerId server, std::vector<Output>& out) {
     if (kinship_of(server) == Kinship::kSame) return;
     const auto reported = reported_at_.find(server);

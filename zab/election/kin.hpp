@@ -38,6 +38,8 @@ public:
     [[nodiscard]] bool may_lead(ServerId server) const { return !foreign(server) && !behind_archive(server); }
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
+    /// A foreign server has last said that it serves.
+    [[nodiscard]] bool outvoted() const;
     /// Whole sentences, each after a space: what keeps us from electing somebody.
     [[nodiscard, gnu::cold]] std::string obstacles() const;
     /// Tells the operator if the server is foreign, or a sibling. Call it when the server gets no vote.
