@@ -26,7 +26,8 @@ enum class Bug : std::uint8_t {
     kExpiredEarly,
     kPauseIgnored,
     kStepsUnbounded,
-    kWriteTwice,  // a request is handed to the core twice
+    kTimelineDropped,  // from the middle of the chain, at a start
+    kWriteTwice,       // a request is handed to the core twice
 
     // of ensembles: the disk
     kHardStateNotDurable,  // reported as saved, but not saved
@@ -101,6 +102,7 @@ inline constexpr std::array kBugs{
     BugName{Bug::kExpiredEarly, "expired-early"},
     BugName{Bug::kPauseIgnored, "pause-ignored"},
     BugName{Bug::kStepsUnbounded, "steps-unbounded"},
+    BugName{Bug::kTimelineDropped, "timeline-dropped"},
     BugName{Bug::kWriteTwice, "write-twice"},
     BugName{Bug::kHardStateNotDurable, "hard-state-not-durable"},
     BugName{Bug::kHardStateSavedLate, "hard-state-saved-late"},

@@ -96,6 +96,8 @@ TEST_CASE("each planted bug is found", "[planted]") {
         {Bug::kRepliesSwapped, 20, {"I-FIFO", "I-MONO"}},
         {Bug::kExpiredEarly, 20, {"I-SESS"}},
         {Bug::kPauseIgnored, 200, {"I-BOUND"}},
+        {Bug::kTimelineDropped, 20, {"I-FORK"}},
+        {Bug::kHardStateSavedLate, 5, {"I-TIMELINE"}},
         {Bug::kWriteTwice, 20, {"I-FIFO", "I-MODEL"}},
         {.bug = Bug::kStepsUnbounded, .seeds_max = 20, .by = {"I-WORK"}, .crowded = true},
     }));

@@ -202,6 +202,7 @@ Result<void> Server::recover() {
     recovered_ = opened->checkpoint;
     const auto stands_at = recovered_.summary.zxid;
     options_.core.start = now().wall;
+    draw_release(opened->begin.hard_state);
     core_ = std::make_unique<core::Core>(options_.core, std::move(opened->begin));
     std::set<Zxid> log;
     for (auto& [zxid, txn] : opened->records) {
@@ -231,6 +232,15 @@ Result<void> Server::recover() {
                        .disk = disk_facts_},
                       std::move(log), !member());
     return {};
+}
+
+/// Releases before 0.4.0 do not read the stored timelines, so their first save erases them.
+void Server::draw_release(HardState& found) {
+    const bool old = stage_.starts.per_mille(options_.old_starts_per_mille);
+    options_.core.timeline_seed = old ? 0 : stage_.starts.next();
+    if (!old) return;
+    stage_.trace.event("server {} keeps no timelines", number(id()));
+    found.timelines.clear();
 }
 
 void Server::disk_was_lost(bool empty) {
@@ -440,6 +450,9 @@ void Server::carry_out(core::PauseClient& output) {
 void Server::carry_out(core::AppendToLog& output) {
     stage_.trace.event("server {} logs {:#x} {}", number(id()), output.zxid.value, output.txn.view().size());
     oracle_.appended(output.zxid, output.txn);
+    oracle_.tell([&](Checker& checker) {
+        checker.on_appended(id(), output.zxid, store_.hard_state().timelines, disk_facts_.hard_state_asked.timelines);
+    });
     if (install_) {
         after_install_.push_back(
             [this, record = LogRecord{output.zxid, std::move(output.txn)}] { store_.log().add(record); });

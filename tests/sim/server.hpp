@@ -55,6 +55,7 @@ struct ServerOptions {
     /// wait when it ends.
     std::uint64_t sync_bytes_max = 0;
     bool slow_readers = false;  // clients take their output late, and the send buffers are full now and then
+    std::uint64_t old_starts_per_mille = 0;  // run a release that keeps no timelines
 };
 
 enum class Start { kServing, kDied, kRefused };
@@ -164,6 +165,7 @@ private:
     void tick();
 
     Result<void> recover();
+    void draw_release(HardState& found);
     void begin_batch();
     void step(const core::Input& input);
     void carry_out_all();

@@ -118,9 +118,11 @@ void Server::carry_out(core::SendElection& output) {
     auto payload = outputs_.bytes.substr(output.begin, output.size);
     if (output.if_idle) return mesh_.offer_election(id(), output.to, std::move(payload));
     payload = vote_with_planted_bug(std::move(payload), id(), stage_.planted);
-    if (const auto said = wire::decode_notification(payload))
+    if (const auto said = wire::decode_notification(payload)) {
         stage_.trace.event("server {} tells {} state {} leader {} zxid {:#x} round {}", number(id()), number(output.to),
                            static_cast<int>(said->state), said->leader, said->zxid, said->round);
+        oracle_.tell([&](Checker& checker) { checker.on_notification_sent(id(), *said); });
+    }
     if (on_notification) on_notification(output.to, payload);
     mesh_.send_election(id(), output.to, std::move(payload));
 }

@@ -14,11 +14,14 @@
 namespace zabd::sim {
 
 struct Stage {
-    Stage(std::uint64_t seed, Planted planted_bug, bool prints) : random(seed), trace(prints), planted(planted_bug) {}
+    Stage(std::uint64_t seed, Planted planted_bug, bool prints)
+        : random(seed), starts(~seed), trace(prints), planted(planted_bug) {}
     Stage(const Stage&) = delete;
     Stage& operator=(const Stage&) = delete;
 
     Random random;
+    Random
+        starts;  // for the release and the timeline ids of each start, which must differ even if `random` is constant
     EventQueue queue;
     Trace trace;
     FaultCounts faults;

@@ -113,6 +113,8 @@ Result<Store::Opened> Store::open_generation() {
     opened.torn_bytes = scan.torn_bytes;
     opened.begin.hard_state = hard_state();
     if (stage_.planted.is(Bug::kMembersNotSaved)) opened.begin.hard_state.members.clear();
+    if (auto& chain = opened.begin.hard_state.timelines; stage_.planted.is(Bug::kTimelineDropped) && chain.size() > 2)
+        chain.erase(chain.end() - 2);
     opened.begin.log_begin = scan.zxid_begin;
     for (const auto end : scan.epoch_ends)
         if (end <= zxid) opened.begin.epoch_ends.push_back(end);

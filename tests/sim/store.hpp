@@ -71,7 +71,7 @@ public:
     [[nodiscard]] CheckpointTwin& twin() { return *twins_.at(generation_); }
     [[nodiscard]] storage::FileSystem& files() { return files_; }
 
-    [[nodiscard]] HardState hard_state() const { return current(); }
+    [[nodiscard]] const HardState& hard_state() const { return current(); }
     Result<void> save(const HardState& state);
 
     void put_install(StateImages images, bool begins);

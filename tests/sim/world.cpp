@@ -128,6 +128,7 @@ void World::make_servers(std::size_t voters) {
     auto& random = stage_.random;
     auto options = drawn_server(random);
     if (options_.crowded) crowd(random, options);
+    if (stage_.starts.per_mille(250)) options.old_starts_per_mille = stage_.starts.between(50, 500);
     const auto observers = options_.reconfigures ? 2 + random.below(2) : voters == 1 ? 0 : random.below(3);
     std::set<ServerId> voting, observing;
     for (std::size_t n = 1; n <= voters + observers; ++n)

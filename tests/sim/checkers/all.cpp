@@ -17,6 +17,7 @@
 #include "tests/sim/checkers/sessions.hpp"
 #include "tests/sim/checkers/stuck.hpp"
 #include "tests/sim/checkers/synced.hpp"
+#include "tests/sim/checkers/timelines.hpp"
 #include "tests/sim/checkers/watches.hpp"
 #include "tests/sim/checkers/work.hpp"
 
@@ -36,6 +37,7 @@ Checkers checkers_of_world(const Stage& stage, Duration tick) {
     checkers.push_back(std::make_unique<EpochsChecker>());
     checkers.push_back(std::make_unique<ClaimsChecker>());
     checkers.push_back(std::make_unique<SyncedChecker>());
+    checkers.push_back(std::make_unique<TimelinesChecker>());
     return checkers;
 }
 

@@ -15,6 +15,7 @@
 #include "tests/sim/model.hpp"
 #include "tests/sim/stage.hpp"
 #include "wire/connect.hpp"
+#include "wire/election_packets.hpp"
 #include "wire/quorum.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
@@ -137,6 +138,9 @@ public:
     // --- at the disk and the peers ---
     virtual void on_hard_state_saved(ServerId, const HardState&) {}
     virtual void on_packet_sent(ServerId, ServerId /*to*/, const wire::QuorumPacket&, const DiskFacts&) {}
+    virtual void on_notification_sent(ServerId, const wire::Notification&) {}
+    /// The record goes to the log. The timelines are those on the disk, and those that the core last asked to save.
+    virtual void on_appended(ServerId, Zxid, const Timelines& /*stored*/, const Timelines& /*asked*/) {}
     virtual void on_truncated(ServerId, Zxid) {}
     /// Another state has replaced the server's own.
     virtual void on_replaced(ServerId, Zxid) {}
