@@ -96,6 +96,9 @@ public:
     /// not committed.
     bool snapshots_are_provisional = false;
 
+    /// An operator mishandles data, so there is no one history, and the oracles judge nothing.
+    bool may_fork = false;
+
     /// How often a core was told that its disk is full, and for which servers this is true now.
     std::uint64_t room_limits = 0;
     std::map<ServerId, bool> room_limited;

@@ -1,6 +1,7 @@
 // zabd-sim: runs the simulator on one seed or on many.
 #include "tests/sim/degraded/cases.hpp"
 #include "tests/sim/degraded/world.hpp"
+#include "tests/sim/mishandled/world.hpp"
 #include "tests/sim/world.hpp"
 
 #include <CLI/CLI.hpp>
@@ -31,26 +32,27 @@ void on_abort(int) {
 struct Totals {
     std::uint64_t seeds = 0;
     Duration virtual_time{0};
-    std::uint64_t transactions = 0;
     std::uint64_t reconfigs = 0;
     FaultCounts faults;
 };
 
-std::string replay_line(const WorldOptions& options, bool restores) {
-    std::string planted;
+std::string option_of(Planted planted) {
     for (const auto& [bug, name] : kBugs)
-        if (options.planted.is(bug)) planted = fmt::format(" --planted {}", name);
+        if (planted.is(bug)) return fmt::format(" --planted {}", name);
+    return {};
+}
+
+std::string replay_line(const WorldOptions& options, bool restores) {
     const auto servers = options.voters == 0 ? "" : fmt::format(" --servers {}", options.voters);
     return fmt::format("zabd-sim --seed {}{}{}{}{}{}{} --trace", options.seed, servers, restores ? " --restore" : "",
                        options.reconfigures ? " --reconfigure" : "", options.crowded ? " --crowded" : "",
-                       options.aged ? " --aged" : "", planted);
+                       options.aged ? " --aged" : "", option_of(options.planted));
 }
 
 void conclude(const auto& world, std::uint64_t seed, bool prints_hash, Totals& totals) {
     if (prints_hash) fmt::print("{} {:016x}\n", seed, world.hash());
     totals.virtual_time += world.virtual_time();
-    totals.transactions += world.transactions();
-    totals.reconfigs += world.reconfigs();
+    if constexpr (requires { world.reconfigs(); }) totals.reconfigs += world.reconfigs();
     totals.faults.add(world.faults());
 }
 
@@ -119,6 +121,16 @@ int run_degraded(const WorldOptions& options, std::string_view case_name, bool p
     });
 }
 
+int run_mishandled(const WorldOptions& options, bool prints_hash, Totals& totals) {
+    const auto line =
+        fmt::format("zabd-sim --seed {} --mishandled{} --trace", options.seed, option_of(options.planted));
+    return run_reporting(line, totals, [&] {
+        mishandled::World world(options.seed, options.planted, options.trace);
+        world.run();
+        conclude(world, options.seed, prints_hash, totals);
+    });
+}
+
 std::uint64_t fresh_seed() {
     const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count()) *
@@ -152,7 +164,7 @@ int main(int argc, char** argv) {
     std::uint64_t seeds = 0, from = 1;
     double minutes = 0;
     bool prints_report = false, prints_hashes = false, no_faults = false, fresh = false, keeps_going = false;
-    bool wants_floors = false, restores = false, degrades = false;
+    bool wants_floors = false, restores = false, degrades = false, mishandles = false;
     std::string planted, case_name;
     app.add_option("--seed", options.seed, "run this one");
     app.add_option("--seeds", seeds, "run so many");
@@ -178,6 +190,10 @@ int main(int argc, char** argv) {
     app.add_option("--case", case_name, "this kind of degraded run; else chosen by the seed")
         ->needs("--degraded")
         ->check(CLI::IsMember(degraded::case_names()));
+    app.add_flag("--mishandled", mishandles,
+                 "an operator copies, rolls back, empties and swaps disks, and starts members alone")
+        ->excludes("--servers", "--restore", "--reconfigure", "--crowded", "--aged", "--degraded", "--no-faults",
+                   "--floors");
     CLI11_PARSE(app, argc, argv);
     for (const auto& [bug, name] : kBugs)
         if (planted == name) options.planted.bug = bug;
@@ -200,8 +216,9 @@ int main(int argc, char** argv) {
     std::fflush(stdout);
     for (auto seed = from; seed < from + seeds || took().count() < minutes * 60; ++seed) {
         options.seed = seed;
-        const auto exit = degrades ? run_degraded(options, case_name, prints_hashes, totals)
-                                   : run(options, restores, prints_hashes, totals);
+        const auto exit = degrades     ? run_degraded(options, case_name, prints_hashes, totals)
+                          : mishandles ? run_mishandled(options, prints_hashes, totals)
+                                       : run(options, restores, prints_hashes, totals);
         if (exit != kPassed && !keeps_going) return exit;
         if (first_failure == kPassed) first_failure = exit;
     }

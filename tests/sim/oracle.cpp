@@ -30,6 +30,7 @@ bool is_write(OpCode op) {
 // --- in --------------------------------------------------------------------------------------------------------------
 
 void Oracle::frame_in(ConnectionId id, std::string_view frame) {
+    if (history_.may_fork) return;
     const auto found = connections_.find(id);
     if (found == connections_.end()) return;
     auto& connection = found->second;
@@ -58,6 +59,7 @@ void Oracle::frame_in(ConnectionId id, std::string_view frame) {
 }
 
 void Oracle::appended(Zxid zxid, const Bytes& txn) {
+    if (history_.may_fork) return;
     if (!follows(log_last_, zxid))
         violated("I-CONT",
                  fmt::format("server {} logs {:#x} behind {:#x}", number(server_), zxid.value, log_last_.value));
@@ -77,6 +79,7 @@ void Oracle::truncated(Zxid zxid) {
 }
 
 void Oracle::replaced(Zxid zxid) {
+    if (history_.may_fork) return;
     provisional_ = history_.snapshots_are_provisional;
     if (!provisional_ && !history_.committed(zxid))
         violated("I-PREFIX", fmt::format("server {} takes a state of {:#x}, which was never committed", number(server_),
@@ -151,6 +154,7 @@ void Oracle::bind(const History::Record& record, Outcome outcome) {
 // --- out -------------------------------------------------------------------------------------------------------------
 
 void Oracle::frame_out(ConnectionId id, std::string_view frame) {
+    if (history_.may_fork) return;
     const auto found = connections_.find(id);
     if (found == connections_.end())
         violated("I-FIFO", fmt::format("a frame for connection {}, which is closed", number(id)));
@@ -244,6 +248,7 @@ void Oracle::closed(ConnectionId id) {
 }
 
 void Oracle::batch_end(const core::Core& core, const DiskFacts& disk, Now now, std::size_t frames) {
+    if (history_.may_fork) return;
     const auto status = core.status();
     // What nobody is told of is not judged, until it is said to be committed.
     if (provisional_ && !has_role(status)) return;
@@ -280,6 +285,7 @@ void Oracle::went_down() {
 }
 
 void Oracle::recovered(const Recovery& recovery, std::set<Zxid> log, bool alone) {
+    if (history_.may_fork) return;
     log_ = std::move(log);
     log_last_ = log_.empty() ? recovery.disk.log_durable : *log_.rbegin();
     replaced_at_ = Zxid{};

@@ -79,6 +79,9 @@ enum class Bug : std::uint8_t {
     kVersionIgnored,    // of two changes of one version, both succeed (ZOOKEEPER-2212)
     kMembersNotSaved,   // a restart goes back to those of zoo.cfg (ZOOKEEPER-2865, 2819)
     kDeadlockOnChange,  // of the links for elections (ZOOKEEPER-2080)
+    // of mishandled data
+    kNoTimelines,  // as in 0.3.0
+    kArchiveIgnored,
 };
 
 struct BugName {
@@ -150,6 +153,8 @@ inline constexpr std::array kBugs{
     BugName{Bug::kVersionIgnored, "version-ignored"},
     BugName{Bug::kMembersNotSaved, "members-not-saved"},
     BugName{Bug::kDeadlockOnChange, "deadlock-on-change"},
+    BugName{Bug::kNoTimelines, "no-timelines"},
+    BugName{Bug::kArchiveIgnored, "archive-ignored"},
 };
 
 /// The bug planted in this run, if any.

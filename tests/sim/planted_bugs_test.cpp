@@ -1,5 +1,6 @@
 // The checkers are tested: each planted bug must be found, by the invariant that it breaks, within so many seeds.
 #include "tests/catch.hpp"
+#include "tests/sim/mishandled/world.hpp"
 #include "tests/sim/world.hpp"
 
 #include <fmt/format.h>
@@ -24,6 +25,7 @@ struct Case {
     std::size_t voters = 1;
     bool reconfigures = false;
     bool crowded = false;
+    bool mishandled = false;
 };
 
 /// What found the bug in this run, nullopt if nothing did. In a process of its own: an assertion of production code,
@@ -39,7 +41,7 @@ std::optional<std::string> found_by(Bug bug, std::uint64_t seed, const Case& c) 
         try {
             WorldOptions options{.seed = seed, .planted = {bug}, .voters = c.voters, .reconfigures = c.reconfigures};
             options.crowded = c.crowded;
-            World(options).run();
+            c.mishandled ? mishandled::World(seed, {bug}, false).run() : World(options).run();
         } catch (const Violation& violation) {
             (void)!::write(ends[1], violation.invariant.data(), violation.invariant.size());
         }
@@ -151,6 +153,19 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kObserverPatient, 400, {"I-STUCK"}, "Z-83", 3},
         {Bug::kSentWithoutEnd, 200, {"I-STUCK"}, "Z-84", 3},
     }));
+    expect_found(c);
+}
+
+TEST_CASE("without timelines or the archive, mishandled data break each promise", "[planted]") {
+    auto c = GENERATE(values<Case>({
+        {Bug::kNoTimelines, 100, {"I-SPLIT"}},
+        {Bug::kNoTimelines, 100, {"I-KEEP"}},
+        {Bug::kNoTimelines, 200, {"I-MAJORITY"}},
+        {Bug::kNoTimelines, 200, {"I-LIVE"}},
+        {Bug::kNoTimelines, 200, {"assertion"}},
+        {Bug::kArchiveIgnored, 100, {"I-ARCHIVE"}},
+    }));
+    c.mishandled = true;
     expect_found(c);
 }
 

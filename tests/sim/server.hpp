@@ -77,6 +77,9 @@ public:
     void draw_settings();
     /// The members that zoo.cfg names at the next start.
     void set_file(const std::string& config_text) { options_.core.config_text = config_text; }
+    /// For the next start.
+    void set_options(const core::Options& options) { options_.core = options; }
+    [[nodiscard]] bool standalone() const { return options_.core.config_text.empty(); }
     [[nodiscard]] bool up() const { return core_ != nullptr; }
     [[nodiscard]] bool accepts() const { return up() && !draining_; }
     [[nodiscard]] ServerId id() const { return options_.core.server; }
@@ -150,7 +153,7 @@ private:
     static constexpr std::size_t kJobs = static_cast<std::size_t>(Job::kInstall) + 1;
 
     // MeshEnd
-    [[nodiscard]] bool listens() const override { return accepts(); }
+    [[nodiscard]] bool listens() const override { return accepts() && !standalone(); }
     void on_peer_opened(LinkId link, bool dialled, ServerId peer) override;
     void on_peer_unreachable() override;
     void on_peer_bytes(LinkId link, std::string bytes) override;

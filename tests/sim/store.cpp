@@ -55,17 +55,21 @@ void Store::wipe() {
     twins_.clear();
 }
 
-void Store::take_image() {
+Store::Image Store::image() const {
     Image image{.disk = disk_.clone(), .twins = {}};
     for (const auto& [generation, twin] : twins_) image.twins[generation] = twin->stored();
-    image_ = std::move(image);
+    return image;
+}
+
+void Store::become(const Image& image) {
+    disk_.become(image.disk);
+    twins_.clear();
+    for (const auto& [generation, images] : image.twins) twin_of(generation).restore(images);
 }
 
 void Store::put_image_back() {
     ZABD_ASSERT(image_.has_value());
-    disk_.become(image_->disk);
-    twins_.clear();
-    for (const auto& [generation, images] : image_->twins) twin_of(generation).restore(images);
+    become(*image_);
     image_.reset();
 }
 

@@ -46,8 +46,16 @@ public:
     void wipe();
     /// The next open() puts log and checkpoint aside.
     void distrust() { distrusted_ = true; }
+    void set_secret_of_new_disk(const ClusterSecret& secret) { options_.secret = secret; }
+    struct Image {
+        Disk disk;
+        std::map<std::uint64_t, Images> twins;
+    };
+    [[nodiscard]] Image image() const;
+    /// The image may be of another server.
+    void become(const Image& image);
     /// Saves a copy of the disk, to be put back later.
-    void take_image();
+    void take_image() { image_ = image(); }
     [[nodiscard]] bool has_image() const { return image_.has_value(); }
     void put_image_back();
     static Disk::Path log_directory(std::uint64_t generation);
@@ -97,10 +105,6 @@ private:
     Disk disk_;
     PlantedFiles files_;                                              // the disk, perhaps with a planted bug
     std::map<std::uint64_t, std::unique_ptr<CheckpointTwin>> twins_;  // by generation
-    struct Image {
-        Disk disk;
-        std::map<std::uint64_t, Images> twins;
-    };
     std::optional<Image> image_;
     bool distrusted_ = false;
     std::optional<std::string> quarantined_;  // set by a start that failed later

@@ -196,7 +196,6 @@ void World::run() {
     if (!damaged_) end_sessions();
     if (!damaged_) cut_power_at_last();
     const auto& oracle = servers_.front()->oracle();
-    transactions_ = history_.transactions();
     stage_.trace.event("the end at zxid {:#x} nodes {}", oracle.zxid().value, oracle.model().nodes().size());
 }
 

@@ -51,7 +51,6 @@ public:
     [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
     [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
-    [[nodiscard]] std::uint64_t transactions() const { return transactions_; }
     [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
     // --- for the nemesis ---
@@ -107,7 +106,6 @@ private:
     std::unique_ptr<Operator> operator_;
     Duration course_{0};
     bool damaged_ = false;  // a server has rightly refused a damaged disk, so the run ends there
-    std::uint64_t transactions_ = 0;
 };
 
 }  // namespace zabd::sim

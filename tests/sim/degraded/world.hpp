@@ -35,7 +35,6 @@ public:
     [[nodiscard]] std::uint64_t hash() const { return stage_.trace.hash(); }
     [[nodiscard]] Time virtual_time() const { return stage_.queue.now(); }
     [[nodiscard]] const FaultCounts& faults() const { return stage_.faults; }
-    [[nodiscard]] std::uint64_t transactions() const { return history_.transactions(); }
     [[nodiscard]] std::size_t reconfigs() const { return history_.reconfigs(); }
 
 private:
