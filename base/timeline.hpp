@@ -18,10 +18,13 @@ struct Timeline {
     Zxid after{};                       // the last transaction that it inherited
     Zxid first{};                       // its own transactions begin here, and stay in this epoch
     bool alone = false;                 // its leader was the only voter that there could be
+    bool sole_voter = false;            // its leader was the only voter at first, but a reconfig may have added others
 
     [[nodiscard]] bool may_have_written(Zxid zxid) const { return zxid >= first && zxid.epoch() == first.epoch(); }
 
-    static void fields(auto& self, auto&& visit) { visit(self.id, self.after, self.first, self.alone); }
+    static void fields(auto& self, auto&& visit) {
+        visit(self.id, self.after, self.first, self.alone, self.sole_voter);
+    }
     friend bool operator==(const Timeline&, const Timeline&) = default;
 };
 

@@ -71,6 +71,14 @@ Timelines extended(Timelines timelines, const Timeline& next) {
     return timelines;
 }
 
+Epoch earned_epoch(const Branch& branch, Epoch current) {
+    if (branch.timelines.empty() || !branch.timelines.back().sole_voter) return current;
+    auto earned = branch.last.epoch();
+    for (const auto& timeline : branch.timelines)
+        if (!timeline.sole_voter && timeline.after <= branch.last) earned = std::max(earned, timeline.first.epoch());
+    return std::min(earned, current);
+}
+
 Branch whole_epoch(Timelines timelines, Epoch epoch) {
     return {.timelines = std::move(timelines), .last = Zxid::of(epoch, kOpenEnd)};
 }

@@ -33,6 +33,9 @@ enum class Relation : std::uint8_t {
 [[nodiscard]] TimelineId writer_of(const Timelines& timelines, Zxid zxid);
 /// With `next` at the end, and at most kTimelinesMax long.
 [[nodiscard]] Timelines extended(Timelines timelines, const Timeline& next);
+/// The current epoch, without those of a sole voter that wrote nothing. No quorum has vouched for them, so they must not
+/// outrank the transactions that an ensemble has committed meanwhile.
+[[nodiscard]] Epoch earned_epoch(const Branch& branch, Epoch current);
 /// What the leader of this epoch has, and all that it may still propose.
 [[nodiscard]] Branch whole_epoch(Timelines timelines, Epoch epoch);
 

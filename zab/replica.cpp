@@ -26,14 +26,22 @@ HistoryIdentity Replica::identity() const {
     return identity;
 }
 
+Epoch Replica::epoch_in_votes() const {
+    // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
+    if (unfinished()) return 0;
+    return earned_epoch(identity().branch, hard_state_.current_epoch);
+}
+
 void Replica::begin_timeline(Zxid first) {
     ZABD_ASSERT(first > history_.last());
     if (options_.timeline_seed == 0) return leaders_timelines_.clear();
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so that successive ids do not look alike
+    const bool sole_voter = members_.joint().voters().size() == 1;
     const Timeline own{.id = static_cast<TimelineId>(options_.timeline_seed + kOdd * timelines_begun_++),
                        .after = history_.last(),
                        .first = first,
-                       .alone = members_.fixed() && members_.joint().voters().size() == 1};
+                       .alone = sole_voter && members_.fixed(),
+                       .sole_voter = sole_voter};
     leaders_timelines_ = extended(hard_state_.timelines, own);
 }
 

@@ -51,6 +51,8 @@ public:
     void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
     [[nodiscard]] HistoryIdentity identity() const;
+    /// With the last zxid, it ranks our history in elections and promises.
+    [[nodiscard]] Epoch epoch_in_votes() const;
 
     /// Those of our leader, or ours as the leader. The hard state gets them with the current epoch, or with the first
     /// record or snapshot that needs them.

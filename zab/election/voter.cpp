@@ -57,18 +57,16 @@ void Voter::begin_round(Instant now, Outputs& out) {
     const auto heirs = std::exchange(heirs_, {});
     std::optional<Zxid> zxid;
     if (!no_history()) zxid = last;
-    election_.begin(
-        now,
-        {.zxid = zxid,
-         // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
-         .current_epoch = replica_.unfinished() ? 0 : state.current_epoch,
-         .successor = heirs.successor,
-         .disk_is_new = state.accepted_epoch == 0 && last == Zxid{},
-         .identity = replica_.identity(),
-         .disk_full = replica_.disk().full(),
-         .priority = replica_.options().priority,
-         .designated = heirs.designated},
-        out);
+    election_.begin(now,
+                    {.zxid = zxid,
+                     .current_epoch = replica_.epoch_in_votes(),
+                     .successor = heirs.successor,
+                     .disk_is_new = state.accepted_epoch == 0 && last == Zxid{},
+                     .identity = replica_.identity(),
+                     .disk_full = replica_.disk().full(),
+                     .priority = replica_.options().priority,
+                     .designated = heirs.designated},
+                    out);
 }
 
 void Voter::leave_round() {

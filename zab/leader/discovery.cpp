@@ -181,7 +181,7 @@ std::optional<Objection> Discovery::handle_ack_epoch(Instant now, LearnerHandler
     if (current == -1 || !learner.votes()) return std::nullopt;
     const bool has_history = packet.zxid != kZxidUnknown && !learner.no_history();
     const auto theirs = static_cast<Epoch>(current);
-    const auto ours = replica_.hard_state().current_epoch;
+    const auto ours = replica_.epoch_in_votes();
     const auto initial = epoch_.history_initial();
     // What a voter of only the proposed members has beyond our history is not committed: before it acknowledges anything
     // under these members alone it saves them as committed, and then we would have refused it.

@@ -90,8 +90,7 @@ void Promise::send_ack_epoch(Outputs& out) {
     phase_ = Phase::kGiven;
     std::string data;
     wire::Encoder encoder(data);
-    const auto current = replica_.unfinished() ? 0 : static_cast<std::int32_t>(state.current_epoch);
-    encoder.put_int(counts_ ? current : -1);
+    encoder.put_int(counts_ ? static_cast<std::int32_t>(replica_.epoch_in_votes()) : -1);
     // Report no history where a ZooKeeper leader would otherwise have us truncate to before the beginning of our log.
     const bool unknown = (no_history_ && (last != Zxid{} || (!zabd_ && !forms_new_))) || (!zabd_ && state.provisional);
     link_.send(PacketType::kAckEpoch, unknown ? kZxidUnknown : last, Bytes::copy_of(data), out);

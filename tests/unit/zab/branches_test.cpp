@@ -15,7 +15,7 @@ constexpr Timeline kSecondAgain{TimelineId{3}, Zxid::of(1, 5), Zxid::of(2, 1)};
 constexpr Timeline kThirdEpoch{TimelineId{4}, Zxid::of(1, 5), Zxid::of(3, 1)};
 constexpr Timeline kStandalone{TimelineId{5}, Zxid::of(1, 5), Zxid::of(1, 6), true};
 constexpr Timeline kRestarted{TimelineId{6}, Zxid::of(1, 7), Zxid::of(1, 8), true};
-constexpr Timeline kSoleVoter{TimelineId{7}, Zxid::of(1, 5), Zxid::of(2, 1), true};
+constexpr Timeline kSoleVoter{TimelineId{7}, Zxid::of(1, 5), Zxid::of(2, 1), true, true};
 
 TEST_CASE("Z-52: timelines tell a fork from what crashes leave", "[zab][branches]") {
     using enum Relation;
@@ -64,6 +64,13 @@ TEST_CASE("a chain is bounded, and a server alone leaves no empty timelines", "[
     CHECK(writer_of(timelines, Zxid::of(100, 9)) == TimelineId::kNone);
     CHECK(extended({kFirstEpoch, kStandalone}, kSecondEpoch) == Timelines{kFirstEpoch, kSecondEpoch});
     CHECK(extended({kStandalone}, kRestarted) == Timelines{kStandalone, kRestarted});
+}
+
+TEST_CASE("a sole voter earns an epoch only by a write", "[zab][branches]") {
+    CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(1, 5)}, 2) == 1);
+    CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, 2) == 2);
+    CHECK(earned_epoch({{kFirstEpoch, kSecondEpoch}, Zxid::of(1, 5)}, 2) == 2);
+    CHECK(earned_epoch({{}, Zxid::of(1, 5)}, 2) == 2);
 }
 
 TEST_CASE("timelines pass the wire, but no more than a slot holds", "[zab][branches]") {
