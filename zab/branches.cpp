@@ -64,8 +64,9 @@ TimelineId writer_of(const Timelines& timelines, Zxid zxid) {
 }
 
 Timelines extended(Timelines timelines, const Timeline& next) {
-    // An ensemble's timeline stays even if we have nothing of it, because another member may have a tail.
-    while (!timelines.empty() && timelines.back().alone && timelines.back().first > next.after) timelines.pop_back();
+    // An epoch stays even if we have nothing of it, because another member may have a tail or still announce it. A
+    // standalone run shares its epoch, so it would claim the tail of the timeline before it.
+    std::erase_if(timelines, [&](const Timeline& one) { return one.first > next.after && one.first.counter() != 1; });
     if (timelines.size() >= kTimelinesMax) timelines.erase(timelines.begin());
     timelines.push_back(next);
     return timelines;

@@ -55,7 +55,7 @@ TEST_CASE("Z-52: timelines tell a fork from what crashes leave", "[zab][branches
     }
 }
 
-TEST_CASE("a chain is bounded, and a server alone leaves no empty timelines", "[zab][branches]") {
+TEST_CASE("a chain is bounded, and a standalone server leaves no empty timelines", "[zab][branches]") {
     Timelines timelines;
     for (Epoch epoch = 1; epoch <= 300; ++epoch)
         timelines = extended(timelines, {TimelineId{epoch}, Zxid{}, Zxid::of(epoch, 1)});
@@ -63,6 +63,9 @@ TEST_CASE("a chain is bounded, and a server alone leaves no empty timelines", "[
     CHECK(writer_of(timelines, Zxid::of(300, 9)) == TimelineId{300});
     CHECK(writer_of(timelines, Zxid::of(100, 9)) == TimelineId::kNone);
     CHECK(extended({kFirstEpoch, kStandalone}, kSecondEpoch) == Timelines{kFirstEpoch, kSecondEpoch});
+    CHECK(writer_of(extended({kFirstEpoch, kStandalone, kSecondEpoch}, kThirdEpoch), Zxid::of(1, 6)) == kFirstEpoch.id);
+    const auto observed = whole_epoch({kFirstEpoch, kSoleVoter}, 2);
+    CHECK(compare(observed, whole_epoch(extended(observed.timelines, kThirdEpoch), 3)) == Relation::kTail);
     CHECK(extended({kStandalone}, kRestarted) == Timelines{kStandalone, kRestarted});
 }
 
