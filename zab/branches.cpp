@@ -58,6 +58,13 @@ bool includes(const Branch& ours, const Branch& theirs) {
     return ours.last >= theirs.committed && compare(ours, theirs) != Relation::kForked;
 }
 
+bool may_follow(const Branch& ours, const Branch& candidate) {
+    if (candidate.timelines.empty()) return true;
+    constexpr Epoch kLater = std::numeric_limits<Epoch>::max();
+    const Timeline next{.after = candidate.last, .first = Zxid::of(kLater, 1)};
+    return compare(ours, whole_epoch(extended(candidate.timelines, next), kLater)) != Relation::kForked;
+}
+
 TimelineId writer_of(const Timelines& timelines, Zxid zxid) {
     const auto* writer = find_writer(timelines, zxid);
     return writer == nullptr ? TimelineId::kNone : writer->id;

@@ -28,6 +28,8 @@ enum class Relation : std::uint8_t {
 [[nodiscard]] Relation compare(const Branch& ours, const Branch& theirs);
 /// Whether ours has all that is committed in theirs. Where the timelines do not tell, the zxids decide.
 [[nodiscard]] bool includes(const Branch& ours, const Branch& theirs);
+/// False: ours would be forked from an epoch that begins with the candidate's branch.
+[[nodiscard]] bool may_follow(const Branch& ours, const Branch& candidate);
 
 /// None: the timelines do not say.
 [[nodiscard]] TimelineId writer_of(const Timelines& timelines, Zxid zxid);

@@ -189,9 +189,17 @@ Vote Election::best_vote() const {
         if (heard.state != PeerState::kLooking || !ranking_.beats(heard.vote, best)) continue;
         if (!kin_.may_elect(heard.vote, own_)) continue;
         const auto leader = *server_id(heard.vote.leader);
-        if (leader == self_ || tally_.looked_in(leader) == tally_.round()) best = heard.vote;
+        if (leader == self_ || (tally_.looked_in(leader) == tally_.round() && !refused(leader))) best = heard.vote;
     }
     return best;
+}
+
+/// By us, or by so many voters of this round that the rest are no quorum.
+bool Election::refused(ServerId candidate) const {
+    std::set voters{self_};
+    for (const auto& [voter, heard] : tally_.votes()) voters.insert(voter);
+    const auto refusing = std::erase_if(voters, [&](ServerId voter) { return kin_.refuses(voter, candidate); });
+    return refusing != 0 && (!voters.contains(self_) || !membership_.has_quorum(voters));
 }
 
 void Election::handle_settled(ServerId from, const PeerVote& peer) {

@@ -115,6 +115,7 @@ private:
     void answer(const ElectionMessage& message, std::vector<Output>& out) const;
     [[nodiscard]] Vote first_choice() const;
     [[nodiscard]] Vote best_vote() const;
+    [[nodiscard]] bool refused(ServerId candidate) const;
     void forget_silent_voters(Instant now, std::vector<Output>& out);
     void drop_successor(Instant now, std::vector<Output>& out);
     /// Changes our vote if a better one is known.

@@ -32,14 +32,24 @@ Kinship Kin::kinship_of(ServerId server) const {
     return kinship(identity_, current_epoch_, last->second.notification);
 }
 
+const Branch* Kin::branch_of(ServerId server) const {
+    if (server == self_) return &identity_.branch;
+    const auto last = heard_.messages().find(server);
+    if (last == heard_.messages().end()) return nullptr;
+    const auto& said = last->second.notification.zabd;
+    return said && !said->branch.timelines.empty() ? &said->branch : nullptr;
+}
+
 /// A server without timelines does not say what it has.
 bool Kin::behind_archive(ServerId server) const {
-    if (archived_.empty()) return false;
-    if (server == self_) return !why_behind_archive(identity_.branch, archived_).empty();
-    const auto last = heard_.messages().find(server);
-    if (last == heard_.messages().end()) return false;
-    const auto& said = last->second.notification.zabd;
-    return said && !said->branch.timelines.empty() && !why_behind_archive(said->branch, archived_).empty();
+    const auto* branch = branch_of(server);
+    return branch != nullptr && !why_behind_archive(*branch, archived_).empty();
+}
+
+bool Kin::refuses(ServerId voter, ServerId candidate) const {
+    const auto* branch = branch_of(voter);
+    const auto* offered = branch_of(candidate);
+    return branch != nullptr && offered != nullptr && !may_follow(*branch, *offered);
 }
 
 bool Kin::may_elect(const Vote& vote, const Vote& own) const {

@@ -4,6 +4,8 @@
 //           vote, and we do not follow it.
 // Archive   Nor does a server that lacks what the archive has, be it we ourselves. A rightful leader lacks nothing that
 //           is committed.
+// Choice    If we are behind two branches, we could follow either. We pass over a candidate that the other branch leaves
+//           without a quorum, or our vote might be missing on both sides.
 // Sibling   A server that was restored from the same state by another command gets no vote once it has written.
 // Empty     A server without records has nothing to lose, so nobody is foreign to it.
 // Reports   The operator hears of each such server, and again after ten minutes at the earliest.
@@ -40,6 +42,8 @@ public:
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
     /// A foreign server has last said that it serves.
     [[nodiscard]] bool outvoted() const;
+    /// Whether the voter would promise nothing to the candidate, as far as their timelines tell.
+    [[nodiscard]] bool refuses(ServerId voter, ServerId candidate) const;
     /// Whole sentences, each after a space: what keeps us from electing somebody.
     [[nodiscard, gnu::cold]] std::string obstacles() const;
     /// Tells the operator if the server is foreign, or a sibling. Call it when the server gets no vote.
@@ -47,6 +51,8 @@ public:
 
 private:
     [[nodiscard]] Kinship kinship_of(ServerId server) const;
+    /// nullptr: it keeps no timelines, or was not heard.
+    [[nodiscard]] const Branch* branch_of(ServerId server) const;
     [[nodiscard]] bool behind_archive(ServerId server) const;
     [[nodiscard]] std::string why_foreign(ServerId server) const;
 

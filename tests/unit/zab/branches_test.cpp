@@ -69,6 +69,13 @@ TEST_CASE("a chain is bounded, and a standalone server leaves no empty timelines
     CHECK(extended({kStandalone}, kRestarted) == Timelines{kStandalone, kRestarted});
 }
 
+TEST_CASE("a voter may follow a candidate that lacks only what may be a tail", "[zab][branches]") {
+    const Branch candidate{{kFirstEpoch}, Zxid::of(1, 5)};
+    CHECK(may_follow({{kFirstEpoch}, Zxid::of(1, 7), Zxid::of(1, 5)}, candidate));
+    CHECK_FALSE(may_follow({{kFirstEpoch}, Zxid::of(1, 7), Zxid::of(1, 6)}, candidate));
+    CHECK_FALSE(may_follow({{kFirstEpoch, kStandalone}, Zxid::of(1, 7)}, candidate));
+}
+
 TEST_CASE("a sole voter earns an epoch only by a write", "[zab][branches]") {
     CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(1, 5)}, 2) == 1);
     CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, 2) == 2);
