@@ -47,6 +47,14 @@ bool Members::outdate(std::string_view config_text) const {
     return !theirs || !theirs->membership.has_quorums_of(committed_.membership);
 }
 
+bool Members::usurped_by(std::string_view config_text) const {
+    const auto version = wire::version_in(config_text);
+    if (committed_.version() == Zxid{} || version <= committed_.version() || version.counter() != 0) return false;
+    const auto theirs = Configuration::parse(config_text);
+    return theirs && theirs->membership.voters().size() == 1 &&
+           !theirs->membership.has_quorums_of(committed_.membership);
+}
+
 std::string Members::stored_change(const Configuration& members) {
     return std::string(kBeforeAnnounced) + members.text;
 }

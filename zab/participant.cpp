@@ -272,6 +272,7 @@ bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs&
     const auto& said = message.notification;
     replica.members().note_own_line(said.config);
     if (voter.corrects(now, said)) tell(message.from, out);
+    if (replica.history().last() != Zxid{} && replica.members().usurped_by(said.config)) return true;
     const bool stands = said.leader == static_cast<std::int64_t>(message.from);
     if (stands && voter.looking() && replica.members().outdate(said.config)) return true;
     if (learner || (leader && leader->epoch().established())) return false;

@@ -58,11 +58,12 @@ void SelfCheck::on(const ElectionMessage& message, Outputs& out) {
     const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
                               ours.version().counter() == 0 && !state.lineage.restored();
     if (distrusts_ || !always_alone || !state.has_history || !said.zabd || !said.zabd->established) return;
-    auto identity = replica_.identity();
-    identity.branch = whole_epoch(state.timelines, state.current_epoch);
-    if (kinship(identity, state.current_epoch, said) != Kinship::kForeign) return;
+    if (server_id(said.leader) == self) return;
     const auto theirs = Configuration::parse(said.config);
     if (!theirs || !(theirs->membership.votes(self) || theirs->membership.observers().contains(self))) return;
+    auto others = theirs->membership.voters();
+    others.erase(self);
+    if (!theirs->membership.has_quorum(others)) return;  // an old message: they cannot serve without us
     distrusts_ = true;
     claim_ = "this server is configured as the only voter, but " + server_name(message.from) +
              " serves another history in an ensemble that has it as a member. So it does not serve, and keeps its data "

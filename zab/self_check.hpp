@@ -3,7 +3,7 @@
 // Old copy  What a member has reported is committed and on its disk. If it starts with less than another member
 //           remembers of it, it was rolled back, and may have lost what it acknowledged (hazard Z-15). Reports come
 //           before their notification, so it knows before it has counted a vote of that member.
-// Claimed   A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another history
+// Claimed   A sole voter asks nobody before it leads. If it has always been alone, and an ensemble with another leader
 //           has it as a member, then it has lost or rolled back its data and runs on an outdated zoo.cfg.
 // Repair    of damaged files or of a tree that differs: once a day at most. Their cause may stay, and each one takes room.
 // End       DistrustData comes once at most. From then on the member takes part in no election.

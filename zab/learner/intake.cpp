@@ -172,6 +172,7 @@ void Intake::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
     if (!members) return link_.blame("has members that we cannot use: " + members.error().where);
     if (replica_.members().outdate(members->text))
         return link_.blame("goes by older members: it needs reconfigEnabled=true");
+    if (replica_.members().usurped_by(members->text)) return link_.blame("takes itself for the only voter");
     if (packet.type == PacketType::kMembers) {
         replica_.members().learn(std::move(*members));
     } else if (members->version() <=
