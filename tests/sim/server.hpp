@@ -97,6 +97,8 @@ public:
     [[nodiscard]] Store& store() { return store_; }
     /// The disk is now empty or an older one, so earlier promises of this server no longer bind it.
     void disk_was_lost(bool empty);
+    /// It may take its data for an old copy, until its disk is lost again.
+    void allow_distrust() { set_back_ = true; }
     [[nodiscard]] Zxid zxid_durable() const { return disk_facts_.log_durable; }
     /// Which writes and syncs are held back: none, those of the hard state, or all.
     enum class DiskHold : std::uint8_t { kNone, kHardState, kAll };

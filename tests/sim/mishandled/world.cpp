@@ -216,7 +216,7 @@ void World::start(Member& member, Setup setup) {
     if (!stage_.planted.is(Bug::kArchiveIgnored)) options.archived = std::move(archive.ends);
     server.set_options(options);
     if (server.start() != Start::kServing) violated("I-STOP", "a server does not start: " + server.reason().where);
-    if (member.disk_replaced) server.disk_was_lost(false);  // it may count as an old copy again after a quarantine
+    if (member.disk_replaced) server.allow_distrust();  // also after a quarantine: it may join an older branch
     judge_->on_start(server, std::move(archive.writes));
 }
 
