@@ -18,7 +18,7 @@ struct Timeline {
     Zxid after{};                       // the last transaction that it inherited
     Zxid first{};                       // its own transactions begin here, and stay in this epoch
     bool alone = false;                 // its leader was the only voter that there could be
-    bool sole_voter = false;            // its leader was the only voter at first, but a reconfig may have added others
+    bool sole_voter = false;            // its zoo.cfg made its leader the only voter; a reconfig may add others
 
     [[nodiscard]] bool may_have_written(Zxid zxid) const { return zxid >= first && zxid.epoch() == first.epoch(); }
 

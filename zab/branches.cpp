@@ -24,8 +24,8 @@ Relation judge_surplus(const Branch& branch, const Timeline& writer, const Timel
     if (branch.committed > successor.after && branch.committed.counter() != 0) return Relation::kForked;
     // A server alone commits what it logs.
     if (writer.alone) return branch.last.counter() == kOpenEnd ? Relation::kTail : Relation::kForked;
-    // Only an election shows that a proposal never committed.
-    return successor.alone ? Relation::kForked : Relation::kTail;
+    // Only an election shows that a proposal never committed. A sole voter may judge only its own.
+    return successor.alone || (successor.sole_voter && !writer.sole_voter) ? Relation::kForked : Relation::kTail;
 }
 
 /// Only the branch with the lower zxid can be behind, or have a tail.
@@ -43,7 +43,10 @@ Relation compare_ordered(const Branch& lower, const Branch& higher) {
         successor = &*at;
         end = at->after;
     }
-    return lower.last < higher.timelines.front().first ? Relation::kUnknown : Relation::kForked;
+    if (lower.last >= higher.timelines.front().first) return Relation::kForked;
+    // The writer may be older than the chain. But if the chain begins with nothing, all of `lower` is a surplus.
+    const bool forked = end == Zxid{} && judge_surplus(lower, *writer, *successor) == Relation::kForked;
+    return forked ? Relation::kForked : Relation::kUnknown;
 }
 
 }  // namespace

@@ -21,8 +21,11 @@ Replica::Replica(const Options& options, const Recovered& recovered)
 
 HistoryIdentity Replica::identity() const {
     auto identity = identity_of(hard_state_, history_.last());
-    if (hard_state_.has_history && !unfinished())
-        identity.branch = {hard_state_.timelines, history_.last(), hard_state_.provisional ? Zxid{} : committed_};
+    if (!hard_state_.has_history || unfinished()) return identity;
+    // A restart forgets the commits after the checkpoint, but not that of a reconfig.
+    const auto reconfig = members_.committed().version();
+    const auto committed = reconfig > committed_ && history_.holds(reconfig) ? reconfig : committed_;
+    identity.branch = {hard_state_.timelines, history_.last(), hard_state_.provisional ? Zxid{} : committed};
     return identity;
 }
 
@@ -36,7 +39,8 @@ void Replica::begin_timeline(Zxid first) {
     ZABD_ASSERT(first > history_.last());
     if (options_.timeline_seed == 0) return leaders_timelines_.clear();
     constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;  // so that successive ids do not look alike
-    const bool sole_voter = members_.joint().voters().size() == 1;
+    const bool sole_voter =
+        members_.joint().voters().size() == 1 && (members_.fixed() || members_.latest().version().counter() == 0);
     const Timeline own{.id = static_cast<TimelineId>(options_.timeline_seed + kOdd * timelines_begun_++),
                        .after = history_.last(),
                        .first = first,

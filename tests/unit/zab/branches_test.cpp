@@ -16,6 +16,8 @@ constexpr Timeline kThirdEpoch{TimelineId{4}, Zxid::of(1, 5), Zxid::of(3, 1)};
 constexpr Timeline kStandalone{TimelineId{5}, Zxid::of(1, 5), Zxid::of(1, 6), true};
 constexpr Timeline kRestarted{TimelineId{6}, Zxid::of(1, 7), Zxid::of(1, 8), true};
 constexpr Timeline kSoleVoter{TimelineId{7}, Zxid::of(1, 5), Zxid::of(2, 1), true, true};
+constexpr Timeline kMayGrow{TimelineId{8}, Zxid::of(1, 5), Zxid::of(2, 1), false, true};
+constexpr Timeline kFromNothing{TimelineId{9}, Zxid{}, Zxid{1}, true};
 
 TEST_CASE("Z-52: timelines tell a fork from what crashes leave", "[zab][branches]") {
     using enum Relation;
@@ -45,6 +47,8 @@ TEST_CASE("Z-52: timelines tell a fork from what crashes leave", "[zab][branches
         {"a member alone, and an idle leader", standalone, whole_epoch({kFirstEpoch}, 1), kForked},
         {"a sole voter cannot outvote a quorum", at_seven, {{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, kForked},
         {"a copy of a running standalone server", {standalone.timelines, Zxid::of(1, 8)}, restarted, kForked},
+        {"nor can one with reconfiguration", at_seven, {{kFirstEpoch, kMayGrow}, Zxid::of(2, 1)}, kForked},
+        {"standalone after the loss of the log", {{kFirstEpoch, kFromNothing}, Zxid{3}}, second, kForked},
         {"no timelines", {{}, at_five.last}, second, kUnknown},
         {"chains that do not overlap", at_seven, {{kThirdEpoch}, Zxid::of(3, 1)}, kUnknown},
     };
