@@ -198,8 +198,11 @@ Vote Election::best_vote() const {
 bool Election::refused(ServerId candidate) const {
     std::set voters{self_};
     for (const auto& [voter, heard] : tally_.votes()) voters.insert(voter);
-    const auto refusing = std::erase_if(voters, [&](ServerId voter) { return kin_.refuses(voter, candidate); });
-    return refusing != 0 && (!voters.contains(self_) || !membership_.has_quorum(voters));
+    if (std::erase_if(voters, [&](ServerId voter) { return kin_.refuses(voter, candidate); }) == 0) return false;
+    if (!voters.contains(self_)) return true;
+    // The promise of a voter without a history counts only if all voters give theirs.
+    std::erase_if(voters, [&](ServerId voter) { return kin_.branch_of(voter) == nullptr; });
+    return !membership_.has_quorum(voters);
 }
 
 void Election::handle_settled(ServerId from, const PeerVote& peer) {

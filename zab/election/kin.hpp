@@ -42,6 +42,8 @@ public:
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
     /// A foreign server has last said that it serves.
     [[nodiscard]] bool outvoted() const;
+    /// nullptr: another server that has no timelines, or was not heard.
+    [[nodiscard]] const Branch* branch_of(ServerId server) const;
     /// Whether the voter would promise nothing to the candidate, as far as their timelines tell.
     [[nodiscard]] bool refuses(ServerId voter, ServerId candidate) const;
     /// Whole sentences, each after a space: what keeps us from electing somebody.
@@ -51,8 +53,6 @@ public:
 
 private:
     [[nodiscard]] Kinship kinship_of(ServerId server) const;
-    /// nullptr: it keeps no timelines, or was not heard.
-    [[nodiscard]] const Branch* branch_of(ServerId server) const;
     [[nodiscard]] bool behind_archive(ServerId server) const;
     [[nodiscard]] std::string why_foreign(ServerId server) const;
 
