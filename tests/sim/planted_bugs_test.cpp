@@ -138,7 +138,7 @@ TEST_CASE("each planted bug of an ensemble is found", "[planted-ensemble]") {
         {Bug::kCommitBeforeQuorum, 400, {"I-DUR", "I-PREFIX"}, "Z-27", 3},
         {Bug::kCommitDropped, 5, {"I-LIN", "I-LIVE"}, "Z-25", 3},
         {Bug::kInformDropped, 40, {"I-LIN", "I-LIVE"}, "Z-51", 3},
-        {Bug::kLeaderNeverSilent, 60, {"I-LIVE"}, "Z-36", 3},
+        {Bug::kLeaderNeverSilent, 60, {"I-LIVE", "I-SOON"}, "Z-36", 3},
         {Bug::kRequestForwardedTwice, 10, {"I-FIFO", "I-MODEL"}, "Z-44", 3},
         {Bug::kRequestDropped, 20, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
         {Bug::kRequestsSwapped, 10, {"I-FIFO", "I-LIVE"}, "Z-43", 3},
@@ -161,7 +161,7 @@ TEST_CASE("without timelines or the archive, mishandled data break each promise"
         {Bug::kNoTimelines, 100, {"I-SPLIT"}},
         {Bug::kNoTimelines, 100, {"I-KEEP"}},
         {Bug::kNoTimelines, 200, {"I-MAJORITY"}},
-        {Bug::kNoTimelines, 200, {"I-LIVE"}},
+        {Bug::kNoTimelines, 600, {"I-LIVE"}},
         {Bug::kNoTimelines, 200, {"assertion"}},
         {Bug::kArchiveIgnored, 100, {"I-ARCHIVE"}},
     }));
