@@ -61,7 +61,9 @@ std::string Members::stored_change(const Configuration& members) {
 
 std::string Members::stored() const {
     if (proposed_ && !logged_) return committed_.text + stored_change(*proposed_);
-    return committed_.version() == Zxid{} ? "" : committed_.text;
+    const auto& text = committed_.text;
+    // A dynamic file has a version even without reconfiguration. It must not make these lines overrule later files.
+    return fixed_ && !text.empty() ? text.substr(0, text.rfind("version=")) + "version=0" : text;
 }
 
 Configuration Members::first_version(Zxid version) const {

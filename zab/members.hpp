@@ -25,7 +25,7 @@ public:
     /// Takes the newer of the options' members and the stored ones.
     Members(const Options& options, std::string_view stored);
 
-    /// The committed ones in stored(); nullopt: there are none.
+    /// The committed ones in stored(); nullopt: there are none with a version.
     static std::optional<Configuration> committed_in(std::string_view stored);
     /// The part of stored() for a proposed change that is not in the log. It is valid alone, too.
     static std::string stored_change(const Configuration& members);
@@ -38,7 +38,7 @@ public:
     [[nodiscard]] const Membership& joint() const { return joint_; }
     /// Grows with every change of the above.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
-    /// For the hard state: all that a start cannot find in the log.
+    /// For the hard state: all that a start cannot find in the log. Fixed members have version 0.
     [[nodiscard]] std::string stored() const;
 
     /// Whether these are older members with other quorums. A server that goes by them must not lead us.

@@ -128,7 +128,10 @@ void Replica::save_members(Outputs& out) {
     if (!members_.fixed()) out.emplace_back(MembersChanged{});
     auto state = hard_state_;
     state.members = members_.stored();
-    if (state.members == hard_state_.members) return;
+    // A file may be wrong. Its members are saved with the current epoch, when a quorum has gone by them.
+    const bool only_of_file = !state.members.empty() && wire::version_in(state.members) == Zxid{} &&
+                              wire::version_in(hard_state_.members) == Zxid{};
+    if (only_of_file || state.members == hard_state_.members) return;
     save(state, out);
     disk_.mark_members();
 }

@@ -209,6 +209,7 @@ void Discovery::begin_sync(Instant now, Outputs& out) {
         out.emplace_back(Alarm{loss_note(promises_.all, promises_.with_history, initial)});
     auto state = replica_.hard_state();
     state.current_epoch = epoch_.number();
+    state.members = replica_.members().stored();
     state.has_history = true;
     state.timelines = replica_.leaders_timelines();
     replica_.save(state, out);

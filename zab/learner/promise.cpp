@@ -102,6 +102,7 @@ void Promise::adopt_epoch(HardState state, Outputs& out) {
     ZABD_ASSERT(replica_.history().last().epoch() <= epoch_);
     ZABD_ASSERT(!replica_.disk().rewriting());
     state.current_epoch = epoch_;
+    state.members = replica_.members().stored();
     state.has_history = true;
     state.timelines = replica_.leaders_timelines();
     if (secret_) adopt_identity(state, *secret_, lineage_);
