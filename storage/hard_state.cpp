@@ -162,16 +162,23 @@ Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, co
     return hard_state;
 }
 
-Result<void> HardStateFile::read_members() {
-    const auto path = path_.parent_path() / kMembersFile;
-    const auto file = files_.open(path);
+Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory) {
+    const auto path = directory / kMembersFile;
+    const auto file = files.open_to_read(path);
     if (!file) return std::unexpected(file.error());
     const auto content = read_whole(**file);
     if (!content) return std::unexpected(content.error());
-    current_.members = content->substr(content->find('\n') + 1);
-    if (!content->starts_with(members_heading(current_.members)))
+    auto members = content->substr(content->find('\n') + 1);
+    if (!content->starts_with(members_heading(members)))
         return failure(ErrorKind::kDamaged, path.string() + ": damaged or edited: it is unknown who the members are");
-    return files_.sync_directory(path.parent_path());  // its name may not be durable yet
+    return members;
+}
+
+Result<void> HardStateFile::read_members() {
+    auto members = read_stored_members(files_, path_.parent_path());
+    if (!members) return std::unexpected(members.error());
+    current_.members = std::move(*members);
+    return files_.sync_directory(path_.parent_path());  // its name may not be durable yet
 }
 
 Result<void> HardStateFile::read() {

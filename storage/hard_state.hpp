@@ -89,5 +89,7 @@ struct HardStateFound {
 };
 /// Changes nothing.
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
+/// HardState::members, from their file beside the hard state. Changes nothing.
+Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory);
 
 }  // namespace zabd::storage

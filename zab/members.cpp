@@ -1,14 +1,13 @@
 #include "zab/members.hpp"
 
 #include "base/assert.hpp"
+#include "zab/members_check.hpp"
 #include "zab/participant.hpp"
 
 #include <utility>
 
 namespace zabd::zab {
 namespace {
-
-constexpr std::string_view kBeforeAnnounced = "\n\n";
 
 /// Of a text that was checked when it came from outside.
 Configuration trusted(std::string_view text) {

@@ -6,6 +6,7 @@
 #include "server/security_shell.hpp"
 #include "server/storage_shell.hpp"
 #include "storage/data_dir_check.hpp"
+#include "storage/hard_state.hpp"
 #include "tls/endpoint.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -73,9 +74,11 @@ Result<void> check_data(const server::Config& config, std::vector<std::string>& 
     }
     auto usable =
         adoption ? storage::check_data_dir(config.data_dir, config.log_dir) : std::unexpected(adoption.error());
-    if (usable || usable.error().code != ErrorKind::kInUse) return usable;
-    obstacles.push_back(std::move(usable.error().where));
-    return {};
+    if (!usable && usable.error().code != ErrorKind::kInUse) return usable;
+    if (!usable) obstacles.push_back(std::move(usable.error().where));
+    const auto members = storage::read_stored_members(storage::real_file_system(), config.data_dir / "zabd");
+    if (!members && members.error().code == ErrorKind::kDamaged) return std::unexpected(members.error());
+    return server::check_stored_members(config, members.value_or(""));
 }
 
 }  // namespace

@@ -91,9 +91,6 @@ KeyOutcome check_election(ConfigDraft&, std::string_view value) {
 
 // --- the ensemble ----------------------------------------------------------------------------------------------------
 
-namespace {
-
-/// Reads the first line of DIR/myid.
 Result<ServerId> read_own_number(const std::filesystem::path& data_dir) {
     const auto file = data_dir / "myid";
     std::ifstream stream{file};
@@ -110,6 +107,8 @@ Result<ServerId> read_own_number(const std::filesystem::path& data_dir) {
     return failure(ErrorKind::kBadConfig,
                    fmt::format("{}: '{}' is not a number from 0 to {}", file.string(), printable(text), kIntMax));
 }
+
+namespace {
 
 /// A single server is standalone, unless it is told not to be and has all that a member needs.
 bool is_ensemble(const ConfigDraft& draft) {

@@ -22,6 +22,9 @@ KeyOutcome set_dynamic_file(ConfigDraft& draft, std::string_view value);
 KeyOutcome check_leader_serves(ConfigDraft& draft, std::string_view value);
 KeyOutcome check_election(ConfigDraft& draft, std::string_view value);
 
+/// Reads the first line of DIR/myid.
+Result<ServerId> read_own_number(const std::filesystem::path& data_dir);
+
 /// Call after all lines are read. Checks the server lines, and sets the ensemble and the client port and address. Reads
 /// myid in the data directory. `name` is the file's name in messages.
 Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft);

@@ -1,13 +1,44 @@
 #include "server/config/stored_members.hpp"
 
+#include "server/config/keys_ensemble.hpp"
 #include "zab/members.hpp"
+#include "zab/members_check.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace zabd::server {
+namespace {
+
+zab::ConfiguredMembers configured_members(const Config& config, const EnsembleLines& recorded) {
+    if (const auto& given = config.ensemble) {
+        if (!config.reconfig_enabled) return {given->self, given->membership};
+        return {given->self, given->membership, wire::parse_server_lines(given->config_text).value()};
+    }
+    // A standalone server needs no myid. Without one it cannot be told from any other of several members.
+    constexpr ServerId kStranger{kNoSessionByte};
+    const auto self = read_own_number(config.data_dir)
+                          .value_or(recorded.servers.size() == 1 ? recorded.servers.begin()->first : kStranger);
+    return {self, zab::Membership({self})};
+}
+
+std::string conflict_text(zab::MembersConflict conflict, const EnsembleLines& recorded) {
+    if (conflict == zab::MembersConflict::kVersionReused)
+        return "the dynamic file has other members under the same version. Undo the edit and use reconfig";
+    if (conflict == zab::MembersConflict::kReconfigIgnored)
+        return "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
+               "standaloneEnabled=false, and check myid";
+    std::string voters;
+    for (const auto voter : recorded.voters()) voters += " " + wire::server_key(voter);
+    return "these data belong to an ensemble with the voters" + voters +
+           ", and this configuration leaves out a quorum of them, so the history could fork. Put the server lines "
+           "back: this file has them. Remove voters one at a time, or use zabd recover if they are lost";
+}
+
+}  // namespace
 
 bool votes_alone(const Config& config, std::string_view stored) {
     if (!config.ensemble) return true;
@@ -17,37 +48,27 @@ bool votes_alone(const Config& config, std::string_view stored) {
 }
 
 std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
-    if (!found.members.empty() || !found.provisional || !config.ensemble || !config.reconfig_enabled)
+    const bool versioned = wire::version_in(found.members) != Zxid{};
+    if (versioned || !found.provisional || !config.ensemble || !config.reconfig_enabled)
         return found.members;
     const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
     const auto* node = tree.find(znode::kConfigPath);
     const auto change = zab::Configuration::parse(node ? node->data.view() : "");
-    if (!change || given == Zxid{} || change->version() <= given) return {};
+    if (!change || given == Zxid{} || change->version() <= given) return found.members;
     // Without a server in common, the data were copied from another ensemble.
     const auto& servers = config.ensemble->servers;
     const bool ours = std::ranges::find_first_of(servers, change->lines.servers) != servers.end();
-    return ours ? zab::Members::stored_change(*change) : "";
+    return found.members + (ours ? zab::Members::stored_change(*change) : "");
 }
 
 Result<void> check_stored_members(const Config& config, std::string_view stored) {
-    const auto members = zab::Members::committed_in(stored);
-    if (!members) return {};
-    const auto& given = config.ensemble;
-    std::string_view problem;
-    if (given && config.reconfig_enabled) {
-        const auto ours = wire::parse_server_lines(given->config_text).value();
-        if (ours.version == members->version() && ours != given->localized(members->lines))
-            problem = "the dynamic file has other members under the same version. Undo the edit and use reconfig";
-    } else if (given ? !given->membership.has_quorums_of(members->membership)
-                     : members->membership.voters().size() > 1) {
-        problem =
-            "the members have changed, and this configuration would go by others. Set reconfigEnabled=true and "
-            "standaloneEnabled=false, and check myid";
-    }
-    if (problem.empty()) return {};
+    auto recorded = zab::recorded_members(stored);
+    if (config.ensemble) recorded = config.ensemble->localized(std::move(recorded));
+    const auto conflict = zab::members_conflict(recorded, configured_members(config, recorded));
+    if (conflict == zab::MembersConflict::kNone) return {};
     return failure(ErrorKind::kBadConfig,
                    fmt::format("{}: {}. To overrule the stored members, stop all servers and delete this file on each",
-                               (config.data_dir / "zabd" / "members").string(), problem));
+                               (config.data_dir / "zabd" / "members").string(), conflict_text(conflict, recorded)));
 }
 
 }  // namespace zabd::server

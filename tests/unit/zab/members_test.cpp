@@ -3,6 +3,7 @@
 #include "tests/catch.hpp"
 #include "wire/server_lines.hpp"
 #include "zab/configuration.hpp"
+#include "zab/members_check.hpp"
 #include "zab/participant.hpp"
 
 #include <set>
@@ -35,6 +36,42 @@ TEST_CASE("the first version has the addresses at which others dial a wildcard",
     members.note_own_line("server.1=a:11:12|c:11:12:observer\n" + other);
     CHECK(members.first_version(version).text ==
           "server.1=a:11:12|c:11:12:participant;0.0.0.0:2181\n" + other + "version=100000000");
+}
+
+/// One letter for each server from 1 on: p is a participant, o an observer, and - has no line.
+std::string lines_by_role(std::string_view roles) {
+    std::string text;
+    for (std::size_t n = 0; n < roles.size(); ++n)
+        if (roles[n] != '-')
+            text += "server." + std::to_string(n + 1) + (roles[n] == 'o' ? "=a:1:2:observer\n" : "=a:1:2\n");
+    return text;
+}
+
+TEST_CASE("a file may change the members unless it leaves out a quorum of them", "[zab][members]") {
+    const auto conflict = [](const char* recorded, const char* configured, const char* more = "") {
+        const auto given = Configuration::parse(lines_by_role(configured) + more).value();
+        const auto former = recorded_members(lines_by_role(recorded) + "version=0");
+        const auto found = members_conflict(former, {ServerId{1}, given.membership});
+        CHECK(found == members_conflict(former, {ServerId{1}, given.membership, given.lines}));
+        return found;
+    };
+    for (const auto& [recorded, configured] : {std::pair{"", "p"}, {"p", "ppp"}, {"-p", "p"}, {"ppp", "ppppp"}, {"ppppp", "ppp"},
+            {"ppp", "pp"}, {"pp", "p"}, {"poo", "p"}, {"ppp", "pp-p"}, {"oppp", "pppp"}, {"oppp", "o---p"}}) {
+        CAPTURE(recorded, configured);
+        CHECK(conflict(recorded, configured) == MembersConflict::kNone);
+    }
+    for (const auto& [recorded, configured] : {std::pair{"ppp", "p"}, {"ppp", "poo"}, {"ppppp", "pp"}, {"ppp", "p--pp"}, {"op", "p"}}) {
+        CAPTURE(recorded, configured);
+        CHECK(conflict(recorded, configured) == MembersConflict::kQuorumLeftOut);
+    }
+    CHECK(conflict("ppp", "ppp", "group.1=1:2:3\nweight.2=0\nweight.3=0") == MembersConflict::kQuorumLeftOut);
+}
+
+TEST_CASE("fixed members are recorded without a version, and overrule no file", "[zab][members]") {
+    const auto stored = Members({.config_text = lines_by_role("ppp") + "version=100000000"}, "").stored();
+    CHECK(recorded_members(stored).voters().size() == 3);
+    const Members later({.config_text = lines_by_role("pppp") + "version=0", .reconfigurable = true}, stored);
+    CHECK(later.committed().membership.voters().size() == 4);
 }
 
 }  // namespace

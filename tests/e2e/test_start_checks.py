@@ -1,0 +1,79 @@
+"""What a start makes of its directories: recorded members, stray files, a late disk, and files that root has made."""
+
+import os
+import pathlib
+import shutil
+import tempfile
+from collections.abc import Iterator
+
+import pytest
+
+import harness
+import releases
+from backups import archiving, await_archived, create, run, zabd
+from ensemble import Ensemble
+from every_kind import tree_of
+from test_adoption import RECORDED
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+def without(*numbers: int) -> dict[str, None]:
+    return {f"server.{number}": None for number in numbers}
+
+
+def roll(ensemble: Ensemble, **keys: object) -> None:
+    for number in ensemble.awake():
+        ensemble.stop(number)
+        ensemble[number].write_config(**keys)
+        ensemble.launch(number)
+        ensemble.await_all_in()
+
+
+def test_a_member_starts_alone_only_on_purpose(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path, observers=1, standaloneEnabled="false") as ensemble:
+        create(ensemble[1], "/kept")
+        for number, member in ensemble.members.items():
+            member.write_config(**without(*(ensemble.others(1) if number == 1 else ensemble.members)), peerType=None)
+            assert "leaves out a quorum" in zabd("--check", member.config_file, code=2).stderr
+        assert "leaves out a quorum" in zabd("--take-over", ensemble[1].config_file, code=2).stderr
+        ensemble.stop(1)
+    for member in ensemble.members.values():
+        assert "server.1 server.2 server.3, and" in zabd(member.config_file, code=2).stderr
+    (ensemble[1].data_dir / "zabd/members").unlink()
+    with ensemble[1] as alone:
+        assert "/kept" in tree_of(alone)
+
+
+def test_members_that_never_had_a_quorum_are_not_recorded(tmp_path: pathlib.Path) -> None:
+    server = Ensemble(tmp_path)[1]
+    server.launch()
+    with server:
+        server.await_in_log("looking")
+    server.write_config(**without(1, 2, 3))
+    with server:
+        create(server, "/written")
+
+
+def test_rolling_restarts_shrink_an_ensemble_to_a_standalone_server(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path) as ensemble:
+        create(ensemble[1], "/kept")
+        roll(ensemble, reconfigEnabled="true")
+        roll(ensemble, reconfigEnabled="false")
+        ensemble.stop(3)
+        roll(ensemble, **without(3))
+    ensemble[1].write_config(**without(2))
+    with ensemble[1] as alone:
+        assert "/kept" in tree_of(alone)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("reconfig", ["false", "true"])
+def test_0_3_0_starts_on_recorded_members(tmp_path: pathlib.Path, reconfig: str) -> None:
+    program = releases.program_of("0.3.0", tmp_path / "release")
+    with Ensemble(tmp_path) as ensemble:
+        create(ensemble[1], "/kept")
+        for member in ensemble.members.values():
+            member.use_program(program)
+        roll(ensemble, reconfigEnabled=reconfig)
+        assert "/kept" in ensemble.tree(1)
