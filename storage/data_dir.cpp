@@ -5,6 +5,7 @@
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
+#include "storage/stray_files.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -97,7 +98,7 @@ Result<std::string> read_file(const fs::path& path) {
 
 Result<void> check_place(const fs::path& root, const fs::path& data_root) {
     std::error_code error;
-    if (fs::exists(root / "version-2", error) && !fs::exists(data_root / kAdoptionFile, error)) {
+    if (holds_data(root / "version-2") && !fs::exists(data_root / kAdoptionFile, error)) {
         return failure(ErrorKind::kUnsupported,
                        root.string() +
                            ": holds files of Apache ZooKeeper (version-2), which were not changed: choose another "
@@ -166,9 +167,16 @@ Result<std::optional<Format>> read_format(const fs::path& root) {
     return format;
 }
 
+bool is_one_root(const fs::path& root, const fs::path& log_root) {
+    std::error_code ignored;
+    return root == log_root || fs::equivalent(root, log_root, ignored);
+}
+
+bool has_files(const fs::path& root) { return std::ranges::any_of(generations_in(root / "zabd"), holds_data); }
+
 /// Checks that the two directories belong together. `log_root` may be the same as `root`.
 Result<void> check_formats(const fs::path& root, const fs::path& log_root, const Format& state) {
-    const bool one_root = root == log_root;
+    const bool one_root = is_one_root(root, log_root);
     if (state.holds == kHoldsLog) {
         return failure(ErrorKind::kBadConfig, root.string() +
                                                   ": holds only a log: it is the dataLogDir of another dataDir. Are "
@@ -185,19 +193,10 @@ Result<void> check_formats(const fs::path& root, const fs::path& log_root, const
     }
     const auto log = read_format(log_root);
     if (!log) return std::unexpected(log.error());
-    if (!*log) {
-        return failure(ErrorKind::kDamaged, log_root.string() + ": the log of " + root.string() +
-                                                " should be here, but is not. Is its disk mounted?");
-    }
+    if (!*log) return failure(ErrorKind::kDamaged, (log_root / "zabd" / "format").string() + ": is missing");
     if ((*log)->holds == kHoldsLog && (*log)->identity == state.identity) return {};
     return failure(ErrorKind::kBadConfig, log_root.string() + ": is not the log directory of " + root.string() +
                                               ", but belongs to another server: check dataLogDir");
-}
-
-bool has_files(const fs::path& root) {
-    std::error_code error;
-    return std::ranges::any_of(generations_in(root / "zabd"),
-                               [&](const fs::path& directory) { return !fs::is_empty(directory, error); });
 }
 
 /// For a directory without `format`, which is written before the first log or checkpoint.
@@ -218,6 +217,16 @@ Result<void> check_log_root_unused(const fs::path& root, const fs::path& log_roo
     return {};
 }
 
+/// Checks that the two directories belong together, or are both unused.
+Result<void> check_pair(const fs::path& root, const fs::path& log_root) {
+    if (auto mounted = check_log_mounted(root, log_root); !mounted) return mounted;
+    const auto state = read_format(root);
+    if (!state) return std::unexpected(state.error());
+    if (*state) return check_formats(root, log_root, **state);
+    if (auto unused = check_root_unused(root); !unused) return unused;
+    return check_log_root_unused(root, log_root);
+}
+
 }  // namespace
 
 class DataDir::Opening {
@@ -231,6 +240,8 @@ public:
         for (const auto& root : data_->roots()) {
             if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
         }
+        // Before anything is created, because a directory may be the mount point of a disk that comes later.
+        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting) return std::unexpected(fitting.error());
         for (const auto& root : data_->roots()) {
             if (auto made = make_directories(root / "zabd"); !made) return std::unexpected(made.error());
             if (auto locked = lock(root / "zabd" / "lock"); !locked) return std::unexpected(locked.error());
@@ -256,16 +267,15 @@ private:
     /// Checks the formats of an existing data directory, or creates a new one. The root's format is written last: if it
     /// exists, the directory is complete.
     Result<void> check_or_create() {
+        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting) return fitting;  // now under the lock
         const auto state = read_format(data_->root_);
         if (!state) return std::unexpected(state.error());
         if (*state) {
             data_->identity_ = (*state)->identity;
-            return check_formats(data_->root_, data_->log_root_, **state);
+            return {};
         }
-        if (auto unused = check_root_unused(data_->root_); !unused) return unused;
         if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&data_->identity_), 8}); !drawn) return drawn;
         if (!one_root()) {
-            if (auto unused = check_log_root_unused(data_->root_, data_->log_root_); !unused) return unused;
             if (auto begun = write_format(data_->log_root_, kHoldsLog); !begun) return begun;
         }
         if (auto made = data_->make_generation(0); !made) return made;
@@ -322,11 +332,16 @@ Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
         if (auto usable = check_access(place); !usable) return usable;
         if (auto unlocked = check_unlocked(place); !unlocked) return unlocked;
     }
-    const auto state = read_format(own);
-    if (!state) return std::unexpected(state.error());
-    if (*state) return check_formats(own, log, **state);
-    if (auto unused = check_root_unused(own); !unused) return unused;
-    return own == log ? Result<void>() : check_log_root_unused(own, log);
+    return check_pair(own, log);
+}
+
+Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {
+    const auto state = read_format(root).value_or(std::nullopt);
+    std::error_code error;
+    if (!state || state->holds != kHoldsState || fs::exists(log_root / "zabd" / "format", error) || has_files(log_root))
+        return {};
+    return failure(ErrorKind::kDamaged, log_root.string() + ": the log of " + root.string() + " should be here, but is not" +
+                                            (error ? " (" + error.message() + ")" : "") + ". Is its disk mounted?");
 }
 
 Result<std::unique_ptr<DataDir>> DataDir::open(const fs::path& root, const fs::path& log_root) {
@@ -338,8 +353,7 @@ DataDir::~DataDir() {
 }
 
 std::vector<fs::path> DataDir::roots() const {
-    std::error_code error;
-    if (root_ == log_root_ || fs::equivalent(root_, log_root_, error)) return {root_};
+    if (is_one_root(root_, log_root_)) return {root_};
     return {root_, log_root_};
 }
 

@@ -13,6 +13,8 @@ namespace zabd::storage {
 
 /// The error that DataDir::open() would give, as far as it can be known without opening the directory.
 Result<void> check_data_dir(const std::filesystem::path& root, const std::filesystem::path& log_root);
+/// Part of that: an error if `root` has its log elsewhere and `log_root` has no trace of one. That may be temporary.
+Result<void> check_log_mounted(const std::filesystem::path& root, const std::filesystem::path& log_root);
 /// ErrorKind::kInUse if a server has the directory open. Works on a read-only disk.
 Result<void> check_unlocked(const std::filesystem::path& root);
 /// The process that has the directory open, as it has noted itself; 0: it has not. nullopt: there is none.

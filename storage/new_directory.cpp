@@ -5,12 +5,11 @@
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/log/log.hpp"
+#include "storage/stray_files.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <algorithm>
-#include <array>
 #include <optional>
-#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -19,9 +18,6 @@ namespace zabd::storage {
 namespace fs = std::filesystem;
 
 namespace {
-
-/// lost+found: the directory is the root of a disk. myid: a member has it before there is data, or an import writes it.
-constexpr std::array<std::string_view, 3> kNamesAllowed{"lost+found", "myid", "myid.tmp"};
 
 /// After a crash between the two last renames, only the log of the unfinished directory is in its place.
 Result<void> take_back_log(const fs::path& root, const fs::path& log_root) {
@@ -41,7 +37,8 @@ Result<void> prepare_empty_directory(const fs::path& root) {
     const auto names = real_file_system().list(root);
     if (!names) return std::unexpected(names.error());
     for (const auto& name : *names) {
-        if (name == kUnfinishedDirectory || std::ranges::find(kNamesAllowed, name) != kNamesAllowed.end()) continue;
+        // A member has its myid before there are data.
+        if (name == kUnfinishedDirectory || name == "myid" || is_stray(root / name)) continue;
         return failure(ErrorKind::kBadConfig, root.string() + ": is not empty (" + name +
                                                   "): choose an empty directory, or one that does not exist yet");
     }

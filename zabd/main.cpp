@@ -58,6 +58,7 @@ void warn(const std::vector<std::string>& warnings) {
 
 int print_check(const server::Config& config) {
     warn(config.warnings);
+    if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto check = check_start(config);
     for (const auto& obstacle : check.obstacles) spdlog::warn("a start now would report: {}", obstacle);
     if (!check.data) return fail(check.data.error(), kExitNoData);

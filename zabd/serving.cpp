@@ -87,6 +87,7 @@ private:
 };
 
 int Life::live() {
+    if (const auto mounted = check_mounts(config_); !mounted) return fail(mounted.error(), kExitUnexpected);
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
     server::SpaceWait wait(config_, options_.service_manager);
     const auto adopted = wait.repeat("take over the data of ZooKeeper",

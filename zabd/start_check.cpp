@@ -93,6 +93,13 @@ Result<void> check_key_files(const server::Config& config) {
     return server::check_credentials(config);
 }
 
+Result<void> check_mounts(const server::Config& config) {
+    auto mounted = storage::check_log_mounted(config.data_dir, config.log_dir);
+    if (!mounted)
+        mounted.error().where += " Nothing was changed. If the disk is lost, start a member empty, or use zabd recover";
+    return mounted;
+}
+
 bool client_port_is_used(const server::Config& config) {
     boost::asio::io_context io;
     return net::check_listening(io, config.client_address, config.client_port).in_use;

@@ -18,6 +18,9 @@ struct StartCheck {
 [[nodiscard]] StartCheck check_start(const server::Config& config);
 /// Part of that: the certificates of all ports, and what logins need.
 Result<void> check_key_files(const server::Config& config);
+/// Comes first. An error means exit code 1, so that a service manager retries. A wait in this process might never end:
+/// a container need not see later mounts.
+Result<void> check_mounts(const server::Config& config);
 [[nodiscard]] bool client_port_is_used(const server::Config& config);
 
 }  // namespace zabd::program

@@ -4,6 +4,7 @@
 #include "storage/data_dir.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "storage/disk/file.hpp"
+#include "storage/stray_files.hpp"
 #include "storage/zookeeper/content.hpp"
 #include "storage/zookeeper/directory.hpp"
 
@@ -39,7 +40,7 @@ Result<std::uint32_t> checksum_of_file(const fs::path& path) {
 Result<std::vector<std::string>> zookeeper_files(const AdoptionOptions& options) {
     std::vector<std::string> lines;
     for (const auto& root : std::set{options.data_dir, options.log_dir}) {
-        if (!is_there(root / storage::kZookeeperVersion)) continue;
+        if (!storage::holds_data(root / storage::kZookeeperVersion)) continue;
         const auto found = storage::list_zookeeper_directory(root, {});
         if (!found) return std::unexpected(found.error());
         for (const auto& files : {found->snapshots, found->logs})
@@ -68,15 +69,17 @@ std::unexpected<Error> two_states(const AdoptionOptions& options, std::string_vi
 }  // namespace
 
 Result<Adoption> check_adoption(const AdoptionOptions& options) {
-    if (!is_there(options.data_dir / storage::kZookeeperVersion) &&
-        !is_there(options.log_dir / storage::kZookeeperVersion)) {
-        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
-        return read_adoption(options.data_dir / storage::kAdoptionFile) == "" ? Adoption::kDue : Adoption::kNone;
-    }
-    if (const auto process = zookeeper_process(options.data_dir, options.log_dir)) {
+    // ZooKeeper 3.4 has an empty version-2 until its first write.
+    const bool may_run = is_there(options.data_dir / storage::kZookeeperVersion) || is_there(options.log_dir / storage::kZookeeperVersion);
+    if (const auto process = may_run ? zookeeper_process(options.data_dir, options.log_dir) : std::nullopt) {
         return failure(ErrorKind::kInUse,
                        fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",
                                    options.data_dir.string(), *process));
+    }
+    if (!storage::holds_data(options.data_dir / storage::kZookeeperVersion) &&
+        !storage::holds_data(options.log_dir / storage::kZookeeperVersion)) {
+        // An unfinished record is completed. Otherwise a version-2 that returns would replace what is written from now on.
+        return read_adoption(options.data_dir / storage::kAdoptionFile) == "" ? Adoption::kDue : Adoption::kNone;
     }
     const bool has_own = is_there(options.data_dir / "zabd/format") || is_there(options.data_dir / "zabd/hard-state");
     if (!is_there(options.data_dir / storage::kAdoptionFile)) {
@@ -93,7 +96,7 @@ Result<Adoption> check_adoption(const AdoptionOptions& options) {
         if (!has_own) return Adoption::kDue;
         return two_states(options, "ZooKeeper has written " + line.substr(0, line.find(' ')) + " since zabd took over");
     }
-    if (has_own || files->empty()) return Adoption::kNone;
+    if (has_own) return Adoption::kNone;
     if (options.member) return Adoption::kEmptied;
     return failure(ErrorKind::kUnsupported,
                    fmt::format("{}: zabd/ is missing, and ZooKeeper's files lack all that was written since zabd took "

@@ -86,7 +86,8 @@ Result<void> LogSegments::Opening::list_files() {
     if (!names) return std::unexpected(names.error());
     for (const auto& name : *names) {
         if (const auto number = segment_number(name)) numbers_.push_back(*number);
-        if (name.ends_with(kUnfinishedSuffix)) unfinished_.push_back(options_.directory / name);
+        if (name.ends_with(kUnfinishedSuffix) && segment_number(name.substr(0, name.rfind('.'))))
+            unfinished_.push_back(options_.directory / name);
     }
     for (std::size_t n = 1; n < numbers_.size(); ++n) {
         if (numbers_[n] != numbers_[n - 1] + 1)

@@ -35,7 +35,7 @@ Result<microseconds> median_sync(File& file) {
 }  // namespace
 
 Result<microseconds> probe_sync(FileSystem& files, const std::filesystem::path& directory) {
-    // If we crash before the file is removed, the log removes it at its next start because of the suffix.
+    // If we crash before the file is removed, the probe of the next start removes it.
     const auto path = directory / "sync-probe.tmp";
     const auto file = files.create(path);
     if (!file) return std::unexpected(file.error());

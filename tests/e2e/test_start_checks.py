@@ -77,3 +77,49 @@ def test_0_3_0_starts_on_recorded_members(tmp_path: pathlib.Path, reconfig: str)
             member.use_program(program)
         roll(ensemble, reconfigEnabled=reconfig)
         assert "/kept" in ensemble.tree(1)
+
+
+def litter(*directories: pathlib.Path) -> None:
+    for directory in directories:
+        for name in ("version-2", "lost+found/#12", "copy.tmp/more", "empty"):
+            (directory / name).mkdir(parents=True, exist_ok=True)
+        for name in ("version-2/README", ".nfs0001", ".myid.swp", "myid~", "#myid#", "zookeeper_server.pid",
+                     "0000000000000001.log.bak"):
+            (directory / name).write_text("stray")
+
+
+def test_stray_files_prevent_no_start_restore_or_import(tmp_path: pathlib.Path) -> None:
+    data, log, archive = tmp_path / "data", tmp_path / "log", tmp_path / "archive"
+    server = harness.zabd(tmp_path, archiving(archive), dataLogDir=log)
+    with server:
+        create(server, "/kept")
+        await_archived(server, archive)
+    litter(data, log, data / "zabd", log / "zabd", data / "zabd/checkpoint", log / "zabd/log")
+    zabd("--check", server.config_file)
+    with server:
+        assert "/kept" in tree_of(server)
+    for root in (data, log):
+        shutil.rmtree(root / "zabd")
+    zabd("restore", "--from", archive, "--to", data, "--log-to", log)
+    with server:
+        assert "/kept" in tree_of(server)
+    shutil.rmtree(data / "zabd")
+    zabd("import", "--from", RECORDED, "--to", data)
+    with harness.zabd(tmp_path) as imported:
+        assert len(tree_of(imported)) > 10
+
+
+def test_a_log_disk_that_is_not_mounted_is_left_empty_and_worth_a_retry(tmp_path: pathlib.Path) -> None:
+    log = tmp_path / "log"
+    with harness.zabd(tmp_path, dataLogDir=log) as server:
+        create(server, "/kept")
+    disk = log.rename(tmp_path / "disk")
+    for _ in ("below the mount point", "the mount point itself"):
+        files = sorted(tmp_path.rglob("*"))
+        for options in ([], ["--check"]):
+            assert "Is its disk mounted?" in zabd(*options, server.config_file, code=1).stderr
+        assert sorted(tmp_path.rglob("*")) == files
+        log.mkdir(exist_ok=True)
+    disk.rename(log)
+    with server:
+        assert "/kept" in tree_of(server)

@@ -184,10 +184,11 @@ TEST_CASE("only a directory of zabd is exported, and only to an empty one", "[se
     SECTION("the target holds something") {
         REQUIRE(import_zookeeper({.from = archived("standalone"), .to = work.from}));
         fs::create_directories(work.to / "version-2");
+        std::ofstream(work.to / "version-2" / "snapshot.0") << "ZKSN";
         const auto report = work.run();
         REQUIRE_FALSE(report);
         CHECK(report.error().code == ErrorKind::kBadConfig);
-        CHECK(fs::is_empty(work.to / "version-2"));
+        CHECK(std::distance(fs::directory_iterator(work.to / "version-2"), {}) == 1);
     }
     SECTION("the number of a member may be there, and stays") {
         REQUIRE(import_zookeeper({.from = archived("ensemble-truncated"), .to = work.from}));

@@ -150,6 +150,7 @@ TEST_CASE("S-12: directories that do not belong together are told", "[storage][d
         const auto opened = DataDir::open(state, log);
         CHECK(opened.error().code == ErrorKind::kDamaged);
         CHECK_THAT(opened.error().where, ContainsSubstring("Is its disk mounted?"));
+        CHECK_FALSE(fs::exists(log));
     }
     SECTION("dataLogDir was dropped from the configuration") {
         CHECK_THAT(DataDir::open(state, state).error().where, ContainsSubstring("its log is in another directory"));
