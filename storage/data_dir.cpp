@@ -329,7 +329,7 @@ Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
     const auto log = log_root.lexically_normal();
     for (const auto& place : {own, log}) {
         if (auto checked = check_place(place, own); !checked) return checked;
-        if (auto usable = check_access(place); !usable) return usable;
+        if (auto usable = check_access(place / "zabd"); !usable) return usable;
         if (auto unlocked = check_unlocked(place); !unlocked) return unlocked;
     }
     return check_pair(own, log);

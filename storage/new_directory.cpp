@@ -63,10 +63,11 @@ HardState ImportedEpochs::applied_to(const HardState& former) const {
     return state;
 }
 
-NewDirectory::NewDirectory() : pending_(Zxid{}) {}
+NewDirectory::NewDirectory(DataOwner owner) : owner_(std::move(owner)), pending_(Zxid{}) {}
 
 NewDirectory::~NewDirectory() {
     store_.reset();
+    if (directory_) (void)owner_.apply();  // for the quarantine, and for what a failure has left
     std::error_code error;  // the next attempt removes what remains
     for (const auto& root : roots_)
         fs::remove_all(keeps_mark_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
@@ -78,7 +79,7 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
                            fs::weakly_canonical(root / "zabd", error) != fs::weakly_canonical(log_root / "zabd", error);
     if (two_roots)
         if (auto taken = take_back_log(root, log_root); !taken) return std::unexpected(taken.error());
-    std::unique_ptr<NewDirectory> made(new NewDirectory);
+    std::unique_ptr<NewDirectory> made(new NewDirectory({root, two_roots ? log_root : root}));
     const bool was_marked = fs::exists(root / kUnfinishedDirectory, error);
     made->keeps_mark_ = was_marked;
     for (const auto& place : two_roots ? std::vector{root, log_root} : std::vector{root}) {
@@ -92,7 +93,7 @@ Result<std::unique_ptr<NewDirectory>> NewDirectory::begin(const fs::path& root, 
 }
 
 Result<std::unique_ptr<NewDirectory>> NewDirectory::replace(const fs::path& root, const fs::path& log_root) {
-    std::unique_ptr<NewDirectory> made(new NewDirectory);
+    std::unique_ptr<NewDirectory> made(new NewDirectory({root, log_root}));
     if (auto opened = made->open(root, log_root); !opened) return std::unexpected(opened.error());
     return made;
 }
@@ -115,7 +116,7 @@ Result<void> NewDirectory::open(const fs::path& root, const fs::path& log_root) 
         nothing);
     if (!store) return std::unexpected(store.error());
     store_ = std::move(*store);
-    return {};
+    return owner_.apply();  // so that the service can remove this generation if the command is killed
 }
 
 std::optional<std::uint64_t> NewDirectory::ensemble() const {
@@ -159,6 +160,7 @@ Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
                                              has_segment(directory_->log_directory(generation_ - 1)));
     if (had_data)
         if (auto marked = directory_->mark_for_quarantine(generation_ - 1); !marked) return marked;
+    if (auto owned = owner_.apply(); !owned) return owned;
     state.has_history = true;
     if (auto saved = hard_state_->save({std::move(state), generation_}); !saved) return saved;
     if (!keeps_members_)  // only now: the former history must never go by other members

@@ -5,6 +5,7 @@
 //           removes the rest.
 // Replacing In an existing data directory the state becomes the next generation, and one write of the hard state
 //           switches to it. The old log and checkpoint then go to quarantine, after a crash at the next start.
+// Owner     If root does this, the files go to the user of the service (data_owner.hpp).
 // Threads   the caller's.
 // Errors    ErrorKind::kBadConfig if ROOT holds anything else; those of DataDir, LmdbStore and Log. ROOT/unfinished is
 //           emptied. It stays if it was there before or writing had begun, so that no server starts with nothing.
@@ -16,6 +17,7 @@
 #include "base/state_images.hpp"
 #include "storage/checkpoint/pending_images.hpp"
 #include "storage/data_dir.hpp"
+#include "storage/data_owner.hpp"
 #include "storage/hard_state.hpp"
 
 #include <cstdint>
@@ -55,6 +57,8 @@ public:
 
     /// The members that the directory has stored stay valid. Otherwise those of zoo.cfg count again.
     void keep_members() { keeps_members_ = true; }
+    /// The caller creates this file. It gets the owner of the data.
+    void add_file(const std::filesystem::path& path) { owner_.add(path); }
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
@@ -71,11 +75,12 @@ public:
     [[nodiscard]] const std::filesystem::path& quarantine() const { return quarantine_; }
 
 private:
-    NewDirectory();
+    explicit NewDirectory(DataOwner owner);
     Result<void> open(const std::filesystem::path& root, const std::filesystem::path& log_root);
     Result<void> switch_to(Zxid zxid, HardState state);
     Result<void> commit();
 
+    DataOwner owner_;
     /// In which ROOT/unfinished is built, the dataDir last; none when replacing.
     std::vector<std::filesystem::path> roots_;
     std::filesystem::path quarantine_;

@@ -237,8 +237,10 @@ private:
                                              .provisional = found_.current_epoch.has_value()};
         // First, because an import that is complete cannot be repeated.
         const auto number = options_.to / storage::kServerNumber;
-        if (std::error_code error; found_.server_number && !fs::exists(number, error))
+        if (std::error_code error; found_.server_number && !fs::exists(number, error)) {
+            target.add_file(number);
             written = storage::replace_file(storage::real_file_system(), number, *found_.server_number + "\n");
+        }
         return written ? target.finish(report_.zxid, epochs) : written;
     }
 

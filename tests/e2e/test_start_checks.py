@@ -123,3 +123,57 @@ def test_a_log_disk_that_is_not_mounted_is_left_empty_and_worth_a_retry(tmp_path
     disk.rename(log)
     with server:
         assert "/kept" in tree_of(server)
+
+
+SERVICE = 54321
+
+
+@pytest.fixture
+def public() -> Iterator[pathlib.Path]:
+    """A directory of root that other users can reach. Its `data` belongs to the service."""
+    with tempfile.TemporaryDirectory() as name:
+        top = pathlib.Path(name)
+        top.chmod(0o755)
+        (top / "data").mkdir()
+        try:
+            os.chown(top / "data", SERVICE, SERVICE)
+        except OSError:
+            pytest.skip("needs root")
+        yield top
+
+
+def owners(*roots: pathlib.Path) -> set[int]:
+    return {path.lstat().st_uid for root in roots for path in (root, *root.rglob("*"))}
+
+
+def test_root_leaves_files_that_the_service_can_use(public: pathlib.Path, tmp_path: pathlib.Path) -> None:
+    data, log, archive = public / "data", public / "new/log", tmp_path / "archive"
+    with harness.zabd(tmp_path, archiving(archive)) as source:
+        create(source, "/kept")
+        await_archived(source, archive)
+    command = ["setpriv", f"--reuid={SERVICE}", f"--regid={SERVICE}", "--clear-groups", harness.zabd_binary()]
+    server = harness.Server(public, command, {"dataLogDir": log, "admin.enableServer": "false"})
+    server.config_file.chmod(0o644)
+    for arguments in (("restore", "--from", archive, "--to", data, "--log-to", log),
+                      ("recover", "--yes", "--members", server.config_file)):
+        zabd(*arguments)
+        assert owners(data, log.parent) == {SERVICE}
+        os.chown(log, 0, 0)     # as the mount point of a new disk
+        log.chmod(0o755)
+        run(*command, "--check", server.config_file)
+        with server:
+            assert "/kept" in tree_of(server)
+        os.chown(log, SERVICE, SERVICE)
+    zabd("import", "--from", RECORDED.with_name("ensemble-truncated"), "--to", data / "imported")
+    assert owners(data / "imported", data / "imported/myid") == {SERVICE}
+
+
+def test_root_gives_away_nothing_that_a_link_points_to(public: pathlib.Path) -> None:
+    data, other = public / "data", public / "other"
+    zabd("import", "--from", RECORDED.with_name("ensemble-truncated"), "--to", data)
+    assert owners(data) == {SERVICE}
+    litter(other)
+    (data / "zabd/symbolic").symlink_to(other)
+    (data / "zabd/hard").hardlink_to(other / "myid~")
+    zabd("recover", "--yes", "--members", data)
+    assert owners(other) == {0}
