@@ -70,6 +70,10 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
     checkpoint_levels_ = {.usual = triggers.bytes_max / 5 * 4, .full = triggers.bytes_max};
     Restorer restorer;
     auto state = restorer.visitor();
+    state.on_node = [this, restore = state.on_node](const NodeRecord& record, Bytes data) {
+        large_nodes_.add(record, data.size());
+        return restore(record, std::move(data));
+    };
     state.on_progress = [](const storage::LoadProgress& progress) {
         spdlog::info("loading the checkpoint: nodes={} of {}", progress.nodes, progress.nodes_total);
     };
@@ -122,6 +126,7 @@ void StorageShell::start() {
 }
 
 void StorageShell::start_log_and_checkpoint() {
+    if (const auto warning = large_nodes_.warning()) spdlog::warn("{}", *warning);
     storage_.checkpoint->start([report = checkpoint_signal_.begin_source()](const auto& progress) {
         release_free_memory();  // of the checkpoint's thread, which has just freed a batch
         report(progress);
@@ -213,6 +218,12 @@ void StorageShell::open_snapshot(OnSnapshot ready) {
 }
 
 // --- installing ------------------------------------------------------------------------------------------------------
+
+void StorageShell::carry_out(core::PutInstall& output) {
+    if (output.begins) large_nodes_ = LargeNodes(config_.frame_bytes_max);
+    large_nodes_.add(output.images);
+    storage_.installer->put(std::move(output.images), output.begins);
+}
 
 void StorageShell::carry_out(core::FinishInstall& output) {
     ZABD_ASSERT(!installing_);

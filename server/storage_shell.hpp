@@ -10,6 +10,7 @@
 
 #include "base/pressure.hpp"
 #include "server/config/config.hpp"
+#include "server/convert/large_nodes.hpp"
 #include "server/core_feed.hpp"
 #include "server/full_disk.hpp"
 #include "server/log_holds.hpp"
@@ -58,7 +59,7 @@ public:
     void carry_out(core::TruncateLog& output);
     void carry_out(core::ReadLog& output);
     void carry_out(core::SaveHardState& output);
-    void carry_out(core::PutInstall& output) { storage_.installer->put(std::move(output.images), output.begins); }
+    void carry_out(core::PutInstall& output);
     void carry_out(core::FinishInstall& output);
     void carry_out(core::DropInstall&) { storage_.installer->drop(); }
     /// How many appended records need a flush().
@@ -155,8 +156,9 @@ private:
     storage::Log::Figures log_figures_last_;              // at the last tick
     storage::CheckpointFigures checkpoint_figures_last_;  // after the last batch
     storage::RewriteFigures rewrites_logged_;
-    storage::Checkpoint* loading_ = nullptr;  // the checkpoint, while open() replays the log
-    storage::Storage storage_;                // below the members that its threads use
+    LargeNodes large_nodes_{config_.frame_bytes_max};  // of the checkpoint or snapshot that is being loaded
+    storage::Checkpoint* loading_ = nullptr;           // the checkpoint, while open() replays the log
+    storage::Storage storage_;                         // below the members that its threads use
 };
 
 }  // namespace zabd::server

@@ -241,7 +241,8 @@ public:
             if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
         }
         // Before anything is created, because a directory may be the mount point of a disk that comes later.
-        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting) return std::unexpected(fitting.error());
+        if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting)
+            return std::unexpected(fitting.error());
         for (const auto& root : data_->roots()) {
             if (auto made = make_directories(root / "zabd"); !made) return std::unexpected(made.error());
             if (auto locked = lock(root / "zabd" / "lock"); !locked) return std::unexpected(locked.error());
@@ -340,7 +341,8 @@ Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {
     std::error_code error;
     if (!state || state->holds != kHoldsState || fs::exists(log_root / "zabd" / "format", error) || has_files(log_root))
         return {};
-    return failure(ErrorKind::kDamaged, log_root.string() + ": the log of " + root.string() + " should be here, but is not" +
+    return failure(ErrorKind::kDamaged, log_root.string() + ": the log of " + root.string() +
+                                            " should be here, but is not" +
                                             (error ? " (" + error.message() + ")" : "") + ". Is its disk mounted?");
 }
 

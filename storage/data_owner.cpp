@@ -54,7 +54,8 @@ int DataOwner::apply_at(int directory, const char* name) const {
     struct stat status{};
     int error = ::fstat(file, &status) == 0 ? 0 : errno;
     if (S_ISDIR(status.st_mode)) error = apply_below(file);
-    const bool ours = status.st_uid == 0 && (S_ISDIR(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink == 1));
+    const bool ours =
+        status.st_uid == 0 && (S_ISDIR(status.st_mode) || (S_ISREG(status.st_mode) && status.st_nlink == 1));
     if (ours && ::fchownat(file, "", user_, group_, AT_EMPTY_PATH) != 0) error = errno;
     ::close(file);
     return error;

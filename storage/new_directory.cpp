@@ -68,7 +68,7 @@ NewDirectory::NewDirectory(DataOwner owner) : owner_(std::move(owner)), pending_
 NewDirectory::~NewDirectory() {
     store_.reset();
     if (directory_) (void)owner_.apply();  // for the quarantine, and for what a failure has left
-    std::error_code error;  // the next attempt removes what remains
+    std::error_code error;                 // the next attempt removes what remains
     for (const auto& root : roots_)
         fs::remove_all(keeps_mark_ ? root / kUnfinishedDirectory / "zabd" : root / kUnfinishedDirectory, error);
 }

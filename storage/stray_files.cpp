@@ -29,7 +29,8 @@ bool is_stray(const fs::path& entry) {
     if (name == kZookeeperVersion) return !holds_data(entry);
     if (std::error_code ignored; fs::is_directory(fs::symlink_status(entry, ignored)) && fs::is_empty(entry, ignored))
         return true;
-    return std::ranges::any_of(kPatterns, [&](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
+    return std::ranges::any_of(kPatterns,
+                               [&](const char* pattern) { return ::fnmatch(pattern, name.c_str(), 0) == 0; });
 }
 
 }  // namespace zabd::storage

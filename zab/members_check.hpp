@@ -32,6 +32,7 @@ enum class MembersConflict {
 
 /// The committed part of Members::stored(), with or without a version. No servers: nothing is recorded.
 [[nodiscard]] wire::EnsembleLines recorded_members(std::string_view stored);
-[[nodiscard]] MembersConflict members_conflict(const wire::EnsembleLines& recorded, const ConfiguredMembers& configured);
+[[nodiscard]] MembersConflict members_conflict(const wire::EnsembleLines& recorded,
+                                               const ConfiguredMembers& configured);
 
 }  // namespace zabd::zab

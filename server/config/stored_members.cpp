@@ -49,8 +49,7 @@ bool votes_alone(const Config& config, std::string_view stored) {
 
 std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
     const bool versioned = wire::version_in(found.members) != Zxid{};
-    if (versioned || !found.provisional || !config.ensemble || !config.reconfig_enabled)
-        return found.members;
+    if (versioned || !found.provisional || !config.ensemble || !config.reconfig_enabled) return found.members;
     const auto given = wire::version_in(config.ensemble->config_text);  // 0: the data begin another ensemble
     const auto* node = tree.find(znode::kConfigPath);
     const auto change = zab::Configuration::parse(node ? node->data.view() : "");

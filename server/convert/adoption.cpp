@@ -70,7 +70,8 @@ std::unexpected<Error> two_states(const AdoptionOptions& options, std::string_vi
 
 Result<Adoption> check_adoption(const AdoptionOptions& options) {
     // ZooKeeper 3.4 has an empty version-2 until its first write.
-    const bool may_run = is_there(options.data_dir / storage::kZookeeperVersion) || is_there(options.log_dir / storage::kZookeeperVersion);
+    const bool may_run = is_there(options.data_dir / storage::kZookeeperVersion) ||
+                         is_there(options.log_dir / storage::kZookeeperVersion);
     if (const auto process = may_run ? zookeeper_process(options.data_dir, options.log_dir) : std::nullopt) {
         return failure(ErrorKind::kInUse,
                        fmt::format("{}: ZooKeeper still runs on this directory, as process {}. Stop it first",

@@ -2,6 +2,8 @@
 
 #include "base/text.hpp"
 #include "core/imported_state.hpp"
+#include "server/config/config.hpp"
+#include "server/convert/large_nodes.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/zookeeper/content.hpp"
@@ -227,10 +229,14 @@ private:
         report_.nodes = state_->state().tree.node_count();
         report_.sessions = state_->sessions().size();
         Result<void> written;
+        LargeNodes large(Config().frame_bytes_max);
         state_->for_each_images([&](StateImages images) {
+            large.add(images);
             if (written) written = target.put(std::move(images));
         });
         if (!written) return written;
+        // In place a start follows, which knows the configured limit.
+        if (const auto warning = large.warning(); warning && options_.to != options_.from) note(*warning);
         const storage::ImportedEpochs epochs{.accepted_epoch = report_.accepted_epoch,
                                              .current_epoch = report_.current_epoch,
                                              // A member's log may end with transactions that no quorum has.

@@ -101,3 +101,19 @@ def test_members_change_over_one_by_one(tmp_path: pathlib.Path) -> None:
         ensemble[1].await_in_log("this member starts empty")
         ensemble.await_converged()
         assert set(ensemble.tree(1)) == {"/", "/1", "/2", "/3"}
+
+
+def test_nodes_above_the_size_limit_are_reported_however_they_arrive(tmp_path: pathlib.Path) -> None:
+    warning = "jute.maxbuffer=1048575: nodes=1. The largest is named 'large' and has 1100000 bytes"
+    raised = {"jute.maxbuffer": 2_000_000}
+    with harness.zabd(tmp_path / "source", raised) as source:
+        create(source, "/large", data=bytes(1_100_000))
+    ensemble = Ensemble(tmp_path)
+    zabd("export", "--from", source.data_dir, "--to", ensemble[1].data_dir)
+    assert warning in zabd("import", "--from", ensemble[1].data_dir, "--to", ensemble[2].data_dir).stdout
+    ensemble[2].write_config(**raised)
+    with ensemble:
+        ensemble[1].await_in_log(warning)       # in place
+        ensemble[3].await_in_log(warning)       # in a snapshot
+        ensemble.stop(2)
+    assert "too large" not in ensemble[2].log_text()

@@ -55,12 +55,22 @@ TEST_CASE("a file may change the members unless it leaves out a quorum of them",
         CHECK(found == members_conflict(former, {ServerId{1}, given.membership, given.lines}));
         return found;
     };
-    for (const auto& [recorded, configured] : {std::pair{"", "p"}, {"p", "ppp"}, {"-p", "p"}, {"ppp", "ppppp"}, {"ppppp", "ppp"},
-            {"ppp", "pp"}, {"pp", "p"}, {"poo", "p"}, {"ppp", "pp-p"}, {"oppp", "pppp"}, {"oppp", "o---p"}}) {
+    for (const auto& [recorded, configured] : {std::pair{"", "p"},
+                                               {"p", "ppp"},
+                                               {"-p", "p"},
+                                               {"ppp", "ppppp"},
+                                               {"ppppp", "ppp"},
+                                               {"ppp", "pp"},
+                                               {"pp", "p"},
+                                               {"poo", "p"},
+                                               {"ppp", "pp-p"},
+                                               {"oppp", "pppp"},
+                                               {"oppp", "o---p"}}) {
         CAPTURE(recorded, configured);
         CHECK(conflict(recorded, configured) == MembersConflict::kNone);
     }
-    for (const auto& [recorded, configured] : {std::pair{"ppp", "p"}, {"ppp", "poo"}, {"ppppp", "pp"}, {"ppp", "p--pp"}, {"op", "p"}}) {
+    for (const auto& [recorded, configured] :
+         {std::pair{"ppp", "p"}, {"ppp", "poo"}, {"ppppp", "pp"}, {"ppp", "p--pp"}, {"op", "p"}}) {
         CAPTURE(recorded, configured);
         CHECK(conflict(recorded, configured) == MembersConflict::kQuorumLeftOut);
     }
