@@ -49,22 +49,33 @@ def test_members_that_never_had_a_quorum_are_not_recorded(tmp_path: pathlib.Path
     server = Ensemble(tmp_path)[1]
     server.launch()
     with server:
-        server.await_in_log("looking")
+        server.await_in_log("cannot reach server=2")
     server.write_config(**without(1, 2, 3))
     with server:
         create(server, "/written")
 
 
-def test_rolling_restarts_shrink_an_ensemble_to_a_standalone_server(tmp_path: pathlib.Path) -> None:
+def test_rolling_restarts_shrink_an_ensemble_to_a_standalone_server_and_grow_it(tmp_path: pathlib.Path) -> None:
     with Ensemble(tmp_path) as ensemble:
+        keys = dict(line.split("=") for line in ensemble[1].config_file.read_text().splitlines())
         create(ensemble[1], "/kept")
         roll(ensemble, reconfigEnabled="true")
         roll(ensemble, reconfigEnabled="false")
         ensemble.stop(3)
         roll(ensemble, **without(3))
-    ensemble[1].write_config(**without(2))
-    with ensemble[1] as alone:
-        assert "/kept" in tree_of(alone)
+        ensemble.kill_all()
+        ensemble[1].write_config(**without(2))
+        with ensemble[1] as alone:
+            create(alone, "/alone")
+        ensemble.wipe(2)
+        ensemble.wipe(3)
+        ensemble[1].write_config(**{"server.2": keys["server.2"]})
+        ensemble.launch(1, 2)
+        ensemble.await_all_in()
+        roll(ensemble, **{"server.3": keys["server.3"]})
+        ensemble.launch(3)
+        ensemble.await_all_in()
+        assert {"/kept", "/alone"} <= set(ensemble.tree(3))
 
 
 @pytest.mark.full
@@ -105,7 +116,7 @@ def test_stray_files_prevent_no_start_restore_or_import(tmp_path: pathlib.Path) 
         assert "/kept" in tree_of(server)
     shutil.rmtree(data / "zabd")
     zabd("import", "--from", RECORDED, "--to", data)
-    with harness.zabd(tmp_path) as imported:
+    with harness.zabd(tmp_path, skipACL="yes") as imported:
         assert len(tree_of(imported)) > 10
 
 
@@ -116,8 +127,8 @@ def test_a_log_disk_that_is_not_mounted_is_left_empty_and_worth_a_retry(tmp_path
     disk = log.rename(tmp_path / "disk")
     for _ in ("below the mount point", "the mount point itself"):
         files = sorted(tmp_path.rglob("*"))
-        for options in ([], ["--check"]):
-            assert "Is its disk mounted?" in zabd(*options, server.config_file, code=1).stderr
+        for arguments in ((server.config_file,), ("--check", server.config_file)):
+            assert "Is its disk mounted?" in zabd(*arguments, code=1).stderr
         assert sorted(tmp_path.rglob("*")) == files
         log.mkdir(exist_ok=True)
     disk.rename(log)
