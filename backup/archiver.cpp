@@ -1,9 +1,11 @@
 #include "backup/archiver.hpp"
 
+#include "backup/forks.hpp"
 #include "base/assert.hpp"
 #include "base/text.hpp"
 #include "storage/disk/crc32c.hpp"
 #include "wire/jute.hpp"
+#include "zab/branches.hpp"
 
 #include <fmt/format.h>
 
@@ -13,9 +15,15 @@ namespace zabd::backup {
 namespace {
 
 /// A drill may write into the same directory with the same number.
-std::string unfinished_name(const Header& header) {
+std::string unfinished_prefix(const Header& header) {
     return fmt::format("unfinished-{}-{}-{}", header.kind == Kind::kBase ? "base" : "log", header.server,
                        history_text(header.lineage.id));
+}
+
+/// A clone has the same history too.
+std::string unfinished_name(const Header& header) {
+    const auto writer = zab::writer_of(header.timelines, header.to.zxid);
+    return unfinished_prefix(header) + "-" + history_text(static_cast<HistoryId>(writer));
 }
 
 /// Empty if it cannot be read.
@@ -39,7 +47,8 @@ Archiver::Archiver(storage::FileSystem& files, Source& source, ArchiverOptions o
 
 std::optional<Archiver::Position> Archiver::read_position(storage::FileSystem& files,
                                                           const std::filesystem::path& file) {
-    return wire::decoded<Position>(content_of(files, file) + wire::encoded(HistoryId::kNone));
+    return wire::decoded<Position>(content_of(files, file) + wire::encoded(HistoryId::kNone) +
+                                   wire::encoded(Timelines()));
 }
 
 void Archiver::find_undelivered() {
@@ -53,6 +62,14 @@ void Archiver::find_undelivered() {
         position_ && (name->kind == Kind::kBase ? position_->base_time_ms == name->time_ms : position_->file == name);
     if (const auto reader = FileReader::open(files_, options_.directory / noted); reader && !delivered)
         undelivered_ = reader->header();
+}
+
+/// What a crash has left. If a clone is just writing one of them, it tries again.
+void Archiver::remove_unfinished(const Present& present) {
+    const auto base = unfinished_prefix(present.header(Kind::kBase, {}));
+    const auto log = unfinished_prefix(present.header(Kind::kLog, {}));
+    for (const auto& name : files_.list(options_.directory).value_or(std::vector<std::string>()))
+        if (name.starts_with(base) || name.starts_with(log)) (void)files_.remove(options_.directory / name);
 }
 
 Result<void> Archiver::archive_log(Instant now) { return conclude(write_due_log(now), now); }
@@ -83,11 +100,13 @@ Result<void> Archiver::write_due_log(Instant now) {
     if (!present) return std::unexpected(present.error());
     const auto log = present->header(Kind::kLog, {});
     if (!present->serving) {
-        const bool has_more = position_ && continues_position(*present) && log.to.zxid > position_->file.zxid;
+        const bool has_more = position_ && continues_position(*present) && includes_position(*present) &&
+                              log.to.zxid > position_->file.zxid;
         if (auto written = has_more && present->confirmed ? write_log(log, now) : Result<void>(); !written)
             return written;
         return Source::no_leader();
     }
+    if (!own_) remove_unfinished(*present);
     own_ = *present;
     if (auto checked = check_position(*present); !checked) return checked;
     // A log under the history's new id also shows that the files before it belong to this history.
@@ -108,8 +127,10 @@ Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
         auto stream = FileStream::base(source_, true);
         if (!stream) return std::unexpected(stream.error());
         base_.emplace(files_, options_.directory, std::move(*stream));
-        // A log leads exactly to the base, even an empty one: 0.2.0 finds the base by the next log's beginning.
         const auto& header = base_->stream.header();
+        own_->point = header.to;  // retention counts no file beyond it
+        own_->timelines = header.timelines;
+        // A log leads exactly to the base, even an empty one: 0.2.0 finds the base by the next log's beginning.
         if (position_ && position_->point() != header.to)
             if (auto written = write_log(header, now); !written) return written;
     }
@@ -122,10 +143,15 @@ Result<void> Archiver::write_base_piece(Instant now, Pace pace) {
 }
 
 bool Archiver::continues_position(const Present& present) const {
-    const auto& [last, digest, base_time_ms, destination, history] = *position_;
+    const auto& [last, digest, base_time_ms, destination, history, timelines] = *position_;
     const auto& lineage = present.lineage;
     const bool may_be_same = history == lineage.id || history == HistoryId::kNone || lineage.id == HistoryId::kNone;
     return last.server == present.server && may_be_same && last.zxid >= lineage.first;
+}
+
+bool Archiver::includes_position(const Present& present) const {
+    return zab::includes(committed_branch(present.timelines, present.point.zxid),
+                         committed_branch(position_->timelines, position_->file.zxid));
 }
 
 Result<void> Archiver::check_position(const Present& present) {
@@ -133,8 +159,8 @@ Result<void> Archiver::check_position(const Present& present) {
     const auto last = position_->file;
     if (!continues_position(present)) {
         position_.reset();  // a new history begins with a base, and that is no gap
-    } else if (last.zxid > present.point.zxid) {
-        begin_anew("this server has less than that");
+    } else if (!includes_position(present)) {
+        begin_anew("this server has less than that, or another branch");
     } else if (options_.keeps_files && !files_.open_to_read(options_.directory / last.text())) {
         const auto names = files_.list(options_.directory);  // a volume that is away for a while is no gap
         if (!names) return std::unexpected(names.error());
@@ -148,6 +174,7 @@ Result<void> Archiver::write_log(Header header, Instant now) {
     header.kind = Kind::kLog;
     header.from = position_->point();
     header.of_archive = true;
+    header.timelines = timelines_since(std::move(header.timelines), header.from.zxid);
     if (Name::of(header) == position_->file) return {};  // in the same millisecond
     Writing log(files_, options_.directory, FileStream(source_, std::move(header)));
     auto more = write_piece(log);
@@ -187,8 +214,12 @@ Result<void> Archiver::deliver(Instant now) {
     if (!options_.keeps_files) (void)files_.remove(path);  // the command may have moved it
     const bool is_base = name.kind == Kind::kBase;
     if (is_base ? !position_ : position_ && position_->point() == header.from) {
-        position_ = {name, header.to.digest, position_.value_or(Position{}).base_time_ms,
-                     storage::crc32c(options_.destination), header.lineage.id};
+        position_ = {name,
+                     header.to.digest,
+                     position_.value_or(Position{}).base_time_ms,
+                     storage::crc32c(options_.destination),
+                     header.lineage.id,
+                     header.timelines};
         log_at_ = now;
     }
     if (!position_) return {};

@@ -4,7 +4,8 @@
 //           so two logs may overlap, but none is missing.
 // Bases     are written piece by piece, and logs in between. They are due by the monotonic clock.
 // Delivery  One file at a time. Its name is noted first, so that it is offered again after a crash or a stop.
-// Gaps      If the server's log no longer has what follows the position, the archive goes on with a base.
+// Gaps      If the server's log no longer has what follows the position, or the position is on another branch, the
+//           archive goes on with a base.
 // Errors    are returned, and the next call tries again. On a full disk, old files are removed meanwhile.
 #pragma once
 
@@ -47,11 +48,12 @@ public:
         std::int64_t base_time_ms = 0;
         std::int64_t destination = 0;  // its checksum
         HistoryId history{};           // 0.2.0 does not write it
+        Timelines timelines{};         // since 0.4.0
 
         [[nodiscard]] Point point() const { return {file.zxid, digest, file.time_ms}; }
         static void fields(auto& self, auto&& visit) {
             visit(self.file.time_ms, self.file.zxid, self.file.server, self.file.kind, self.digest, self.base_time_ms,
-                  self.destination, self.history);
+                  self.destination, self.history, self.timelines);
         }
     };
     /// nullopt: the file is missing or malformed.
@@ -67,10 +69,12 @@ private:
     };
 
     void find_undelivered();
+    void remove_unfinished(const Present& present);
     Result<void> write_due_log(Instant now);
     Result<void> write_base_piece(Instant now, Pace pace);
     Result<void> conclude(Result<void> outcome, Instant now);
     [[nodiscard]] bool continues_position(const Present& present) const;
+    [[nodiscard]] bool includes_position(const Present& present) const;
     Result<void> check_position(const Present& present);
     Result<void> write_log(Header header, Instant now);
     /// False: the file is complete, and waits for its delivery.

@@ -2,6 +2,7 @@
 
 #include "backup/moment.hpp"
 #include "base/text.hpp"
+#include "zab/branches.hpp"
 
 #include <fmt/format.h>
 
@@ -23,10 +24,11 @@ bool is_made_up(HistoryId id) { return static_cast<std::uint64_t>(id) <= UINT32_
 
 }  // namespace
 
-HistoryId HistoryFiles::real_id() const { return is_made_up(lineage.id) ? HistoryId::kNone : lineage.id; }
+HistoryId HistoryFiles::real_id() const { return is_made_up(lineage.id) ? HistoryId::kNone : id(); }
 
 std::string HistoryFiles::text() const {
-    auto text = "history=" + history_text(lineage.id);
+    auto text = "history=" + history_text(id());
+    if (forked()) text += " (a branch of history=" + history_text(lineage.id) + ")";
     if (is_made_up(lineage.id)) text += " (its files have no id)";
     if (!lineage.restored()) return text;
     const auto parent = lineage.parent == HistoryId::kNone ? "" : " from history=" + history_text(lineage.parent);
@@ -47,6 +49,7 @@ public:
         for (const auto& [log, before] : continuations_) join(log, before);
         join_upgrades();
         for (const auto& [name, id] : ids_) add(name, id);
+        for (auto& history : histories_) catalog_.add_branches(std::move(history));
     }
 
 private:
@@ -68,7 +71,11 @@ private:
         const auto agrees = [&](const Name& name) {
             return (name.kind == Kind::kLog && name != names.back()) || read_id(name) == id;
         };
-        const bool uniform = id != HistoryId::kNone && std::ranges::all_of(names, agrees);
+        bool uniform = !catalog_.options_.all_headers && id != HistoryId::kNone && std::ranges::all_of(names, agrees);
+        // A branch needs no base. But it gives out zxids again, so its files are out of step with their neighbours.
+        for (std::size_t at = 1; uniform && at < names.size(); ++at)
+            if (names[at].time_ms < names[at - 1].time_ms)
+                uniform = read_id(names[at - 1]) == id && read_id(names[at]) == id;
         for (const auto& name : names) uniform ? void(ids_[name] = id) : void(read_id(name));
     }
 
@@ -108,24 +115,26 @@ private:
 
     void add(const Name& name, HistoryId own) {
         const auto id = joined(own);
-        const auto [place, is_new] = catalog_.places_.try_emplace(id, catalog_.histories_.size());
+        const auto [place, is_new] = places_.try_emplace(id, histories_.size());
         if (is_new) {
-            catalog_.histories_.push_back({lineages_[id], {}});
-            catalog_.histories_.back().lineage.id = id;
+            histories_.push_back({lineages_[id], {}});
+            histories_.back().lineage.id = id;
         }
-        catalog_.places_[own] = place->second;
-        catalog_.histories_[place->second].names.push_back(name);
+        catalog_.aliases_[own] = catalog_.aliases_[id] = id;
+        histories_[place->second].names.push_back(name);
     }
 
     Catalog& catalog_;
+    std::vector<HistoryFiles> histories_;      // each with all its branches
+    std::map<HistoryId, std::size_t> places_;  // in histories_
     std::map<Name, HistoryId> ids_;
     std::map<HistoryId, Lineage> lineages_;
     std::vector<std::pair<Name, Point>> continuations_;  // logs, each with the point before it
     std::map<HistoryId, HistoryId> joined_;              // the first id is another name of the second
 };
 
-Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem::path& place) {
-    Catalog catalog(files, place);
+Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem::path& place, CatalogOptions options) {
+    Catalog catalog(files, place, options);
     if (std::error_code error; std::filesystem::is_regular_file(place, error)) {
         const auto reader = FileReader::open(files, place);
         if (!reader) return std::unexpected(reader.error());
@@ -144,27 +153,125 @@ Result<Catalog> Catalog::open(storage::FileSystem& files, const std::filesystem:
     return catalog;
 }
 
+FileTimelines Catalog::timelines_of(const std::vector<Name>& names) const {
+    FileTimelines files;
+    for (const auto& name : names) {
+        const auto read = headers_read_.find(name);
+        files.emplace_hint(files.end(), name, read == headers_read_.end() ? Timelines() : read->second);
+    }
+    return files;
+}
+
+void Catalog::add_branches(HistoryFiles history) {
+    auto branches = branches_in(timelines_of(history.names));
+    if (branches.size() <= 1) return histories_.push_back(std::move(history));
+    for (auto& branch : branches) histories_.push_back({history.lineage, std::move(branch.names), branch.id});
+}
+
 Result<FileReader> Catalog::reader(const Name& name) const {
-    auto reader = FileReader::open(*files_, paths_.at(name));
-    if (!reader || Name::of(reader->header()) == name) return reader;
-    return failure(ErrorKind::kDamaged,
-                   paths_.at(name).string() + ": has the content of " + Name::of(reader->header()).text());
+    const auto& path = paths_.at(name);
+    if (options_.awaits_copies) await_copy(*files_, path);
+    auto reader = FileReader::open(*files_, path);
+    if (!reader) return reader;
+    if (const auto content = Name::of(reader->header()); content != name)
+        return failure(ErrorKind::kDamaged, path.string() + ": has the content of " + content.text());
+    headers_read_.try_emplace(name, reader->header().timelines);
+    return reader;
 }
 
+void Catalog::read_header(const Name& name) const {
+    if (!headers_read_.contains(name)) (void)reader(name);
+}
+
+bool Catalog::was_removed(const Name& name) const {
+    return removed_.contains(name) ||
+           (!files_->open_to_read(paths_.at(name)) && is_outdated() && removed_.contains(name));
+}
+
+bool Catalog::is_outdated() const {
+    const auto listed = files_->list(place_);
+    if (!listed) return false;
+    std::map<std::int32_t, Name> last_names;  // of each member
+    for (const auto& [name, path] : paths_) {
+        if (!std::ranges::binary_search(*listed, path.filename().string())) removed_.insert(name);
+        last_names[name.server] = name;
+    }
+    return !removed_.empty() || std::ranges::any_of(*listed, [&](const std::string& text) {
+        const auto name = Name::parse(text);
+        return name && *name < last_names[name->server] && !paths_.contains(*name);
+    });
+}
+
+std::vector<const HistoryFiles*> Catalog::branches_of(HistoryId id) const {
+    std::vector<const HistoryFiles*> branches;
+    const auto alias = aliases_.find(id);
+    for (const auto& history : histories_)
+        if (alias != aliases_.end() && history.lineage.id == alias->second) branches.push_back(&history);
+    return branches;
+}
+
+std::vector<const HistoryFiles*> Catalog::branches_with(const Name& name) const {
+    std::vector<const HistoryFiles*> branches;
+    for (const auto& history : histories_)
+        if (std::ranges::binary_search(history.names, name)) branches.push_back(&history);
+    return branches;
+}
+
+/// A timeline means the branch with its last file. So a branch's id stays valid when further timelines follow.
 const HistoryFiles* Catalog::find(HistoryId id) const {
-    const auto place = places_.find(id);
-    return place == places_.end() ? nullptr : &histories_[place->second];
-}
-
-const HistoryFiles* Catalog::find(const Lineage& lineage, Zxid zxid) const {
-    return find(id_or_made_up(lineage, zxid));
+    if (id == HistoryId::kNone) return nullptr;
+    auto branches = branches_of(id);
+    for (const auto& [name, timelines] : headers_read_ | std::views::reverse) {
+        if (!branches.empty()) break;
+        if (zab::writer_of(timelines, name.zxid) == static_cast<TimelineId>(id)) branches = branches_with(name);
+    }
+    return branches.size() == 1 ? branches.front() : nullptr;
 }
 
 const HistoryFiles* Catalog::parent_of(const HistoryFiles& child) const {
     const auto& lineage = child.lineage;
-    const auto* parent = lineage.restored() ? find({.id = lineage.parent}, lineage.branched_at) : nullptr;
+    if (!lineage.restored()) return nullptr;
+    const auto id = id_or_made_up({.id = lineage.parent}, lineage.branched_at);
+    const auto* parent = find(id);
+    if (const auto branches = branches_of(id); branches.size() > 1) {  // any will do, if they forked later
+        const auto& names = branches.front()->names;
+        const auto file = std::ranges::lower_bound(names, lineage.branched_at, {}, &Name::zxid);
+        if (file != names.end() && branches_with(*file) == branches) parent = branches.front();
+    }
     // A parent begins earlier, so no file can make a circle.
-    return parent != nullptr && parent < &child ? parent : nullptr;
+    return parent != nullptr && parent->names.front() < child.names.front() ? parent : nullptr;
+}
+
+std::optional<HistoryFiles> Catalog::files_of(const Lineage& lineage, const Branch& own) const {
+    const auto id = id_or_made_up(lineage, own.last);
+    // The server may be on a branch that has no file yet.
+    const bool forked = std::ranges::any_of(headers_read(id), [&](const auto& file) {
+        return zab::compare(own, committed_branch(file.second, file.first.zxid)) == zab::Relation::kForked;
+    });
+    const auto branches = branches_of(id);
+    FileTimelines files;
+    for (const auto* branch : branches) {
+        for (const auto& name : branch->names)
+            if (forked) read_header(name);
+        files.merge(timelines_of(branch->names));
+    }
+    auto names = included_in(own, files);
+    if (names.empty()) return std::nullopt;
+    return HistoryFiles{branches.front()->lineage, std::move(names)};
+}
+
+FileTimelines Catalog::headers_read(HistoryId id) const {
+    FileTimelines files;
+    for (const auto* branch : branches_of(id))
+        for (const auto& file : headers_read_)
+            if (std::ranges::binary_search(branch->names, file.first)) files.insert(file);
+    return files;
+}
+
+bool Catalog::has_seen_fork() const {
+    return std::ranges::any_of(histories_, [this](const HistoryFiles& history) {
+        return branches_in(headers_read(history.lineage.id)).size() > 1;
+    });
 }
 
 }  // namespace zabd::backup

@@ -1,7 +1,10 @@
 // The files of a backup or an archive, and the histories that they belong to.
 //
-// Effects   lists the directory once. Reads the headers of the bases, and of the first and last file that a member
-//           wrote in an epoch; all of that epoch only if these name different histories. Changes nothing.
+// Effects   lists the directory. Reads the headers of the bases, of the first and last file that a member wrote in an
+//           epoch, and of neighbours whose times run against their zxids; all of that epoch only if these name
+//           different histories. Changes nothing.
+// Forks     Each branch of a forked history counts as a history, and also has the files from before the fork. Only
+//           with all headers are the branches exact: live_archive.hpp sees to that.
 // Unnamed   Files without an id belong to the history whose logs continue them, or that follows them and was not
 //           restored. Otherwise they count as a history for each thousand epochs, because a restore by 0.2.0 skips as
 //           many.
@@ -9,49 +12,83 @@
 #pragma once
 
 #include "backup/file_reader.hpp"
+#include "backup/forks.hpp"
 
 #include <map>
+#include <optional>
+#include <set>
 #include <vector>
 
 namespace zabd::backup {
 
 struct HistoryFiles {
-    Lineage lineage;          // its id is made up if no file has one
-    std::vector<Name> names;  // in order; at least one
+    Lineage lineage;                        // its id is made up if no file has one
+    std::vector<Name> names;                // in order; at least one
+    TimelineId branch = TimelineId::kNone;  // set if the history has forked
 
+    [[nodiscard]] bool forked() const { return branch != TimelineId::kNone; }
+    /// What --history takes.
+    [[nodiscard]] HistoryId id() const { return forked() ? static_cast<HistoryId>(branch) : lineage.id; }
     /// What a restore stores as the parent.
     [[nodiscard]] HistoryId real_id() const;
     /// One line for the operator.
     [[nodiscard]] std::string text() const;
 };
 
+struct CatalogOptions {
+    bool all_headers = false;
+    bool awaits_copies = false;  // a file that another program is still writing is opened when it is complete
+};
+
 class Catalog {
 public:
     /// `place`: a directory, or a single base of any name.
-    static Result<Catalog> open(storage::FileSystem& files, const std::filesystem::path& place);
+    static Result<Catalog> open(storage::FileSystem& files, const std::filesystem::path& place,
+                                CatalogOptions options = {});
 
     [[nodiscard]] const std::filesystem::path& place() const { return place_; }
     /// At least one.
     [[nodiscard]] const std::map<Name, std::filesystem::path>& files() const { return paths_; }
     [[nodiscard]] Result<FileReader> reader(const Name& name) const;
+    /// Only adds to headers_read().
+    void read_header(const Name& name) const;
+    /// Since the listing. May list the directory again.
+    [[nodiscard]] bool was_removed(const Name& name) const;
+    /// Lists again: a file is gone, or the listing has missed one that appeared while it ran.
+    [[nodiscard]] bool is_outdated() const;
 
-    /// Ordered by their first zxids.
+    /// Ordered by their first zxids; the branches of one history are neighbours.
     [[nodiscard]] const std::vector<HistoryFiles>& histories() const { return histories_; }
-    /// nullptr, here and below: it has no file here.
+    /// One, unless the history has forked or has no file here.
+    [[nodiscard]] std::vector<const HistoryFiles*> branches_of(HistoryId id) const;
+    /// By the id of a history or of a timeline. nullptr, here and below: it has no file, or several branches fit.
     [[nodiscard]] const HistoryFiles* find(HistoryId id) const;
-    /// The history of a server that is at `zxid`. Its id may be none.
-    [[nodiscard]] const HistoryFiles* find(const Lineage& lineage, Zxid zxid) const;
     [[nodiscard]] const HistoryFiles* parent_of(const HistoryFiles& child) const;
+    /// The files whose transactions a server has. The id of its history may be none.
+    [[nodiscard]] std::optional<HistoryFiles> files_of(const Lineage& lineage, const Branch& own) const;
+    /// Several, if the file is from before a fork.
+    [[nodiscard]] std::vector<const HistoryFiles*> branches_with(const Name& name) const;
+
+    /// These two also know the headers that reader() has read since open().
+    [[nodiscard]] FileTimelines headers_read(HistoryId id) const;
+    [[nodiscard]] bool has_seen_fork() const;
 
 private:
     class Sorting;
-    Catalog(storage::FileSystem& files, std::filesystem::path place) : files_(&files), place_(std::move(place)) {}
+    Catalog(storage::FileSystem& files, std::filesystem::path place, CatalogOptions options)
+        : files_(&files), place_(std::move(place)), options_(options) {}
+
+    [[nodiscard]] FileTimelines timelines_of(const std::vector<Name>& names) const;
+    void add_branches(HistoryFiles history);
 
     storage::FileSystem* files_;
     std::filesystem::path place_;
+    CatalogOptions options_;
     std::map<Name, std::filesystem::path> paths_;
     std::vector<HistoryFiles> histories_;
-    std::map<HistoryId, std::size_t> places_;  // in histories_; several ids may have one
+    std::map<HistoryId, HistoryId> aliases_;  // to the id in histories_; several may lead to one
+    mutable FileTimelines headers_read_;
+    mutable std::set<Name> removed_;
 };
 
 }  // namespace zabd::backup

@@ -7,7 +7,33 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
+#include <thread>
+
 namespace zabd::backup {
+namespace {
+
+bool lacks_end_frame(storage::FileSystem& files, const std::filesystem::path& path) {
+    const auto file = files.open_to_read(path);
+    if (!file) return false;
+    std::string end(kFrameHeadBytes + 1, '\0');
+    const auto size = (*file)->size().value_or(0);
+    return size < end.size() || !(*file)->read_at(size - end.size(), end) ||
+           load_big_endian<std::uint32_t>(end.data()) != 1 || static_cast<Frame>(end.back()) != Frame::kEnd;
+}
+
+}  // namespace
+
+void await_copy(storage::FileSystem& files, const std::filesystem::path& path) {
+    constexpr std::chrono::milliseconds kPause{20}, kQuiet{2000}, kWaitMax{60'000};
+    for (auto pauses = kWaitMax / kPause; pauses > 0; --pauses) {
+        std::error_code error;
+        const auto written = std::filesystem::last_write_time(path, error);
+        const auto now = std::chrono::file_clock::now();
+        if (error || written < now - kQuiet || written > now + kQuiet || !lacks_end_frame(files, path)) return;
+        std::this_thread::sleep_for(kPause);
+    }
+}
 
 std::optional<Transaction> Transaction::of(std::string_view bytes) {
     wire::Decoder in(bytes);

@@ -33,6 +33,10 @@ struct FileVisitor {
     std::function<Result<void>(const Transaction&)> on_transaction{};
 };
 
+/// zabd names a file when it is complete, but cp does so first. Waits while the file lacks its end and keeps changing,
+/// for at most a minute.
+void await_copy(storage::FileSystem& files, const std::filesystem::path& path);
+
 class FileReader {
 public:
     /// Reads the header.

@@ -42,6 +42,13 @@ std::unexpected<Error> question(const Catalog& catalog, std::string_view why) {
 
 }  // namespace
 
+std::string fork_text(const Catalog& catalog, HistoryId id) {
+    std::string ids;
+    for (const auto* branch : catalog.branches_of(id)) ids += (ids.empty() ? "" : " and ") + history_text(branch->id());
+    return fmt::format("history={} has forked into {}, because data were copied, rolled back or started alone",
+                       history_text(id), ids);
+}
+
 Line::Line(const Catalog& catalog, const HistoryFiles& history) : catalog_(&catalog) {
     auto end = kZxidUnknown;
     for (const auto* one = &history; one != nullptr; one = catalog.parent_of(*one)) {
@@ -61,6 +68,7 @@ Line::Line(const Catalog& catalog, const HistoryFiles& history) : catalog_(&cata
 Result<Line> Line::choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target) {
     if (wanted) {
         if (const auto* history = catalog.find(*wanted)) return Line(catalog, *history);
+        if (!catalog.branches_of(*wanted).empty()) return question(catalog, fork_text(catalog, *wanted));
         return question(catalog, "has no file of history=" + history_text(*wanted));
     }
     const auto latest = latest_histories(catalog);
@@ -69,7 +77,10 @@ Result<Line> Line::choose(const Catalog& catalog, std::optional<HistoryId> wante
     for (const auto* history : latest)
         if (target.zxid) having.insert(Line(catalog, *history).history_of(*target.zxid));
     having.erase(nullptr);
-    if (having.size() == 1) return Line(catalog, **having.begin());
+    // The other branch may have given out the same zxid without archiving it.
+    if (having.size() == 1 && !(*having.begin())->forked()) return Line(catalog, **having.begin());
+    if (const auto branch = std::ranges::find_if(latest, &HistoryFiles::forked); branch != latest.end())
+        return question(catalog, fork_text(catalog, (*branch)->lineage.id));
     return question(catalog, "has several histories");
 }
 
@@ -124,6 +135,10 @@ Result<void> Line::follow(const Reader& reader) const {
             if (reader.zxid() != at || reader.done()) break;
         }
         if (reader.zxid() == at && !reader.done()) return outcome;
+        // The header of a file that was passed over may show a fork.
+        const auto end = std::ranges::upper_bound(names_, reader.zxid(), {}, &Name::zxid);
+        for (auto name = std::ranges::upper_bound(names_, at, {}, &Name::zxid); name < end; ++name)
+            catalog_->read_header(*name);
     }
     return {};
 }
@@ -147,7 +162,7 @@ Error Line::not_covered(const Target& target) const {
         }
     }
     auto text = fmt::format("{}: does not have the state at {} in history={}", catalog_->place().string(),
-                            target.text(), history_text(histories_.front()->lineage.id));
+                            target.text(), history_text(histories_.front()->id()));
     if (earlier) text += ". The last one before it is " + name_text(*earlier);
     if (later) text += ". The first one after it is " + name_text(*later);
     return {ErrorKind::kBadConfig, text};

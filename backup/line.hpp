@@ -14,11 +14,14 @@
 
 namespace zabd::backup {
 
+/// Names the branches of a history that has forked.
+[[nodiscard]] std::string fork_text(const Catalog& catalog, HistoryId id);
+
 class Line {
 public:
     Line(const Catalog& catalog, const HistoryFiles& history);
     /// The line of `wanted`, or else the only one that can be meant. A history that was restored from counts for a
-    /// day, and for ever if it has anything later: the restore may have been a drill.
+    /// day, and for ever if it has anything later: the restore may have been a drill. A branch must be named.
     static Result<Line> choose(const Catalog& catalog, std::optional<HistoryId> wanted, const Target& target);
 
     [[nodiscard]] const Catalog& catalog() const { return *catalog_; }

@@ -1,5 +1,6 @@
 #include "backup/restore.hpp"
 
+#include "backup/live_archive.hpp"
 #include "backup/new_history.hpp"
 #include "backup/replay.hpp"
 #include "backup/time_search.hpp"
@@ -52,10 +53,32 @@ std::string notes_of(const Replay& replay, const Line& line, const Target& targe
     return notes;
 }
 
-std::string notes_of(const NewHistory& history, const Catalog& catalog) {
+/// What a restore takes from the archive.
+struct ArchivedState {
+    Replay replay;
+    HistoryFiles history;
+    std::string notes;
+    Epoch epoch_highest = 0;  // of any file
+    bool id_has_served = false;
+};
+
+Result<ArchivedState> read_archived_state(const Line& line, const RestoreOptions& options) {
+    const auto target = zxid_of(options.target, line);
+    if (!target) return std::unexpected(target.error());
+    Replay replay({});
+    if (auto read = replay.read_to(line, *target); !read) return std::unexpected(read.error());
+    auto notes = notes_of(replay, line, options.target);
+    return ArchivedState{.replay = std::move(replay),
+                         .history = *line.history_of(*target),
+                         .notes = std::move(notes),
+                         .epoch_highest = line.catalog().files().rbegin()->first.zxid.epoch(),
+                         .id_has_served = options.id && !line.catalog().branches_of(*options.id).empty()};
+}
+
+std::string notes_of(const NewHistory& history, const ArchivedState& archived) {
     const auto warning = history.warning();
     auto notes = warning.empty() ? "" : "note: " + warning + "\n";
-    if (catalog.find(history.marks().lineage.id) != nullptr)
+    if (archived.id_has_served)
         notes +=
             "note: this history has served already. That is right for a member that comes late. For a second attempt, "
             "restore again without --id: otherwise the archive cannot tell the two apart\n";
@@ -75,20 +98,22 @@ Result<void> write_all(const NewHistory& history, const NewDirectories& director
 
 Result<std::string> restore_into(NewDirectories& directories, const RestoreOptions& options) {
     auto wishes = wishes_now();
-    const auto catalog = Catalog::open(storage::real_file_system(), options.from);
-    if (!catalog) return std::unexpected(catalog.error());
-    const auto line = Line::choose(*catalog, options.history, options.target);
-    if (!line) return std::unexpected(line.error());
-    if (auto begun = begin_directories(options, directories); !begun) return std::unexpected(begun.error());
-    const auto target = zxid_of(options.target, *line);
-    if (!target) return std::unexpected(target.error());
-    Replay replay({});
-    if (auto read = replay.read_to(*line, *target); !read) return std::unexpected(read.error());
+    const LiveArchive archive{storage::real_file_system(), options.from, {.awaits_copies = true}, options.history};
+    std::optional<Result<void>> begun;
+    auto archived = archive.read([&](const Catalog& catalog) -> Result<ArchivedState> {
+        const auto line = Line::choose(catalog, options.history, options.target);
+        if (!line) return std::unexpected(line.error());
+        if (!begun) begun = begin_directories(options, directories);
+        if (!*begun) return std::unexpected(begun->error());
+        return read_archived_state(*line, options);
+    });
+    if (!archived) return std::unexpected(archived.error());
 
+    auto& replay = archived->replay;
     const auto zxid = replay.zxid_seen();
-    const auto& parent = *line->history_of(*target);
+    const auto& parent = archived->history;
     wishes.parent = parent.real_id();
-    wishes.epoch_known = catalog->files().rbegin()->first.zxid.epoch();
+    wishes.epoch_known = archived->epoch_highest;
     wishes.state_time = WallTime{replay.time_ms()};
     wishes.epoch = options.epoch;
     wishes.id = options.id;
@@ -100,14 +125,14 @@ Result<std::string> restore_into(NewDirectories& directories, const RestoreOptio
 
     auto report =
         fmt::format("restored {} of {}\n{}\n", moment_text(zxid, replay.time_ms()), parent.text(), history->text());
-    report += notes_of(replay, *line, options.target) + notes_of(*history, *catalog);
+    report += archived->notes + notes_of(*history, *archived);
     if (replay.header().members.empty()) return report;
     report += "if you start over, do not reuse the options below: each attempt needs an id of its own\n";
     return report +
            fmt::format(
                "further members get the same with --zxid {} --epoch {} --id {} --history {}. The members were:\n{}",
                hex(zxid), options.epoch.value_or(history->epoch()), history_text(history->marks().lineage.id),
-               history_text(parent.lineage.id), members_text(replay.header().members));
+               history_text(parent.id()), members_text(replay.header().members));
 }
 
 }  // namespace

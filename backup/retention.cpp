@@ -1,5 +1,7 @@
 #include "backup/retention.hpp"
 
+#include "backup/live_archive.hpp"
+
 #include <algorithm>
 #include <ranges>
 #include <set>
@@ -26,13 +28,13 @@ std::vector<std::pair<Millis, Name>> Retention::by_age(const std::vector<Name>& 
     return bases;
 }
 
-Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory, const Present& own,
-                              const Name& newest, Instant now) {
-    const auto catalog = Catalog::open(files, directory);
-    const auto* const history = catalog ? catalog->find(own.lineage, own.point.zxid) : nullptr;
-    if (history == nullptr) return {};
-    auto names = history->names;
-    std::erase_if(names, [&](const Name& name) { return name.server != own.server; });
+std::vector<Name> Retention::expired(const Catalog& catalog, const Present& own, const Name& newest,
+                                     Instant now) const {
+    auto history = catalog.files_of(own.lineage, committed_branch(own.timelines, own.point.zxid));
+    if (!history) return {};
+    auto& names = history->names;
+    std::erase_if(
+        names, [&](const Name& name) { return name.server != own.server || catalog.branches_with(name).size() > 1; });
 
     std::set<Name> kept{newest};
     std::size_t bases = 0;
@@ -44,13 +46,25 @@ Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem:
         std::erase_if(
             old, [&](const Name& name) { return kept.contains(name) || (name.kind == Kind::kLog && name > last_old); });
         if (old.empty()) break;
-        if (auto reader = catalog->reader(base); !reader || !reader->read({})) continue;
-        for (const auto& name : old) {  // the oldest first, so that a crash leaves no gap
-            if (auto removed = files.remove(directory / name.text()); !removed) return removed;
-            if (auto synced = files.sync_directory(directory); !synced) return synced;
-            written_.erase(name);
-        }
-        break;
+        if (auto reader = catalog.reader(base); !reader || !reader->read({})) continue;
+        // A branch that the catalog has missed may have files among these, or a log soon after that continues them.
+        const auto next_base =
+            std::ranges::find(std::ranges::upper_bound(names, base), names.end(), Kind::kBase, &Name::kind);
+        for (auto name = names.begin(); name != next_base; ++name) catalog.read_header(*name);
+        return old;
+    }
+    return {};
+}
+
+Result<void> Retention::apply(storage::FileSystem& files, const std::filesystem::path& directory, const Present& own,
+                              const Name& newest, Instant now) {
+    const auto old = LiveArchive{files, directory}.read(
+        [&](const Catalog& catalog) -> Result<std::vector<Name>> { return expired(catalog, own, newest, now); });
+    if (!old) return {};
+    for (const auto& name : *old) {  // the oldest first, so that a crash leaves no gap
+        if (auto removed = files.remove(directory / name.text()); !removed) return removed;
+        if (auto synced = files.sync_directory(directory); !synced) return synced;
+        written_.erase(name);
     }
     return {};
 }

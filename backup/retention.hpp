@@ -1,7 +1,8 @@
 // Which of its own files a member removes from the archive.
 //
 // Own       are the files with its number and of its present history. Those of the history that it was restored from
-//           stay: that one may be production, and this one a drill.
+//           stay: that one may be production, and this one a drill. So do all files of another branch, with those from
+//           before the fork.
 // Age       is not the difference to the clock, which may have jumped. For bases that this process wrote it is
 //           measured. From there back, each base is older than the next by the difference of their times, but by no
 //           more than the interval of bases. So time in which no server ran may not count.
@@ -33,6 +34,8 @@ public:
                        const Name& newest, Instant now);
 
 private:
+    [[nodiscard]] std::vector<Name> expired(const Catalog& catalog, const Present& own, const Name& newest,
+                                            Instant now) const;
     [[nodiscard]] std::vector<std::pair<Millis, Name>> by_age(const std::vector<Name>& names, Instant now) const;
 
     RetentionOptions options_;

@@ -1,5 +1,6 @@
 #include "backup/verify.hpp"
 
+#include "backup/live_archive.hpp"
 #include "backup/replay.hpp"
 #include "base/text.hpp"
 
@@ -58,15 +59,23 @@ public:
         for (const auto& name : names) {
             auto read = name.kind == Kind::kBase ? add_base(name) : add_log(name);
             if (read) continue;
-            report_.problems.push_back(std::move(read.error().where));
+            if (catalog_.was_removed(name)) {
+                spans_.clear();  // retention removes the oldest first
+            } else {
+                report_.problems.push_back(std::move(read.error().where));
+            }
             at_.reset();
         }
+        if (spans_.empty() && first_base != names.end() && catalog_.was_removed(*first_base))
+            report_.problems.push_back(
+                fmt::format("the files of server={} were removed while they were read", server_));
         return std::move(spans_);
     }
 
 private:
     Result<void> add_base(const Name& name) {
         if (auto whole = read_only(name); !whole) {  // the logs may lead past it
+            if (catalog_.was_removed(name)) return whole;
             report_.problems.push_back(std::move(whole.error().where));
             return {};
         }
@@ -122,14 +131,16 @@ private:
     std::vector<Span> spans_;
 };
 
-/// Before a member's first file no other is expected. The files of a stopped member get old there.
-void report_gaps(std::vector<Span> spans, VerifyReport& report) {
+/// Before a member's first file no other is expected. The files of a stopped member get old there, and so do
+/// those from before a fork, which stay for the other branch.
+void report_gaps(const Catalog& catalog, std::vector<Span> spans, VerifyReport& report) {
     std::ranges::sort(spans, {}, &Span::first);
     Name reached;
     std::set<std::int32_t> archiving;  // members
     for (const auto& span : spans) {
         if (!archiving.empty() && span.of_archive && span.first.zxid > reached.zxid)
-            (archiving.contains(span.first.server) ? report.problems : report.notes)
+            (archiving.contains(span.first.server) && catalog.branches_with(reached).size() == 1 ? report.problems
+                                                                                                 : report.notes)
                 .push_back(fmt::format("a gap: no file has the states between {} and {}",
                                        moment_text(reached.zxid, reached.time_ms),
                                        moment_text(span.first.zxid, span.first.time_ms)));
@@ -146,7 +157,7 @@ void verify_history(const Catalog& catalog, const HistoryFiles& history, VerifyR
     for (auto& [server, names] : by_server)
         std::ranges::move(Verification(catalog, server, digests, report).run(std::move(names)),
                           std::back_inserter(spans));
-    report_gaps(spans, report);
+    report_gaps(catalog, spans, report);
     for (auto& span : spans) span.history = history.text();
     std::ranges::move(spans, std::back_inserter(report.spans));
 }
@@ -162,26 +173,46 @@ void check_freshness(const Line& line, const VerifyOptions& options, Millis age_
     };
     if (std::ranges::any_of(line.names(), is_fresh)) return;
     report.problems.push_back(fmt::format("history={} is not fresh: it ends with {}, and it is {} now",
-                                          history_text(line.histories().front()->lineage.id),
+                                          history_text(line.histories().front()->id()),
                                           moment_text(last.zxid, last.time_ms), time_text(now_ms)));
 }
 
-}  // namespace
+/// What concerns the files from before a fork is found once for each branch.
+void drop_repetitions(std::vector<std::string>& lines) {
+    std::set<std::string> seen;
+    std::erase_if(lines, [&](const std::string& line) { return !seen.insert(line).second; });
+}
 
-Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options) {
-    const auto catalog = Catalog::open(files, options.place);
-    if (!catalog) return std::unexpected(catalog.error());
-    const auto line = Line::choose(*catalog, options.history, {});
+Result<VerifyReport> verify_catalog(const Catalog& catalog, const VerifyOptions& options) {
+    const auto line = Line::choose(catalog, options.history, {});
     if (!line && options.history) return std::unexpected(line.error());
     VerifyReport report;
     if (!line) report.notes.emplace_back("there are several histories, so a restore needs --history");
     const auto end_ms = [](const HistoryFiles& history) { return history.names.back().time_ms; };
     if (options.fresher_than)
-        check_freshness(line ? *line : Line(*catalog, *std::ranges::max_element(catalog->histories(), {}, end_ms)),
+        check_freshness(line ? *line : Line(catalog, *std::ranges::max_element(catalog.histories(), {}, end_ms)),
                         options, *options.fresher_than, report);
-    for (const auto& history : catalog->histories())
-        if (!options.history || std::ranges::count(line->histories(), &history) != 0)
-            verify_history(*catalog, history, report);
+    for (const auto& history : catalog.histories()) {
+        if (options.history && std::ranges::count(line->histories(), &history) == 0) continue;
+        if (history.forked())
+            (options.history ? report.notes : report.problems).push_back(fork_text(catalog, history.lineage.id));
+        verify_history(catalog, history, report);
+    }
+    drop_repetitions(report.notes);
+    drop_repetitions(report.problems);
+    return report;
+}
+
+}  // namespace
+
+Result<VerifyReport> verify(storage::FileSystem& files, const VerifyOptions& options) {
+    const LiveArchive archive{files, options.place, {.all_headers = true, .awaits_copies = true}};
+    Result<VerifyReport> report;
+    const auto opened = archive.attempt([&](const Catalog& catalog) {
+        report = verify_catalog(catalog, options);
+        return report && report->problems.empty();
+    });
+    if (!opened) return std::unexpected(opened.error());
     return report;
 }
 

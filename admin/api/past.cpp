@@ -7,6 +7,7 @@
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/node_values.hpp"
+#include "backup/live_archive.hpp"
 #include "base/text.hpp"
 #include "client/error.hpp"
 #include "ops/past/undo.hpp"
@@ -32,24 +33,33 @@ backup::Target target_in(const std::string& text) {
 
 /// Blocks. Without a target: an hour ago, or as far back as the archive reaches.
 /// With `begin_ms`, a time before the archive means its beginning, whose time is then stored there.
-Result<ops::past::Past> read_past(Services& services, ops::past::PastQuery query, json* begin_ms = nullptr) {
-    const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
-    const auto present = source->present();
-    if (!present) return std::unexpected(present.error());
-    const auto& directory = services.config.backup.archive_directory;
-    const auto catalog =
-        directory.empty() ? std::nullopt : std::optional(backup::Catalog::open(storage::real_file_system(), directory));
-    if (catalog && !*catalog) return std::unexpected(catalog->error());
-    std::optional<backup::Line> archive;
-    if (const auto* own = catalog ? (*catalog)->find(present->lineage, present->point.zxid) : nullptr)
-        archive.emplace(**catalog, *own);
+Result<ops::past::Past> read_past_from(const backup::Line* archive, backup::Source& source, ops::past::PastQuery query,
+                                       json* begin_ms) {
     const bool given = query.target.zxid || query.target.time_ms;
     if (!given) query.target = target_in("1h");
-    const bool too_early = archive && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
+    const bool too_early =
+        archive != nullptr && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
     if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
     if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
     query.bytes_max = kPastBytesMax;
-    return ops::past::look_back(query, archive ? &*archive : nullptr, source.get());
+    return ops::past::look_back(query, archive, &source);
+}
+
+/// From the server's own branch of its archive, and its log.
+Result<ops::past::Past> read_past(Services& services, const ops::past::PastQuery& query, json* begin_ms = nullptr) {
+    const auto source = services.data.source(0);  // first, so that the log stays from where the archive ends
+    const auto& directory = services.config.backup.archive_directory;
+    if (directory.empty()) return read_past_from(nullptr, *source, query, begin_ms);
+    const backup::LiveArchive archive{storage::real_file_system(), directory};
+    return archive.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+        const auto present = source->present();  // after the listing, so that it includes all our files
+        if (!present) return std::unexpected(present.error());
+        const auto own =
+            catalog.files_of(present->lineage, backup::committed_branch(present->timelines, present->point.zxid));
+        if (!own) return read_past_from(nullptr, *source, query, begin_ms);
+        const backup::Line line(catalog, *own);
+        return read_past_from(&line, *source, query, begin_ms);
+    });
 }
 
 json past_node_json(const ops::past::PastNode* node) {

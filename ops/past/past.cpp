@@ -60,7 +60,7 @@ public:
         const auto end = archive.names().back().zxid;
         const auto zxid = server_ != nullptr ? std::min(target_, end) : target_;
         if (auto read = replay_.read_to(archive, zxid); !read) return read;
-        past_.history = archive.history_of(zxid)->lineage.id;
+        past_.history = archive.history_of(zxid)->id();
         if (target_ <= end) keep_moment();
         return done() ? Result<void>() : replay_.read_on(archive);
     }

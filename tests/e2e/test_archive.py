@@ -7,6 +7,7 @@ import random
 import shutil
 import threading
 from typing import Any
+from concurrent.futures import ThreadPoolExecutor, wait
 
 import pytest
 
@@ -133,6 +134,21 @@ def test_a_missing_file_is_named_and_the_moments_before_it_stay(tmp_path: pathli
     assert "/a" in restored_tree(archive, tmp_path / "restored", "--zxid", "0x2")
 
 
+def test_verify_waits_for_a_file_that_is_being_copied(tmp_path: pathlib.Path) -> None:
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path, archiving(archive)) as server:
+        create(server, "/a")
+    last = max(archive.glob("2*"))
+    content = last.read_bytes()
+    with last.open("wb", buffering=0) as copy, ThreadPoolExecutor() as pool:
+        verified = pool.submit(zabd, "verify", archive)
+        for byte in content[:30]:
+            copy.write(bytes([byte]))
+            wait([verified], timeout=0.01)
+        copy.write(content[30:])
+        assert "all files are whole" in verified.result().stdout
+
+
 def test_an_orderly_stop_and_archive_now_leave_nothing_out(tmp_path: pathlib.Path) -> None:
     archive = tmp_path / "archive"
     with admin_server(tmp_path, archiving(archive, logIntervalMs=3_600_000)) as server:
@@ -212,6 +228,8 @@ def test_verify_compares_the_trees_of_the_members(tmp_path: pathlib.Path) -> Non
         shutil.copytree(alone.data_dir / "zabd", member.data_dir / "zabd")
         with harness.zabd(tmp_path / "alone", dataDir=member.data_dir) as server:
             create(server, "/odd" if number == 1 else "/even")
+    for number in (2, 3):  # and the same timelines, so that it is no fork
+        shutil.copy(ensemble[1].data_dir / "zabd/hard-state", ensemble[number].data_dir / "zabd")
     with ensemble:
         eventually(lambda: len(list(archive.glob("*.base"))) == 3)
     assert "the trees of server=1 and server=2 differ" in zabd("verify", archive, code=3).stdout

@@ -1,4 +1,5 @@
 // `at` and `undo`: look at a subtree as it was, and bring it back (docs/backup.md). Paths are shown with the chroot.
+#include "backup/live_archive.hpp"
 #include "base/text.hpp"
 #include "ops/past/undo.hpp"
 #include "zabctl/command.hpp"
@@ -84,11 +85,18 @@ struct PastArguments {
 
 private:
     [[nodiscard]] ops::past::Past read_archive(const Context& context, const ops::past::PastQuery& query) const {
-        const auto catalog = or_throw(backup::Catalog::open(storage::real_file_system(), archive));
-        const auto line = or_throw(backup::Line::choose(catalog, parse_history(history), query.target));
-        if (const auto end = line.names().back().time_ms; query.target.time_ms > end)
-            context.output.message("zabctl: the archive ends at " + backup::time_text(end));
-        return or_throw(ops::past::look_back(query, &line, nullptr));
+        const backup::LiveArchive live{
+            storage::real_file_system(), archive, {.awaits_copies = true}, parse_history(history)};
+        std::int64_t end_ms = INT64_MAX;
+        auto past = live.read([&](const backup::Catalog& catalog) -> Result<ops::past::Past> {
+            const auto line = backup::Line::choose(catalog, live.wanted, query.target);
+            if (!line) return std::unexpected(line.error());
+            end_ms = line->names().back().time_ms;
+            return ops::past::look_back(query, &*line, nullptr);
+        });
+        if (query.target.time_ms > end_ms)
+            context.output.message("zabctl: the archive ends at " + backup::time_text(end_ms));
+        return or_throw(std::move(past));
     }
 
     asio::awaitable<ops::past::Past> ask_server(Context& context, const ops::past::PastQuery& query) const {
