@@ -24,8 +24,8 @@
 #include "server/shutdown.hpp"
 #include "server/storage_shell.hpp"
 #include "server/takeover/shell.hpp"
+#include "server/upkeep/archive_ends.hpp"
 #include "server/upkeep/damage.hpp"
-#include "server/upkeep/set_back.hpp"
 #include "server/upkeep/upkeep_shell.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -59,7 +59,7 @@ class Runtime::Impl final : public CoreFeed {
 public:
     explicit Impl(const Config& config) : config_(config) {}
 
-    Result<void> recover(std::shared_ptr<LastRepair> last_repair);
+    Result<void> recover(std::shared_ptr<LastRepair> last_repair, Start start);
     Result<void> listen(takeover::Inheritance taken);
     Result<void> run();
     [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
@@ -234,12 +234,14 @@ void Runtime::Impl::on_ready() {
     surroundings_.on_ready();
 }
 
-Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
+Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair, Start start) {
     if (auto opened = security_.open(); !opened) return opened;
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
     HardState hard_state;
+    std::optional<ArchiveEnds> archive;
+    if (start == Start::kCold) archive.emplace(config_);
     const auto on_record = [&](core::LogRecovered record) {
         core_.restore(record);
         ++records;
@@ -260,6 +262,7 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         std::random_device device;
         options.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
+        if (archive) options.archived = archive->of(hard_state, recovered.zxid);
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
@@ -267,7 +270,8 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
-    if (auto newest = check_not_set_back(config_, hard_state, core_->status().zxid_proposed); !newest) return newest;
+    if (archive)
+        if (auto newest = archive->check_sole_voter(hard_state, core_->status().zxid_proposed); !newest) return newest;
     if (config_.ensemble) join_ensemble();
     upkeep_.emplace(io_, config_, data_, std::move(last_repair));
     storage_.start();
@@ -520,10 +524,12 @@ void Runtime::Impl::end_without_closing_clients() {
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
+Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair,
+                                               Start start) {
     auto impl = std::make_unique<Impl>(config);
     if (!last_repair) last_repair = std::make_shared<LastRepair>();
-    if (auto recovered = impl->recover(std::move(last_repair)); !recovered) return std::unexpected(recovered.error());
+    if (auto recovered = impl->recover(std::move(last_repair), start); !recovered)
+        return std::unexpected(recovered.error());
     return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
 }
 

@@ -32,9 +32,12 @@ struct LastRepair;
 
 class Runtime {
 public:
+    /// kHot: a runtime served with these data a moment ago, and its clients wait. So the archive is not asked.
+    enum class Start : std::uint8_t { kCold, kHot };
     /// Locks the data directory. Also logs what was recovered. `last_repair` is shared by the runtimes that follow each
     /// other in a process. After ErrorKind::kNoSpace it may be called again.
-    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
+    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {},
+                                                 Start start = Start::kCold);
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.

@@ -115,7 +115,8 @@ Life::End Life::take_over() {
 Result<std::unique_ptr<server::Runtime>> Life::open_runtime() {
     if (auto repaired = server::finish_repair(config_, *last_repair_); !repaired)
         return std::unexpected(repaired.error());
-    auto runtime = server::Runtime::open(config_, last_repair_);
+    using enum server::Runtime::Start;
+    auto runtime = server::Runtime::open(config_, last_repair_, inheritance_.handover.listening.valid() ? kHot : kCold);
     if (runtime || runtime.error().code != ErrorKind::kDamaged) return runtime;
     if (auto mended = server::mend_or_advise(config_, runtime.error()); !mended) return std::unexpected(mended.error());
     return server::Runtime::open(config_, last_repair_);

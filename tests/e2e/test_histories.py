@@ -91,6 +91,72 @@ def test_a_lone_server_that_was_set_back_is_refused(witness, tmp_path):
         assert "/early" in tree_of(server) and token_at(server) > token
 
 
+def test_an_ensemble_that_was_rolled_back_waits_until_it_is_recovered(tmp_path):
+    with Ensemble(tmp_path, config=archiving(tmp_path / "archive")) as ensemble:
+        create(ensemble[1], "/early")
+        ensemble.await_converged(node_by_node=False)
+        ensemble.kill_all()
+        for number, member in ensemble.members.items():
+            put_back(member.data_dir, tmp_path / f"snapshot{number}")
+        ensemble.launch(1, 2, 3)
+        leader = ensemble[ensemble.await_leader()]
+        token = token_at(leader)
+        await_archived(leader, tmp_path / "archive")
+        ensemble.kill_all()
+        for number, member in ensemble.members.items():
+            put_back(tmp_path / f"snapshot{number}", member.data_dir)
+        ensemble.launch(1, 2, 3)
+        for member in ensemble.members.values():
+            member.await_in_log("the archive has this history up to.*zabd recover")
+        assert [ensemble.mode(number) for number in ensemble.members] == [None] * 3
+        ensemble.kill_all()
+        zabd("recover", "-y", "--members", *(member.data_dir for member in ensemble.members.values()))
+        ensemble.launch(1, 2, 3)
+        leader = ensemble.await_leader()
+        assert "/early" in ensemble.tree(leader) and token_at(ensemble[leader]) > token
+
+
+def test_what_a_copy_archived_alone_does_not_stop_the_ensemble(tmp_path):
+    archive = tmp_path / "archive"
+    with harness.zabd(tmp_path / "alone", archiving(archive)) as alone:
+        create(alone, "/early")
+    ensemble = Ensemble(tmp_path, config=archiving(archive))
+    for member in ensemble.members.values():
+        put_back(alone.data_dir / "zabd", member.data_dir / "zabd")
+    with alone:
+        create(alone, "/alone")
+    with ensemble:
+        create(ensemble[1], "/together")
+        await_archived(ensemble[1], archive)
+    assert "has forked" in zabd("verify", archive, code=3).stdout
+
+
+def test_a_clone_that_shares_the_archive_is_a_branch_of_its_own(tmp_path):
+    archive = tmp_path / "archive"
+    original, clone = (admin_server(tmp_path / name, archiving(archive)) for name in ("original", "clone"))
+    with original:
+        create(original, "/early")
+    put_back(original.data_dir, clone.data_dir)
+    with original, clone:
+        for server, name in ((clone, "clone"), (original, "original")):
+            create(server, f"/{name}")
+            zabctl(server, "archive", "now")
+        assert zabctl(original, "at", "0s", "ls", "/").stdout == "[early, original, zookeeper]\n"
+        assert zabctl(clone, "at", "0s", "ls", "/").stdout == "[clone, early, zookeeper]\n"
+    with clone:  # it has all of one branch
+        create(clone, "/again")
+
+    asked = zabd("restore", "--from", archive, "--to", tmp_path / "x", code=2).stderr
+    fork = re.search(r"has forked into (\w+) and (\w+)", asked)
+    assert "--history" in asked and fork[0] in zabd("verify", archive, code=3).stdout
+    look = (os.environ["ZABCTL_BINARY"], "at", "0s", "ls", "/", "--archive", archive)
+    assert fork[0] in run(*look, code=1).stderr
+    assert run(*look, "--history", fork[1]).stdout == "[again, clone, early, zookeeper]\n"
+    zabd("verify", archive, "--history", fork[2])
+    nodes = restored_tree(archive, tmp_path / "restored", "--history", fork[2])
+    assert "/original" in nodes and "/clone" not in nodes
+
+
 def test_undo_refuses_the_past_of_another_ensemble(tmp_path):
     with admin_server(tmp_path / "one") as one, admin_server(tmp_path / "other") as other:
         create(one, "/app", "/app/precious")
@@ -267,8 +333,9 @@ def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
 
 
 @pytest.mark.full
-def test_two_releases_share_a_restored_history_and_its_archive(tmp_path):
-    old, archive = releases.program_of("0.2.0", tmp_path / "old"), tmp_path / "archive"
+@pytest.mark.parametrize("release", ["0.2.0", "0.3.0"])
+def test_two_releases_share_a_restored_history_and_its_archive(release, tmp_path):
+    old, archive = releases.program_of(release, tmp_path / "old"), tmp_path / "archive"
     releases.unpack(releases.ROOT / "0.2.0/backup.tar.xz", tmp_path / "backup")
     ensemble = Ensemble(tmp_path, config=archiving(archive, baseIntervalSeconds=1))
     zabd("restore", "--from", tmp_path / "backup", "--to", *(one.data_dir for one in ensemble.members.values()))
