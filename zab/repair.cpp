@@ -1,0 +1,56 @@
+#include "zab/repair.hpp"
+
+#include "base/assert.hpp"
+#include "zab/branches.hpp"
+#include "zab/ensemble_id.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace zabd::zab {
+namespace {
+
+bool recovered_from(const Survivor& child, const Survivor& parent) {
+    const auto& lineage = child.hard_state.lineage;
+    if (!lineage.restored()) return child.epoch() > parent.epoch() + kRestoreEpochGap;  // by 0.2.0
+    return lineage.first.epoch() > parent.epoch();
+}
+
+/// Zxids of different histories say nothing about each other, unless one was recovered from the other.
+bool are_strangers(const Survivor& one, const Survivor& other) {
+    const auto own = identity_of(one.hard_state, one.last), others = identity_of(other.hard_state, other.last);
+    const bool siblings = own.ensemble == others.ensemble && own.unused && others.unused;
+    return foreign(own, others) && !siblings && !recovered_from(one, other) && !recovered_from(other, one);
+}
+
+}  // namespace
+
+Repair repair_for(const Findings& found) {
+    if (!found.knows_hard_state) return Repair::kRefuse;  // it might break a promise
+    if (found.fault == Fault::kDistrusted) return found.may_discard ? Repair::kRefetch : Repair::kRefuse;
+    // Only a sole voter commits all that it has logged.
+    if (found.votes_alone && found.copy != IntactCopy::kNone) return Repair::kRewrite;
+    if (found.fault == Fault::kSuspect) return Repair::kLeave;
+    // Not left to the others: the same job may have removed their files.
+    if (found.copy == IntactCopy::kInMemory) return Repair::kRewrite;
+    return found.votes_alone ? Repair::kRefuse : Repair::kRefetch;
+}
+
+/// The current epoch vouches only for a log that has lost nothing.
+Epoch Survivor::epoch() const { return std::max(whole_log ? hard_state.current_epoch : 0, last.epoch()); }
+
+std::expected<std::size_t, Rivals> best_survivor(std::span<const Survivor> survivors) {
+    ZABD_ASSERT(!survivors.empty());
+    const auto rank = [](const Survivor& one) { return std::tuple(one.whole_tree, one.epoch(), one.last); };
+    std::size_t best = 0;
+    for (std::size_t next = 1; next < survivors.size(); ++next) {
+        if (are_strangers(survivors[best], survivors[next])) return std::unexpected(Rivals{best, next, false});
+        for (std::size_t earlier = 0; earlier < next; ++earlier)
+            if (compare(survivors[earlier].branch(), survivors[next].branch()) == Relation::kForked)
+                return std::unexpected(Rivals{earlier, next, true});
+        if (rank(survivors[next]) > rank(survivors[best])) best = next;
+    }
+    return best;
+}
+
+}  // namespace zabd::zab
