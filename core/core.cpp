@@ -30,6 +30,18 @@ void Core::for_each_images(const ImagesVisitor& visit) const {
     visit_whole_images(impl_->pipeline_.state(), impl_->pipeline_.sessions(), zxid_applied(), visit);
 }
 
+std::optional<std::vector<LogRecord>> Core::unapplied_records() const {
+    const auto& pipeline = impl_->pipeline_;
+    if (pipeline.machine().awaits_replacement() || !is_whole()) return std::nullopt;
+    std::vector<LogRecord> records;
+    for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {
+        const auto* record = pipeline.zab().record_after(at);
+        if (record == nullptr) return std::nullopt;
+        records.push_back(*record);
+    }
+    return records;
+}
+
 Core::Impl::Impl(const Options& options, Recovered recovered)
     : options_(options),
       pipeline_(

@@ -23,6 +23,7 @@
 #include "znode/apply.hpp"
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 namespace zabd::core {
@@ -80,6 +81,8 @@ public:
     [[nodiscard]] Inspector inspect() const;
     /// The state at zxid_applied(). O(n).
     void for_each_images(const ImagesVisitor& visit) const;
+    /// The rest of the history, committed or not. nullopt: some of it is only on disk.
+    [[nodiscard]] std::optional<std::vector<LogRecord>> unapplied_records() const;
 
     /// O(n), for tests and the simulator.
     void check_invariants() const;

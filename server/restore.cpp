@@ -57,10 +57,4 @@ Result<core::Recovered> Restorer::finish(const storage::CheckpointSummary& summa
                            .fresh = false};
 }
 
-void Restorer::clear() {
-    sessions_ = {};
-    acls_ = {};
-    tree_ = znode::Tree::empty();
-}
-
 }  // namespace zabd::server

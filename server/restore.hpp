@@ -17,8 +17,6 @@ public:
     /// Call it when the whole checkpoint was read. The object is empty afterwards.
     [[nodiscard]] Result<core::Recovered> finish(const storage::CheckpointSummary& summary);
     [[nodiscard]] const znode::Tree& tree() const { return tree_; }
-    /// Discards everything received so far: the visit starts again from the beginning.
-    void clear();
 
 private:
     Result<void> add(const SessionImage& image);

@@ -24,7 +24,7 @@
 #include "server/shutdown.hpp"
 #include "server/storage_shell.hpp"
 #include "server/takeover/shell.hpp"
-#include "server/upkeep/damage.hpp"
+#include "server/upkeep/repairs.hpp"
 #include "server/upkeep/set_back.hpp"
 #include "server/upkeep/upkeep_shell.hpp"
 
@@ -57,9 +57,9 @@ constexpr milliseconds kMemberDrainMax{1'000};  // the same in an ensemble, wher
 
 class Runtime::Impl final : public CoreFeed {
 public:
-    explicit Impl(const Config& config) : config_(config) {}
+    Impl(const Config& config, std::shared_ptr<Repairs> repairs) : config_(config), repairs_(std::move(repairs)) {}
 
-    Result<void> recover(std::shared_ptr<LastRepair> last_repair);
+    Result<void> recover();
     Result<void> listen(takeover::Inheritance taken);
     Result<void> run();
     [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
@@ -76,7 +76,7 @@ public:
     [[nodiscard]] Queries& queries() { return queries_; }
     [[nodiscard]] DataAccess& data() { return data_; }
     [[nodiscard]] bool is_stopped() const { return !shutdown_.reopens() && !succession_; }
-    Result<void> save_only_copy() { return ends_with_only_copy_ ? save_from_memory(config_, *core_) : Result<void>(); }
+    Result<void> save_only_copy();
 
 private:
     class Context final : public QueryContext {
@@ -116,7 +116,9 @@ private:
     void carry_out(core::SendToPeer& output) { peers_->send(output.link, core_.bytes_of(output)); }
     void carry_out(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void carry_out(core::DistrustData& output) {
-        asio::post(io_, [this, work = upkeep_->repair(output)] { reopen(work); });
+        asio::post(io_, [this, verdict = output] {
+            if (reopen({})) repairs_->note(verdict);
+        });
     }
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
@@ -136,15 +138,13 @@ private:
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
-    [[nodiscard]] bool has_only_copy() const {
-        return found_damage() && votes_alone(config_) && core_->status().serving;
-    }
     void drain();
     bool reopen(DataAccess::Work work);
     void close_once_drained();
     void finish();
 
     Config config_;  // its members and client port follow a reconfig
+    std::shared_ptr<Repairs> repairs_;
     asio::io_context io_{1};
     CoreDriver core_;
     int pressure_percent_ = 0;  // as the core was last told
@@ -164,7 +164,7 @@ private:
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
     Shutdown shutdown_;
-    bool ends_with_only_copy_ = false;
+    storage::Metadata metadata_;  // when the data were closed
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     Surroundings surroundings_;
     ServiceManager& service_manager_ = surroundings_.service_manager;
@@ -202,7 +202,8 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
 
 takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
     const auto objection = [this]() -> std::string {
-        if (has_only_copy()) return "its files are damaged. Stop it, so that it writes them anew";
+        if (found_damage() && votes_alone(config_))
+            return "its files are damaged. Stop it, so that it writes them anew";
         return members_.client_port_moves() ? "it does not listen where its line says" : "";
     };
     const auto on_end = [this](Result<void> outcome) {
@@ -234,7 +235,7 @@ void Runtime::Impl::on_ready() {
     surroundings_.on_ready();
 }
 
-Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
+Result<void> Runtime::Impl::recover() {
     if (auto opened = security_.open(); !opened) return opened;
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
@@ -251,25 +252,27 @@ Result<void> Runtime::Impl::recover(std::shared_ptr<LastRepair> last_repair) {
         });
     };
     const auto on_state = [&](core::Recovered recovered) {
-        records = 0;
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
         share_memory(memory_.budget(), options);
         options.repairs = config_.backup.repairs;
-        options.repaired_at = last_repair->at;
+        options.repaired_at = repairs_->last_at();
         std::random_device device;
         options.timeline_seed = std::uniform_int_distribution<std::uint64_t>(1)(device);
         hard_state = recovered.hard_state;
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
-    if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}, triggers); !opened) return opened;
+    if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}, triggers); !opened) {
+        if (opened.error().code == ErrorKind::kDamaged) repairs_->note(zab::Fault::kCorrupt, opened.error().where);
+        return opened;
+    }
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
                  .log = std::chrono::duration_cast<milliseconds>(steady_clock::now() - loaded),
                  .records = records};
     if (auto newest = check_not_set_back(config_, hard_state, core_->status().zxid_proposed); !newest) return newest;
     if (config_.ensemble) join_ensemble();
-    upkeep_.emplace(io_, config_, data_, std::move(last_repair));
+    upkeep_.emplace(io_, config_, data_, *repairs_);
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
@@ -307,6 +310,9 @@ void Runtime::Impl::start_ticking() {
         if (error) return;
         update_time();
         service_manager_.alive();
+        if (storage_.watch().alarmed() && reopen({}))
+            spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
+                          storage_.watch().finding());
         storage_.on_tick();
         memory_.check(recurring_);
         warn_of_own_name();
@@ -363,7 +369,7 @@ void Runtime::Impl::send_now() {
 
 void Runtime::Impl::update_time() {
     settle();
-    give(core::FilesChecked{found_damage()});
+    give(core::FilesChecked{found_damage() && !storage_.watch().alarmed()});
     settle();
 }
 
@@ -485,7 +491,7 @@ void Runtime::Impl::drain() {
 void Runtime::Impl::close_once_drained() {
     if (!shutdown_.draining()) return;
     const bool in_flight = core_->status().serving && core_->unfinished() == core::Unfinished::kRequests;
-    if (!shutdown_.end_drain(in_flight, steady_clock::now())) return;
+    if (!shutdown_.end_drain(in_flight && !storage_.watch().alarmed(), steady_clock::now())) return;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
     clients_.server().shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });
 }
@@ -504,11 +510,22 @@ void Runtime::Impl::finish() {
     clients_.close();
     storage_.stop_checkpoint();
     queries_.close();
-    ends_with_only_copy_ = !shutdown_.has_work() && has_only_copy();
+    if (!shutdown_.has_work()) {
+        if (const auto intact = storage_.watch().check(); !intact)
+            repairs_->note(zab::Fault::kRemoved, intact.error().where);
+        if (found_damage()) repairs_->note(zab::Fault::kSuspect, "the data were damaged");
+    }
+    metadata_ = storage_.metadata();
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
     shutdown_.do_work();
+}
+
+Result<void> Runtime::Impl::save_only_copy() {
+    const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
+    // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
+    return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }
 
 void Runtime::Impl::end_without_closing_clients() {
@@ -520,11 +537,15 @@ void Runtime::Impl::end_without_closing_clients() {
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<LastRepair> last_repair) {
-    auto impl = std::make_unique<Impl>(config);
-    if (!last_repair) last_repair = std::make_shared<LastRepair>();
-    if (auto recovered = impl->recover(std::move(last_repair)); !recovered) return std::unexpected(recovered.error());
-    return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
+Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<Repairs> repairs) {
+    if (!repairs) repairs = std::make_shared<Repairs>();
+    for (bool first = true;; first = false) {
+        if (auto repaired = repairs->carry_out(config, {}); !repaired) return std::unexpected(repaired.error());
+        auto impl = std::make_unique<Impl>(config, repairs);
+        const auto recovered = impl->recover();
+        if (recovered) return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
+        if (!first || !repairs->pending()) return std::unexpected(recovered.error());
+    }
 }
 
 Result<void> Runtime::listen(takeover::Inheritance taken) { return impl_->listen(std::move(taken)); }

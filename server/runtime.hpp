@@ -28,13 +28,13 @@
 namespace zabd::server {
 
 class DataAccess;
-struct LastRepair;
+class Repairs;
 
 class Runtime {
 public:
-    /// Locks the data directory. Also logs what was recovered. `last_repair` is shared by the runtimes that follow each
+    /// Locks the data directory, and repairs it if need be. Also logs what was recovered. `repairs` is shared by the runtimes that follow each
     /// other in a process. After ErrorKind::kNoSpace it may be called again.
-    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<LastRepair> last_repair = {});
+    static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<Repairs> repairs = {});
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.
@@ -65,7 +65,7 @@ public:
     /// ports are closed and the data directory is free; only the destructor waits for threads that hang. An error: this
     /// process has failed to take over.
     Result<void> run();
-    /// After run(): if the files are damaged and no other server has the state, writes it anew. May be repeated.
+    /// After run(): carries out a repair for which memory may have the only copy. Errors: see upkeep/repairs.hpp.
     Result<void> save_only_copy();
     /// After run(). False: it ended for DataAccess::reopen(), so the server shall start again, or for a successor.
     [[nodiscard]] bool is_stopped() const;

@@ -5,7 +5,7 @@
 #include "server/process.hpp"
 #include "server/restore.hpp"
 #include "server/space_wait.hpp"
-#include "server/upkeep/damage.hpp"
+#include "server/upkeep/repairs.hpp"
 #include "storage/log/sync_probe.hpp"
 
 #include <boost/asio/post.hpp>
@@ -85,25 +85,17 @@ Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storag
         callbacks.on_state(std::move(*recovered));
         return {};
     };
-    const auto on_quarantine = [&](const storage::Quarantine& quarantine) {
-        spdlog::error("the data are damaged: {}. Moved log and checkpoint to {}; the leader will send new ones",
-                      quarantine.reason, quarantine.directory.string());
-        restorer.clear();
-    };
-    const auto alone = [&](const HardState& found) { return votes_alone(config_, found.members); };
-    auto opened = storage::open_storage(
-        {.data_root = config_.data_dir,
-         .log_root = config_.log_dir,
-         .segment_bytes = config_.log_segment_bytes,
-         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
-         .pacing = config_.log_pacing,
-         .checkpoint = triggers,
-         .quarantine = config_.ensemble.has_value(),
-         .votes_alone = alone},
-        {.state = std::move(state),
-         .on_state = on_state,
-         .on_record = [&](LogRecord record) { callbacks.on_record({record.zxid, std::move(record.txn)}); },
-         .on_quarantine = on_quarantine});
+    auto opened =
+        storage::open_storage({.data_root = config_.data_dir,
+                               .log_root = config_.log_dir,
+                               .segment_bytes = config_.log_segment_bytes,
+                               .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
+                               .pacing = config_.log_pacing,
+                               .checkpoint = triggers,
+                               .member = config_.ensemble.has_value()},
+                              {.state = std::move(state), .on_state = on_state, .on_record = [&](LogRecord record) {
+                                   callbacks.on_record({record.zxid, std::move(record.txn)});
+                               }});
     if (!opened) return std::unexpected(opened.error());
     storage_ = std::move(*opened);
     loading_ = storage_.checkpoint.get();
@@ -118,6 +110,7 @@ void StorageShell::start() {
     const auto directory = storage_.directory->checkpoint_directory(storage_.hard_state_found.generation);
     checkpoint_at_ = written_at(directory / "data.mdb");
     start_log_and_checkpoint();
+    watch().start();
     warn_of_fast_syncs();
 }
 
@@ -164,6 +157,7 @@ void StorageShell::carry_out(core::TruncateLog& output) {
 void StorageShell::carry_out(core::ReadLog& output) {
     auto done = [this, tag = output.tag](storage::Log::Records records) {
         asio::post(io_, [this, tag, records = std::move(records)]() mutable {
+            if (watch().alarmed()) return;
             feed_.give(core::LogRead{tag, std::move(records)});
             feed_.settle();
         });
@@ -174,7 +168,7 @@ void StorageShell::carry_out(core::ReadLog& output) {
 
 void StorageShell::carry_out(core::SaveHardState& output) {
     if (installing_) return void(deferred_.emplace_back(output));
-    hard_state_ = output.state;
+    static_cast<HardState&>(hard_state_) = output.state;
     storage_.hard_state->update(
         [state = output.state](storage::StoredHardState& stored) { static_cast<HardState&>(stored) = state; },
         [this] {
@@ -230,6 +224,7 @@ void StorageShell::on_installed(storage::Installed installed) {
     std::swap(storage_.checkpoint, installed.checkpoint);
     storage_.installer->retire(std::move(installed.log), std::move(installed.checkpoint));
     installing_ = false;
+    ++hard_state_.generation;
     progress_ = {zxid, zxid};
     checkpoint_at_ = static_cast<std::int64_t>(wall_now());
     rewrites_logged_ = {};
@@ -289,6 +284,7 @@ void StorageShell::discard_log() {
 }
 
 void StorageShell::report_progress() {
+    if (watch().alarmed()) return;
     report_disk_space();
     if (const auto report = progress_.report()) {
         feed_.give(report->room);
@@ -327,6 +323,7 @@ void StorageShell::warn_of_log_or_checkpoint_space() const {
 void StorageShell::on_tick() {
     constexpr int kIdleTicks = 10;
     constexpr std::uint64_t kBurstBytes = 16 << 20;
+    if (watch().alarmed()) return;
     const auto now = storage_.log->figures();
     const auto before = std::exchange(log_figures_last_, now);
     if (!progress_.report()) feed_.give(core::LogReportsDelayed{});

@@ -5,7 +5,7 @@
 //           being installed, later outputs wait: they belong to the new log and checkpoint.
 // Threads   All calls come on the io thread. Results of the storage's threads are passed to the core on the io thread.
 // Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; the log
-//           and the core are told.
+//           and the core are told. After an alarm of watch(), the core hears nothing more of the log.
 #pragma once
 
 #include "base/pressure.hpp"
@@ -18,6 +18,7 @@
 #include "server/storage_progress.hpp"
 #include "storage/log/commit_delay.hpp"
 #include "storage/recovery.hpp"
+#include "storage/repair.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -35,8 +36,7 @@ Result<void> check_directories(const Config& config);
 
 /// Callbacks of StorageShell::open(), for the owner that creates the core.
 struct RecoveryCallbacks {
-    /// Receives the state of the checkpoint. Called a second time if damaged data had to be moved to quarantine: then
-    /// discard what came before.
+    /// Receives the state of the checkpoint.
     std::function<void(core::Recovered)> on_state;
     /// Receives each record of the log after the checkpoint, in order. The core's PutCheckpoint outputs may be passed
     /// to carry_out() at once.
@@ -86,6 +86,8 @@ public:
     [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
     /// It may not be durable yet.
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }
+    [[nodiscard]] storage::Metadata metadata() const { return {storage_.directory->identity(0), hard_state_}; }
+    [[nodiscard]] storage::FileWatch& watch() const { return *storage_.watch; }
 
     /// Call it about every tick. Logs warnings about the disk, and removes log segments that are no longer needed.
     void on_tick();
@@ -146,7 +148,7 @@ private:
     Zxid zxid_hurried_;
     Zxid zxid_discarded_;
     LogHolds log_holds_;
-    HardState hard_state_;
+    storage::StoredHardState hard_state_;
     FullDisk full_disk_;
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint

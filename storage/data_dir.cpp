@@ -231,15 +231,26 @@ public:
         for (const auto& root : data_->roots()) {
             if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
         }
-        for (const auto& root : data_->roots()) {
-            if (auto made = make_directories(root / "zabd"); !made) return std::unexpected(made.error());
-            if (auto locked = lock(root / "zabd" / "lock"); !locked) return std::unexpected(locked.error());
-        }
+        if (auto locked = lock_roots(); !locked) return std::unexpected(locked.error());
         if (auto checked = check_or_create(); !checked) return std::unexpected(checked.error());
         return std::move(data_);
     }
 
+    Result<std::unique_ptr<DataDir>> reclaim(std::uint64_t identity) {
+        data_->identity_ = identity;
+        if (auto locked = lock_roots(); !locked) return std::unexpected(locked.error());
+        return std::move(data_);
+    }
+
 private:
+    Result<void> lock_roots() {
+        for (const auto& root : data_->roots()) {
+            if (auto made = make_directories(root / "zabd"); !made) return made;
+            if (auto locked = lock(root / "zabd" / "lock"); !locked) return locked;
+        }
+        return {};
+    }
+
     [[nodiscard]] bool one_root() const { return data_->roots().size() == 1; }
 
     Result<void> lock(const fs::path& path) {
@@ -266,16 +277,10 @@ private:
         if (auto drawn = fill_random({reinterpret_cast<unsigned char*>(&data_->identity_), 8}); !drawn) return drawn;
         if (!one_root()) {
             if (auto unused = check_log_root_unused(data_->root_, data_->log_root_); !unused) return unused;
-            if (auto begun = write_format(data_->log_root_, kHoldsLog); !begun) return begun;
         }
         if (auto made = data_->make_generation(0); !made) return made;
         if (auto made = make_hard_state(); !made) return made;
-        return write_format(data_->root_, one_root() ? kHoldsAll : kHoldsState);
-    }
-
-    Result<void> write_format(const fs::path& root, std::string_view holds) {
-        return replace_file(real_file_system(), root / "zabd" / "format",
-                            written({.holds = std::string(holds), .identity = data_->identity_}));
+        return data_->write_formats();
     }
 
     Result<void> make_hard_state() const {
@@ -333,6 +338,20 @@ Result<std::unique_ptr<DataDir>> DataDir::open(const fs::path& root, const fs::p
     return Opening(root, log_root).run();
 }
 
+Result<std::unique_ptr<DataDir>> DataDir::reclaim(const fs::path& root, const fs::path& log_root,
+                                                  std::uint64_t identity) {
+    return Opening(root, log_root).reclaim(identity);
+}
+
+Result<void> DataDir::write_formats() const {
+    const auto write = [this](const fs::path& root, std::string_view holds) {
+        return replace_file(real_file_system(), root / "zabd" / "format", written({std::string(holds), identity_}));
+    };
+    if (roots().size() == 1) return write(root_, kHoldsAll);
+    if (auto begun = write(log_root_, kHoldsLog); !begun) return begun;
+    return write(root_, kHoldsState);
+}
+
 DataDir::~DataDir() {
     for (const int descriptor : lock_descriptors_) ::close(descriptor);
 }
@@ -357,14 +376,15 @@ Result<void> DataDir::make_generation(Generation generation) const {
 }
 
 Result<void> DataDir::remove_other_generations(Generation generation) const {
-    if (generation > 0 && is_marked_for_quarantine(generation - 1))
-        if (auto moved = quarantine(generation - 1); !moved) return std::unexpected(moved.error());
     for (const auto& root : roots()) {
         auto directories = generations_in(root / "zabd");
         for (const auto& spare : spares_in(root / "zabd"))
             if (generation_of(spare.stem()) != generation) directories.push_back(spare);
         for (const auto& directory : directories) {
-            if (generation_of(directory.filename()) == generation) continue;
+            const auto other = generation_of(directory.filename());
+            if (other == generation) continue;
+            if (other && *other < generation && is_marked_for_quarantine(*other))
+                if (auto moved = quarantine(*other); !moved) return std::unexpected(moved.error());
             std::error_code error;
             fs::remove_all(directory, error);
             if (error) return std::unexpected(system_error(error.value(), directory, "remove"));

@@ -5,7 +5,7 @@
 //   DIR/zabd/hard-state    mode 0600: epochs, generation, the key of session passwords (hard_state.hpp)
 //   DIR/zabd/log/          segments (docs/storage.md); log.G with generation G > 0
 //   DIR/zabd/checkpoint/   LMDB; checkpoint.G with generation G > 0
-//   DIR/zabd/quarantine-N/ a damaged log and checkpoint (recovery.hpp)
+//   DIR/zabd/quarantine-N/ a damaged log and checkpoint (repair.hpp)
 //
 // Other files are ignored: the admin endpoint keeps figures there, and later versions may add more.
 //
@@ -37,6 +37,10 @@ public:
     /// Creates what is missing, durably: directories are synced. `log_root` may be the same directory as `root`.
     static Result<std::unique_ptr<DataDir>> open(const std::filesystem::path& root,
                                                  const std::filesystem::path& log_root);
+    /// For a repair: creates and locks the directories, whatever is in them. Call write_formats() last.
+    static Result<std::unique_ptr<DataDir>> reclaim(const std::filesystem::path& root,
+                                                    const std::filesystem::path& log_root, std::uint64_t identity);
+    Result<void> write_formats() const;
     ~DataDir();
     DataDir(const DataDir&) = delete;
     DataDir& operator=(const DataDir&) = delete;
@@ -54,7 +58,7 @@ public:
     Result<void> make_generation(Generation generation) const;
     /// Removes the log and checkpoint directories of all other generations, whose content is no longer valid.
     Result<void> remove_other_generations(Generation generation) const;
-    /// Once the next generation is the valid one, remove_other_generations() moves this one to quarantine instead.
+    /// Once a later generation is the valid one, remove_other_generations() moves this one to quarantine instead.
     Result<void> mark_for_quarantine(Generation generation) const;
     [[nodiscard]] bool is_marked_for_quarantine(Generation generation) const;
     /// Durably moves both directories to quarantine-N, where N is the next free number, or that of a move which was

@@ -144,6 +144,14 @@ Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem:
     return found_in(*content, path);
 }
 
+Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state) {
+    const auto members = path.parent_path() / kMembersFile;
+    if (!state.members.empty() || files.open_to_read(members))
+        if (auto saved = replace_file(files, members, members_heading(state.members) + state.members); !saved)
+            return saved;
+    return replace_file(files, path, file_content({.write = 2, .state = state}), true);
+}
+
 Result<std::unique_ptr<HardStateFile>> HardStateFile::open(FileSystem& files, const std::filesystem::path& path,
                                                            const std::optional<StoredHardState>& initial) {
     const auto names = files.list(path.parent_path());
@@ -168,6 +176,7 @@ Result<void> HardStateFile::read_members() {
     if (!file) return std::unexpected(file.error());
     const auto content = read_whole(**file);
     if (!content) return std::unexpected(content.error());
+    (*file)->rely_on(0, *content);
     current_.members = content->substr(content->find('\n') + 1);
     if (!content->starts_with(members_heading(current_.members)))
         return failure(ErrorKind::kDamaged, path.string() + ": damaged or edited: it is unknown who the members are");
@@ -180,6 +189,7 @@ Result<void> HardStateFile::read() {
     if (!content) return std::unexpected(content.error());
     const auto found = found_in(*content, path_);
     if (!found) return std::unexpected(found.error());
+    file_->rely_on(0, *content);
     write_last_ = found->newest.write;
     current_ = found->newest.state;
     twice_ = found->twice;
@@ -225,6 +235,7 @@ Result<void> HardStateFile::overwrite(const HardStateSlot& slot) {
     if (auto synced = file_->sync_data(); !synced) return synced;
     const auto copy = copy_of(slot);
     if (auto written = file_->write_at(offset_of(copy), encode_slot(copy)); !written) return written;
+    file_->rely_on(offset_of(slot), encode_slot(slot));
     // An election does not wait for the copy. But the former generation is deleted next, and nothing may point to it.
     return slot.state.generation == current_.generation ? Result<void>() : file_->sync_data();
 }

@@ -89,5 +89,7 @@ struct HardStateFound {
 };
 /// Changes nothing.
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
+/// Replaces the members and then the hard state, whatever their files hold.
+Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state);
 
 }  // namespace zabd::storage

@@ -3,7 +3,7 @@
 #include "base/assert.hpp"
 #include "storage/checkpoint/lmdb_store.hpp"
 #include "storage/checkpoint/pending_images.hpp"
-#include "storage/disk/file.hpp"
+#include "storage/disk/file_watch.hpp"
 #include "storage/log/segments.hpp"
 
 #include <chrono>
@@ -92,7 +92,7 @@ public:
         ZABD_ASSERT(zxid == zxid_);
         auto log = waiting_for_space([&]() -> Result<std::unique_ptr<Log>> {
             const auto options = log_options();
-            if (auto cleared = drop_new_log(real_file_system(), options.directory); !cleared)
+            if (auto cleared = drop_new_log(options_.watch, options.directory); !cleared)
                 return std::unexpected(cleared.error());
             return Log::create(options, zxid);
         });
@@ -109,6 +109,11 @@ public:
     bool drop() {
         store_.reset();
         pending_.reset();
+        for (const auto other : {generation_ - 1, next()}) {
+            options_.watch.release(directory_.log_directory(other));
+            options_.watch.release(directory_.checkpoint_directory(other));
+        }
+        if (options_.watch.alarmed()) return false;
         return waiting_for_space([&] { return directory_.remove_other_generations(generation_); }).has_value();
     }
 
@@ -148,7 +153,8 @@ private:
     auto waiting_for_space(const Work& work) -> std::optional<std::invoke_result_t<Work>> {
         for (;;) {
             auto done = work();
-            if (!done && done.error().code != ErrorKind::kNoSpace) stop_after_disk_error("install", done.error());
+            if (!done && done.error().code != ErrorKind::kNoSpace && options_.watch.check())
+                stop_after_disk_error("install", done.error());
             std::unique_lock lock(mutex_);
             lack_of_space_.reset();
             if (done) return done;
@@ -178,13 +184,15 @@ private:
                 .segment_bytes = options_.segment_bytes,
                 .identity = directory_.identity(next()),
                 .retain_bytes = options_.retain_bytes,
-                .pacing = options_.pacing};
+                .pacing = options_.pacing,
+                .files = &options_.watch};
     }
 
     [[nodiscard]] CheckpointOptions checkpoint_options() const {
         return {.directory = directory_.checkpoint_directory(generation_),
                 .identity = directory_.identity(generation_),
-                .triggers = options_.checkpoint};
+                .triggers = options_.checkpoint,
+                .watch = &options_.watch};
     }
 
     const DataDir& directory_;

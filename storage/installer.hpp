@@ -39,6 +39,7 @@ struct InstallerOptions {
     bool pacing = LogOptions{}.pacing;
     CheckpointTriggers checkpoint{};
     std::uint64_t generation = 0;  // of the log and checkpoint in use
+    FileWatch& watch;
 };
 
 /// The new log and checkpoint, not started yet.

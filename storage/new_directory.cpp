@@ -145,11 +145,6 @@ Result<void> NewDirectory::finish(Zxid zxid, const ImportedEpochs& brought) {
     return switch_to(zxid, brought.applied_to(former));
 }
 
-Result<void> NewDirectory::finish_same_history(Zxid zxid) {
-    keep_members();
-    return switch_to(zxid, hard_state_->current());
-}
-
 Result<void> NewDirectory::switch_to(Zxid zxid, HardState state) {
     if (auto written = commit(); !written) return written;
     store_.reset();

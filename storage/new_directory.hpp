@@ -58,8 +58,6 @@ public:
     Result<void> put(StateImages images);
     /// All images were put: they are the complete state at `zxid`.
     Result<void> finish(Zxid zxid, const ImportedEpochs& brought);
-    /// The same, after replace(), for the state that the directory had: its hard state stays as it is.
-    Result<void> finish_same_history(Zxid zxid);
     /// After begin(): finish() leaves the last step, move_into_place(), to the caller.
     void hold_back() { holds_back_ = true; }
     Result<void> move_into_place();

@@ -18,14 +18,7 @@ public:
 
     Result<Storage> run() {
         if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
-        const bool half_moved = options_.quarantine && !hard_state_->current().has_history &&
-                                storage_.directory->is_marked_for_quarantine(generation());
-        auto opened = half_moved ? failure(ErrorKind::kDamaged, "the last start was moving them") : open_generation();
-        if (!opened && opened.error().code == ErrorKind::kDamaged && options_.quarantine &&
-            !options_.votes_alone(hard_state_->current())) {
-            if (auto moved = quarantine(opened.error()); !moved) return std::unexpected(moved.error());
-            opened = open_generation();
-        }
+        const auto opened = open_generation();
         // Other generations go only when this one has proved whole, or has no room without their space.
         if (!opened && opened.error().code != ErrorKind::kNoSpace) return std::unexpected(opened.error());
         if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
@@ -38,14 +31,9 @@ public:
                                                          .retain_bytes = options_.retain_bytes,
                                                          .pacing = options_.pacing,
                                                          .checkpoint = options_.checkpoint,
-                                                         .generation = storage_.hard_state_found.generation});
+                                                         .generation = storage_.hard_state_found.generation,
+                                                         .watch = *storage_.watch});
         return std::move(storage_);
-    }
-
-    Result<std::filesystem::path> only_quarantine() {
-        if (auto opened = open_directory(); !opened) return std::unexpected(opened.error());
-        if (auto moved = quarantine({}); !moved) return std::unexpected(moved.error());
-        return storage_.quarantine->directory;
     }
 
 private:
@@ -56,7 +44,10 @@ private:
         auto directory = DataDir::open(options_.data_root, log_root);
         if (!directory) return std::unexpected(directory.error());
         storage_.directory = std::move(*directory);
-        auto hard_state = HardStateFile::open(real_file_system(), storage_.directory->hard_state_path(), std::nullopt);
+        storage_.watch = std::make_unique<FileWatch>();
+        for (const auto& root : {options_.data_root, log_root})
+            for (const auto* name : {"format", "lock"}) storage_.watch->rely_on(root / "zabd" / name, 0);
+        auto hard_state = HardStateFile::open(*storage_.watch, storage_.directory->hard_state_path(), std::nullopt);
         if (!hard_state) return std::unexpected(hard_state.error());
         hard_state_ = std::move(*hard_state);
         const auto newest = newest_with_log(storage_.directory->log_directory(0).parent_path());
@@ -82,7 +73,7 @@ private:
             std::error_code error;
             if (root.empty() || !std::filesystem::exists(path, error)) continue;
             auto state = hard_state_->current();
-            if (options_.quarantine && !state.has_history && state.current_epoch == 0) {
+            if (options_.member && !state.has_history && state.current_epoch == 0) {
                 storage_.initialized = true;
                 wire::mark_as_new(state.secret);
                 if (auto saved = hard_state_->save(state); !saved) return saved;
@@ -114,7 +105,8 @@ private:
     Result<void> open_checkpoint() {
         const CheckpointOptions options{.directory = storage_.directory->checkpoint_directory(generation()),
                                         .identity = storage_.directory->identity(generation()),
-                                        .triggers = options_.checkpoint};
+                                        .triggers = options_.checkpoint,
+                                        .watch = storage_.watch.get()};
         auto checkpoint = Checkpoint::open(options, visitor_.state, storage_.checkpoint_found);
         if (!checkpoint) return std::unexpected(checkpoint.error());
         storage_.checkpoint = std::move(*checkpoint);
@@ -133,7 +125,8 @@ private:
                                  .segment_bytes = options_.segment_bytes,
                                  .identity = storage_.directory->identity(generation()),
                                  .retain_bytes = options_.retain_bytes,
-                                 .pacing = options_.pacing};
+                                 .pacing = options_.pacing,
+                                 .files = storage_.watch.get()};
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {
@@ -148,26 +141,6 @@ private:
         return {};
     }
 
-    /// (1) The hard state says that there is no history. (2) The log and checkpoint are moved to quarantine. (3) The
-    /// next generation begins. After a crash before the end of (2) the next start finds the damage or the mark. After a
-    /// crash between (2) and (3) it finds no files, and the hard state tells it that they did not hold everything this
-    /// server acknowledged.
-    Result<void> quarantine(const Error& why) {
-        storage_.checkpoint.reset();
-        storage_.checkpoint_found = {};
-        if (auto removed = remove_other_generations(); !removed) return removed;
-        if (auto marked = storage_.directory->mark_for_quarantine(generation()); !marked) return marked;
-        auto state = hard_state_->current();
-        state.has_history = false;
-        if (auto saved = hard_state_->save(state); !saved) return saved;
-        auto directory = storage_.directory->quarantine(state.generation);
-        if (!directory) return std::unexpected(directory.error());
-        storage_.quarantine = {.directory = std::move(*directory), .reason = why.where};
-        if (visitor_.on_quarantine) visitor_.on_quarantine(*storage_.quarantine);
-        ++state.generation;
-        return hard_state_->save(state);
-    }
-
     const StorageOptions& options_;
     const RecoveryVisitor& visitor_;
     Storage storage_;
@@ -178,10 +151,6 @@ private:
 
 Result<Storage> open_storage(const StorageOptions& options, const RecoveryVisitor& visitor) {
     return Recovery(options, visitor).run();
-}
-
-Result<std::filesystem::path> quarantine_data(const StorageOptions& options) {
-    return Recovery(options, {}).only_quarantine();
 }
 
 }  // namespace zabd::storage

@@ -448,6 +448,7 @@ std::optional<ServerId> Participant::learner_with_fixed_members() const {
 }
 
 const HardState& Participant::hard_state() const { return impl_->replica.hard_state(); }
+const LogRecord* Participant::record_after(Zxid zxid) const { return impl_->replica.history().next(zxid); }
 Zxid Participant::zxid_proposed() const { return impl_->replica.history().last(); }
 Zxid Participant::zxid_durable() const { return impl_->replica.durable(); }
 Zxid Participant::zxid_committed() const { return impl_->replica.committed(); }

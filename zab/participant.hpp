@@ -127,6 +127,8 @@ public:
     /// The leader we follow, or ourselves; nullopt while looking.
     [[nodiscard]] std::optional<ServerId> leader() const;
     [[nodiscard]] const HardState& hard_state() const;
+    /// As History::next().
+    [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
     [[nodiscard]] const Members& members() const;
     [[nodiscard]] const MemberReview& review() const;
     /// Leader: why these members could not go on now; empty: they could.

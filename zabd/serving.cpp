@@ -9,8 +9,7 @@
 #include "server/runtime.hpp"
 #include "server/space_wait.hpp"
 #include "server/takeover/processes.hpp"
-#include "server/upkeep/damage.hpp"
-#include "server/upkeep/self_repair.hpp"
+#include "server/upkeep/repairs.hpp"
 #include "zabd/command_line.hpp"
 #include "zabd/start_check.hpp"
 
@@ -72,8 +71,8 @@ private:
 
     End take_over();
     End serve_once();
-    Result<std::unique_ptr<server::Runtime>> open_runtime();
     End run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait);
+    Result<void> save_only_copy(server::Runtime& runtime, server::SpaceWait& wait);
     void greet(std::uint16_t port, const admin::Admin& admin);
     End hand_over(server::takeover::Succession succession);
 
@@ -82,7 +81,7 @@ private:
     Leftovers& leftovers_;
     server::HeldSignals signals_;
     const std::function<bool()> stops_ = [this] { return signals_.stop_requested(); };
-    const std::shared_ptr<server::LastRepair> last_repair_ = std::make_shared<server::LastRepair>();
+    const std::shared_ptr<server::Repairs> repairs_ = std::make_shared<server::Repairs>();
     server::takeover::Inheritance inheritance_;
 };
 
@@ -111,22 +110,14 @@ Life::End Life::take_over() {
     return stops_() ? End(kExitNormal) : std::nullopt;
 }
 
-Result<std::unique_ptr<server::Runtime>> Life::open_runtime() {
-    if (auto repaired = server::finish_repair(config_, *last_repair_); !repaired)
-        return std::unexpected(repaired.error());
-    auto runtime = server::Runtime::open(config_, last_repair_);
-    if (runtime || runtime.error().code != ErrorKind::kDamaged) return runtime;
-    if (auto mended = server::mend_or_advise(config_, runtime.error()); !mended) return std::unexpected(mended.error());
-    return server::Runtime::open(config_, last_repair_);
-}
-
 Life::End Life::serve_once() {
     constexpr std::chrono::milliseconds kLeftoversMax{1000};
     std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
-    if (!last_repair_->refusal.empty()) return fail({ErrorKind::kDamaged, last_repair_->refusal}, kExitNoData);
     for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
     Result<std::unique_ptr<server::Runtime>> runtime;
-    const auto open = [&] { return (runtime = open_runtime()) ? Result<void>() : std::unexpected(runtime.error()); };
+    const auto open = [&] {
+        return (runtime = server::Runtime::open(config_, repairs_)) ? Result<void>() : std::unexpected(runtime.error());
+    };
     server::SpaceWait wait(config_, options_.service_manager);
     // A predecessor goes on with its clients if this process ends, so they must not wait here.
     const auto opened = inheritance_.predecessor ? open() : wait.repeat("open its data", open);
@@ -163,9 +154,22 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
     admin.stop();
     if (!ran) return fail(ran.error(), kExitUnexpected);
     const server::ServiceManager::Patience patience(service_manager);
-    const auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
+    const auto saved = save_only_copy(runtime, wait);
     if (!saved) return fail({ErrorKind::kDamaged, "the data stay damaged: " + saved.error().where}, kExitNoData);
     return runtime.is_stopped() ? End(kExitNormal) : std::nullopt;
+}
+
+/// The end of the process would lose the state. So only a refusal or a signal ends the attempts.
+Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& wait) {
+    for (std::string logged;;) {
+        auto saved = wait.repeat("write the only whole copy of its data", [&] { return runtime.save_only_copy(); });
+        if (saved || saved.error().code == ErrorKind::kDamaged || runtime.is_stopped()) return saved;
+        if (std::exchange(logged, saved.error().where) != saved.error().where)
+            spdlog::error(
+                "cannot save the state, which is only in memory: {}. Put that right, and do not stop this server",
+                logged);
+        if (signals_.await_stop(std::chrono::seconds(1))) return saved;
+    }
 }
 
 void Life::greet(std::uint16_t port, const admin::Admin& admin) {

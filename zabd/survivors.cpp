@@ -4,8 +4,9 @@
 #include "base/text.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/adoption.hpp"
-#include "storage/data_dir_check.hpp"
+#include "storage/repair.hpp"
 #include "wire/ensemble_key.hpp"
+#include "zab/branches.hpp"
 #include "zab/ensemble_id.hpp"
 
 #include <fmt/format.h>
@@ -36,35 +37,16 @@ bool was_standalone(const server::StoredState& stored) {
     return stored.hard_state && stored.hard_state->accepted_epoch == 0;
 }
 
-/// The current epoch vouches only for a log that has lost nothing.
-Epoch epoch_of(const server::StoredState& stored) {
-    return std::max(stored.losses.empty() ? hard_state_of(stored).current_epoch : 0, stored.state->zxid().epoch());
-}
-
-/// Zxids of different histories say nothing about each other, unless one was recovered from the other.
-bool are_rivals(const server::StoredState& one, const server::StoredState& other) {
-    const auto recovered_from = [](const server::StoredState& child, const server::StoredState& parent) {
-        const auto lineage = hard_state_of(child).lineage;
-        if (!lineage.restored()) return epoch_of(child) > epoch_of(parent) + zab::kRestoreEpochGap;  // by 0.2.0
-        return lineage.first.epoch() > epoch_of(parent);
-    };
-    const auto identity = [](const server::StoredState& stored) {
-        return zab::identity_of(hard_state_of(stored), stored.state->zxid());
-    };
-    const auto own = identity(one), others = identity(other);
-    const bool siblings = own.ensemble == others.ensemble && own.unused && others.unused;
-    return zab::foreign(own, others) && !siblings && !recovered_from(one, other) && !recovered_from(other, one);
-}
-
-/// What keeps NewDirectory::replace() from opening it.
-Result<void> check_replaceable(const storage::DataPlace& place) {
-    if (auto usable = storage::check_data_dir(place.root, place.log_root); !usable) return usable;
-    const auto remains = storage::find_remains(place);
-    if (!remains) return std::unexpected(remains.error());
-    if (!*remains || !(*remains)->identity) return {};
-    if (!(*remains)->hard_state) return std::unexpected((*remains)->hard_state.error());
-    const auto file = storage::HardStateFile::open(storage::real_file_system(), place.root / "zabd" / "hard-state", {});
-    return file ? Result<void>() : std::unexpected(file.error());
+std::string rivals_text(const zab::Rivals& rivals, std::span<const zab::Survivor> all,
+                        std::span<const fs::path> places) {
+    const auto one = places[rivals.one].string(), other = places[rivals.other].string();
+    if (!rivals.forked)
+        return fmt::format("{} and {} belong to different ensembles: leave one of them out", one, other);
+    return fmt::format(
+        "the history has forked, and each branch has writes that the other lacks: {} ends with {}, and {} with {}. "
+        "Nothing was changed. Give --members only the directories of the branch to keep, and start the other members "
+        "empty",
+        one, zab::branch_text(all[rivals.one].branch()), other, zab::branch_text(all[rivals.other].branch()));
 }
 
 }  // namespace
@@ -130,7 +112,7 @@ Result<void> Survivors::add(const storage::DataPlace& place) {
     if (!has_history) return std::unexpected(has_history.error());
     if (!has_data) return {};
 
-    const auto replaceable = check_replaceable(place);
+    const auto replaceable = storage::read_metadata(place);
     if (replaceable) targets_.push_back(place);
     if (!replaceable) note(place, "is only read: " + replaceable.error().where);
     if (!replaceable && replaceable.error().code != ErrorKind::kIo) irreplaceable_ = replaceable.error();
@@ -145,19 +127,21 @@ Result<bool> Survivors::consider(const storage::DataPlace& place, server::Stored
         const bool damaged = (hard.has_history || !stored.hard_state) && !stored.losses.empty();
         return note(place, damaged ? "damaged: " + stored.losses.front() : "has no whole history"), false;
     }
-    if (best_.state && are_rivals(best_, stored))
-        return failure(ErrorKind::kBadConfig,
-                       fmt::format("{} and {} belong to different ensembles: leave one of them out",
-                                   best_place_.string(), place.root.string()));
+    candidates_.push_back({.hard_state = hard,
+                           .last = zxid,
+                           .committed = hard.provisional ? Zxid{} : stored.checkpointed,
+                           .whole_tree = stored.whole_tree,
+                           .whole_log = stored.losses.empty()});
+    places_.push_back(place.root);
+    const auto best = zab::best_survivor(candidates_);  // at each one, so that only two states are in memory
+    if (!best) return failure(ErrorKind::kBadConfig, rivals_text(best.error(), candidates_, places_));
     const auto id = zab::lineage_of(hard, zxid).id;
-    note(place, fmt::format("epoch={} zxid={} nodes={} ensemble={:016x} history={}", epoch_of(stored), hex(zxid),
-                            stored.state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0),
-                            id == HistoryId::kNone ? "unknown" : history_text(id)));
+    note(place,
+         fmt::format("epoch={} zxid={} nodes={} ensemble={:016x} history={}", candidates_.back().epoch(), hex(zxid),
+                     stored.state->state().tree.node_count(), wire::ensemble_number(hard.secret).value_or(0),
+                     id == HistoryId::kNone ? "unknown" : history_text(id)));
     for (const auto& loss : stored.losses) findings_ += "    damaged: " + loss + "\n";
-    const auto rank = [](const server::StoredState& one) {
-        return std::tuple(one.whole_tree, epoch_of(one), one.state->zxid());
-    };
-    if (!best_.state || rank(stored) > rank(best_)) {
+    if (*best + 1 == candidates_.size()) {
         best_ = std::move(stored);
         best_place_ = place.root;
     }

@@ -1,16 +1,16 @@
 // `zabd recover`: begins a new history (backup/new_history.hpp) with the best of the data that are left.
 //
-// Best      A tree that a server really had comes before one with holes. Then as in an election: the highest epoch, and
-//           within it the highest zxid. A directory without a history is represented by its newest quarantine.
+// Best      zab/repair.hpp chooses. A directory without a history is represented by its newest quarantine.
 // Targets   are the given directories that can be written, and whose `format` and `hard-state` are whole.
 // Effects   find() reads. recover() replaces the data of each target in one step, and keeps the former ones in its
 //           quarantine. After a crash in between, run it again: the new history is then the best.
 // Errors    ErrorKind::kInUse if a server runs; ErrorKind::kBadConfig if no directory has a history, or if their
-//           histories cannot be compared; ErrorKind::kDamaged if a damaged directory needs a new one; those of the
+//           histories are rivals; ErrorKind::kDamaged if a damaged directory needs a new one; those of the
 //           disk.
 #pragma once
 
 #include "server/upkeep/stored_state.hpp"
+#include "zab/repair.hpp"
 
 #include <string>
 #include <vector>
@@ -40,6 +40,8 @@ private:
     std::vector<storage::DataPlace> targets_;
     std::optional<Error> irreplaceable_;  // the damage of a directory that would otherwise be a target
     std::string findings_;
+    std::vector<zab::Survivor> candidates_;
+    std::vector<std::filesystem::path> places_;  // of the candidates
     server::StoredState best_;
     std::filesystem::path best_place_;
     Epoch epoch_highest_ = 0;

@@ -2,8 +2,8 @@
 
 #include "backup/file_stream.hpp"
 #include "server/storage_shell.hpp"
-#include "server/upkeep/damage.hpp"
 #include "server/upkeep/odd_nodes.hpp"
+#include "server/upkeep/repairs.hpp"
 #include "storage/disk/file.hpp"
 
 #include <spdlog/spdlog.h>

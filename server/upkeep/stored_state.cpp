@@ -122,6 +122,7 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
     }
     StoredState stored{.state = std::make_unique<core::ImportedState>(),
                        .hard_state = remains.hard_state,
+                       .checkpointed = checkpoint->zxid(),
                        .fits_format = remains.identity && remains.identity == log->identity(),
                        .whole_tree = checkpoint->whole(),
                        .losses = checkpoint->losses()};

@@ -19,6 +19,7 @@ namespace zabd::server {
 struct StoredState {
     std::unique_ptr<core::ImportedState> state;  // nullptr: there is no log and no checkpoint
     Result<HardState> hard_state{};
+    Zxid checkpointed{};
     bool fits_format = false;           // the file `format` is whole, and names log and checkpoint as its own
     bool whole_tree = true;             // the server had exactly this state, though perhaps not last
     std::vector<std::string> losses{};  // for the operator. Empty: the state is all that the server had

@@ -9,14 +9,13 @@
 
 namespace zabd::server {
 
-UpkeepShell::UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
-                         std::shared_ptr<LastRepair> last_repair)
-    : config_(config), last_repair_(std::move(last_repair)), archive_deadline_(io) {
+UpkeepShell::UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data, Repairs& repairs)
+    : repairs_(repairs), archive_deadline_(io) {
     if (config.backup.archives()) {
         archive_.emplace(config, data);
         data.set_archive([this](DataAccess::Archived done) { archive_->archive_now(std::move(done)); });
     }
-    scrubber_.emplace(config, data, std::move(last_repair_->odd_state));
+    scrubber_.emplace(config, data, repairs.take_odd_state());
 }
 
 void UpkeepShell::finish_archive(Zxid applied, std::function<void()> done) {
@@ -41,7 +40,7 @@ void UpkeepShell::finish_archive(Zxid applied, std::function<void()> done) {
 void UpkeepShell::add_figures(ServerFigures& figures) const {
     if (archive_) figures.archive = archive_->figures();
     if (scrubber_) figures.checks = {.scrubs = scrubber_->readings(), .damaged = found_damage()};
-    figures.checks.repairs = last_repair_->count;
+    figures.checks.repairs = repairs_.count();
 }
 
 void UpkeepShell::stop() {

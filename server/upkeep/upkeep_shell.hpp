@@ -1,10 +1,10 @@
-// What looks after a server's data while it serves: the archive, the scrubber, and a member's repair of itself.
+// What looks after a server's data while it serves: the archive and the scrubber.
 #pragma once
 
 #include "server/data_access.hpp"
 #include "server/upkeep/archive_thread.hpp"
+#include "server/upkeep/repairs.hpp"
 #include "server/upkeep/scrubber.hpp"
-#include "server/upkeep/self_repair.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -19,13 +19,9 @@ public:
     static constexpr std::chrono::seconds kArchiveAtStopMax{5};
 
     /// Starts the threads. Before the storage starts, so that it keeps the log that the archive needs.
-    UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data,
-                std::shared_ptr<LastRepair> last_repair);
+    UpkeepShell(boost::asio::io_context& io, const Config& config, DataAccess& data, Repairs& repairs);
 
     [[nodiscard]] bool found_damage() const { return scrubber_ && !scrubber_->damage().empty(); }
-    [[nodiscard]] DataAccess::Work repair(const core::DistrustData& verdict) {
-        return server::repair(verdict, config_, *last_repair_);
-    }
     void add_figures(ServerFigures& figures) const;
     /// For a server that has closed its clients: archives all up to `applied`, or logs what is missing. Then calls
     /// `done`, after kArchiveAtStopMax at the latest.
@@ -34,8 +30,7 @@ public:
     void stop();
 
 private:
-    const Config& config_;
-    std::shared_ptr<LastRepair> last_repair_;
+    const Repairs& repairs_;
     boost::asio::steady_timer archive_deadline_;
     std::optional<ArchiveThread> archive_;
     std::optional<Scrubber> scrubber_;

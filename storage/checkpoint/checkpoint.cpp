@@ -40,6 +40,7 @@ public:
           store_(std::move(store)),
           rewriter_(options.rewrite, *store_),
           writer_(triggers_, rewriter_, zxid) {
+        store_->set_watch(options.watch);
         store_->set_pause([this] { pause_between_slices(); });
         update_figures();
     }
@@ -196,7 +197,8 @@ private:
 
     void step_rewriter() {
         const auto began = steady_clock::now();
-        const auto next = rewriter_.step(instant_of(began));
+        const auto next = store_->check_files() ? rewriter_.step(instant_of(began)) : Rewriter::Next::kAfterBatch;
+        if (!next && !store_->check_files()) return;
         if (!next) stop_after_disk_error("checkpoint", next.error());
         const auto now = steady_clock::now();
         switch (*next) {

@@ -36,11 +36,14 @@ struct RewriteOptions {
     Millis recent{120'000};                  // for how long a batch counts as recent: above CheckpointTriggers::age
 };
 
+class FileWatch;
+
 struct CheckpointOptions {
     std::filesystem::path directory;
     std::uint64_t identity = 0;  // DataDir::identity(): distinguishes this checkpoint from that of another directory
     CheckpointTriggers triggers{};
     RewriteOptions rewrite{};
+    FileWatch* watch = nullptr;  // after its alarm the checkpoint counts as damaged
 };
 
 struct LoadProgress {

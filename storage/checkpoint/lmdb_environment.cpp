@@ -140,7 +140,9 @@ Result<void> prepare_lock_file(const fs::path& path) {
 
 }  // namespace
 
-void LmdbAborter::operator()(MDB_txn* transaction) const { mdb_txn_abort(transaction); }
+void LmdbAborter::operator()(MDB_txn* transaction) const {
+    (void)guarded([transaction] { return mdb_txn_abort(transaction), MDB_SUCCESS; });
+}
 void LmdbCloser::operator()(MDB_cursor* cursor) const { mdb_cursor_close(cursor); }
 
 // --- open and close --------------------------------------------------------------------------------------------------
@@ -197,7 +199,8 @@ LmdbEnvironment::~LmdbEnvironment() {
 
 void LmdbEnvironment::close() {
     // A forked process must not touch the environment: the locks belong to its parent.
-    if (env_ != nullptr && owner_ == ::getpid()) mdb_env_close(env_);
+    // Guarded, because somebody may have cut lock.mdb, which is mapped too.
+    if (env_ != nullptr && owner_ == ::getpid()) (void)guarded([this] { return mdb_env_close(env_), MDB_SUCCESS; });
     env_ = nullptr;
     map_ = {};
 }
@@ -238,7 +241,8 @@ Result<void> LmdbEnvironment::open_file() {
     (void)mdb_env_set_maxreaders(env_, kReadersMax);
     guard_environment(env_);
     const auto system_page = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    const auto bytes = (fs::file_size(file()) + system_page - 1) / system_page * system_page;
+    const auto bytes =
+        (static_cast<std::uint64_t>(status_of(file()).st_size) + system_page - 1) / system_page * system_page;
     if (auto sized = checked(mdb_env_set_mapsize(env_, bytes), "set the map's size"); !sized) return sized;
     if (auto opened = checked(mdb_env_open(env_, directory_.c_str(), MDB_NOTLS | MDB_NOSYNC, kMode), "open"); !opened)
         return opened;

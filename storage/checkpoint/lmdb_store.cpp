@@ -7,7 +7,7 @@
 #include "storage/checkpoint/lmdb_snapshot.hpp"
 #include "storage/checkpoint/lmdb_view.hpp"
 #include "storage/checkpoint/spare_directory.hpp"
-#include "storage/disk/file.hpp"
+#include "storage/disk/file_watch.hpp"
 
 #include <lmdb.h>
 
@@ -59,7 +59,29 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
     return store;
 }
 
+void LmdbStore::set_watch(FileWatch* watch) {
+    watch_ = watch;
+    rely_on_files();
+}
+
+void LmdbStore::rely_on_files() {
+    constexpr std::size_t kRootBytes = 8192;  // the pages that name the newest state
+    if (watch_)
+        for (const auto* name : {"data.mdb", "head"}) watch_->rely_on(options_.directory / name, kRootBytes);
+}
+
+Result<void> LmdbStore::check_files() { return watch_ ? watch_->check(options_.directory) : Result<void>(); }
+
 Result<void> LmdbStore::commit(const CheckpointBatch& batch) {
+    if (auto intact = check_files(); !intact) return intact;
+    if (watch_) watch_->rely_on(options_.directory / "data.mdb", 0);
+    auto committed = write_and_publish(batch);
+    rely_on_files();
+    if (auto intact = check_files(); !intact) return intact;
+    return committed;
+}
+
+Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
     if (auto synced = sync_exchange(); !synced) return synced;
     if (must_discard_)
         if (auto discarded = discard_unpublished(); !discarded) return discarded;
@@ -71,10 +93,13 @@ Result<void> LmdbStore::commit(const CheckpointBatch& batch) {
         return written;
     }
     unpublished_ = true;
+    rely_on_files();
     if (auto synced = environment_->sync([this] { between_slices(); }); !synced) {
         must_discard_ = true;
         return synced;
     }
+    if (watch_) watch_->release(options_.directory / "head");
+    if (auto intact = check_files(); !intact) return intact;
     if (auto published = environment_->publish(); !published) return published;
     unpublished_ = false;
     published_ = meta_;
@@ -103,10 +128,12 @@ Result<void> LmdbStore::write(const CheckpointBatch& batch) {
         const auto committed = try_commit(batch);
         if (!committed) return std::unexpected(committed.error());
         if (*committed) break;
+        if (auto intact = check_files(); !intact) return intact;
         if (auto grown = grow(0); !grown) return grown;
     }
     // Reopened before the sync, which takes long: most of LMDB's memory is what it keeps of the batch's pages.
     if (*page_bytes <= kPageMemoryMax || viewed()) return {};
+    if (auto intact = check_files(); !intact) return intact;
     return environment_->reopen();
 }
 
@@ -190,6 +217,7 @@ std::uint64_t LmdbStore::size_bytes() const { return environment_->file_bytes();
 Result<std::unique_ptr<SnapshotSource>> LmdbStore::open_snapshot(Instant now) {
     if (must_discard_)
         return failure(ErrorKind::kNoSpace, options_.directory.string() + ": cannot open a snapshot: the disk is full");
+    if (auto intact = check_files(); !intact) return std::unexpected(intact.error());
     if (!present_) return nullptr;
     auto view = LmdbView::open(environment_, now);
     if (!view) return std::unexpected(view.error());
@@ -207,7 +235,11 @@ Result<std::optional<std::uint64_t>> LmdbStore::oldest_reader_lag() { return env
 
 Result<void> LmdbStore::exchange_with(std::unique_ptr<LmdbEnvironment> copy) {
     ZABD_ASSERT(settled());
-    if (auto exchanged = exchange_with_spare(options_.directory); !exchanged) return exchanged;
+    if (watch_) watch_->release(options_.directory);
+    auto exchanged = check_files();
+    if (exchanged) exchanged = exchange_with_spare(options_.directory);
+    rely_on_files();
+    if (!exchanged) return exchanged;
     exchange_unsynced_ = true;
     copy->note_rename(options_.directory);
     environment_ = std::move(copy);

@@ -42,6 +42,10 @@ public:
 
     /// Called between slices of a batch, so that the writing can pause for others.
     void set_pause(std::function<void()> pause) { pause_ = std::move(pause); }
+    /// Has the files watched from now on, unless it is nullptr.
+    void set_watch(FileWatch* watch);
+    /// ErrorKind::kDamaged after an alarm of the watch. LMDB must not touch the file then.
+    Result<void> check_files();
 
     Result<void> commit(const CheckpointBatch& batch) override;
     [[nodiscard]] std::uint64_t size_bytes() const override;
@@ -75,6 +79,8 @@ public:
 private:
     LmdbStore(LmdbStoreOptions options, std::unique_ptr<LmdbEnvironment> environment);
 
+    Result<void> write_and_publish(const CheckpointBatch& batch);
+    void rely_on_files();
     Result<void> discard_unpublished();
     Result<void> write(const CheckpointBatch& batch);
     Result<bool> try_commit(const CheckpointBatch& batch);
@@ -85,6 +91,7 @@ private:
 
     LmdbStoreOptions options_;
     std::function<void()> pause_;
+    FileWatch* watch_ = nullptr;
     std::shared_ptr<LmdbEnvironment> environment_;  // shared with the views
     std::vector<std::weak_ptr<LmdbView>> views_;
     CheckpointMeta meta_;                      // of the newest state in the file

@@ -42,6 +42,8 @@ public:
     /// From now on only whole blocks are written, and nothing is read through this object. Where the file system allows
     /// it, they go straight to the disk. They are durable only after a sync, as ever.
     virtual void bypass_cache() {}
+    /// The file has this content here, and an older copy of it would not. Only file_watch.hpp takes note.
+    virtual void rely_on(std::uint64_t /*offset*/, std::string_view /*content*/) {}
 };
 
 class FileSystem {

@@ -166,6 +166,8 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     auto scan =
         scan_segment(content_, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
     if (!scan) return std::unexpected(scan.error());
+    const auto newest = scan->batches.empty() ? 0 : scan->batches.back().offset;
+    (*file)->rely_on(newest, std::string_view(content_).substr(newest));
     return add_segment({.number = number, .bytes = content_.size(), .file = std::move(*file)}, *scan);
 }
 

@@ -44,7 +44,7 @@ public:
 
     Result<void> walk_segment(const LogIndex::Extent& extent) {
         path_ = log_.directory / segment_name(extent.segment);
-        const auto file = log_.files.open(path_);
+        const auto file = log_.files.open_to_read(path_);
         if (!file) return std::unexpected(file.error());
         Window window(**file, extent.end);
         for (auto offset = extent.begin; continuing_ && offset < extent.end;) {

@@ -1,12 +1,15 @@
 """zabd recover, in the steps of docs/backup.md (hazard Z-52)."""
 
 import pathlib
+import re
 import shutil
 
 import pytest
 
+import harness
 from backups import create, flip, zabd
 from ensemble import Ensemble
+from starts import data_files, put_back
 from test_adoption import RECORDED
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -72,3 +75,24 @@ def test_directories_that_cannot_be_compared_or_replaced_are_left_alone(tmp_path
     (directories[1] / "zabd/hard-state").write_bytes(b"")
     assert "hard-state: damaged" in zabd(*recover, code=3).stderr
     assert not list(tmp_path.rglob("quarantine-*"))
+
+
+def test_the_operator_chooses_between_forked_branches(tmp_path: pathlib.Path) -> None:
+    one, other = harness.zabd(tmp_path / "one"), harness.zabd(tmp_path / "other")
+    with one:
+        create(one, "/common")
+    put_back(one.data_dir, other.data_dir)
+    for server in (one, other):
+        with server:
+            create(server, "/one" if server is one else "/other")
+            (server.data_dir / "zabd/hard-state").unlink()  # a repair keeps the timelines
+            server.await_in_log("written anew")
+    recover = ("recover", "--yes", "--members", one.data_dir, other.data_dir)
+    before = data_files(tmp_path)
+    said = zabd(*recover, code=2).stderr
+    assert f"{one.data_dir} ends with" in said and f"{other.data_dir} with" in said and "branch to keep" in said
+    assert len(set(re.findall(r"timeline=\w+", said))) == 2 and data_files(tmp_path) == before
+    zabd(*recover[:-1])
+    assert f"The best is {one.data_dir}." in zabd(*recover).stdout  # the new history is no branch of the old one
+    with other:
+        create(other, "/one/child", "/other")

@@ -65,7 +65,7 @@ def rot(server: harness.Server, pattern: str) -> None:
 def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) -> None:
     with Ensemble(tmp_path, config=SCRUBBING) as ensemble:
         rot(ensemble[3], pattern)
-        ensemble[3].await_in_log("moved log and checkpoint to")
+        ensemble[3].await_in_log("Moved log and checkpoint to")
         ensemble.await_converged()
         assert ensemble.tree(3)["/precious"][0].startswith(PRECIOUS)
         assert "found damage" not in ensemble[1].log_text()

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "tests/sim/planted_state.hpp"
 #include "wire/snapshot_stream.hpp"
+#include "zab/repair.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -85,8 +86,10 @@ Result<Store::Opened> Store::open() {
     hard_state_ = std::move(*file);
     generation_ = hard_state_->current().generation;
     if (auto removed = remove_other_generations(); !removed) return std::unexpected(removed.error());
+    const zab::Findings found{.fault = distrusted_ ? zab::Fault::kDistrusted : zab::Fault::kCorrupt,
+                              .votes_alone = !options_.member};
     auto opened = std::exchange(distrusted_, false) ? failure(ErrorKind::kDamaged, "distrusted") : open_generation();
-    if (!opened && opened.error().code == ErrorKind::kDamaged && options_.member) {
+    if (!opened && opened.error().code == ErrorKind::kDamaged && zab::repair_for(found) == zab::Repair::kRefetch) {
         const auto why = opened.error().where;
         if (auto aside = quarantine(); !aside) return std::unexpected(aside.error());
         quarantined_ = why;

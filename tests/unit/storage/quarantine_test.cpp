@@ -1,4 +1,4 @@
-#include "storage/recovery.hpp"
+#include "storage/repair.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
 #include "tests/unit/storage/forked.hpp"
@@ -16,7 +16,13 @@ namespace fs = std::filesystem;
 namespace {
 
 StorageOptions options_for(const fs::path& root, const fs::path& log_root = {}) {
-    return {.data_root = root, .log_root = log_root, .retain_bytes = 0, .quarantine = true};
+    return {.data_root = root, .log_root = log_root.empty() ? root : log_root, .retain_bytes = 0, .member = true};
+}
+
+/// What a member's start does about damage.
+Result<fs::path> put_aside(const StorageOptions& options) {
+    const DataPlace place{options.data_root, options.log_root};
+    return replace_generation(place, read_metadata(place).value().value(), {});
 }
 
 void flip_bit(const fs::path& path, std::uint64_t offset) {
@@ -72,21 +78,20 @@ TEST_CASE("Z-15 S-07 S-08: a member whose disk is damaged starts empty, and says
     const auto zabd = directory.path() / "zabd";
     make_server(options, 9, 5);
     damage.make(zabd);
+    const auto found = StoredServer(options).error;
+    CHECK(found.code == ErrorKind::kDamaged);
+    CHECK_THAT(found.where, ContainsSubstring(damage.told));
+    CHECK(put_aside(options).value() == zabd / "quarantine-1");
     {
         StoredServer server(options);
         REQUIRE(server.error.where.empty());
-        CHECK(server.quarantines == 1);
-        REQUIRE(server.storage.quarantine);
-        CHECK(server.storage.quarantine->directory == zabd / "quarantine-1");
-        CHECK_THAT(server.storage.quarantine->reason, ContainsSubstring(damage.told));
         check_empty(server);
         server.start();
         server.append(Zxid::of(3, 1), 2);
         server.stop();
     }
     const StoredServer again(options);
-    CHECK(again.quarantines == 0);
-    CHECK_FALSE(again.storage.quarantine);
+    REQUIRE(again.error.where.empty());
     CHECK_FALSE(again.storage.hard_state_found.has_history);
     CHECK(again.storage.log_found.zxid_last == Zxid::of(3, 2));
     CHECK(fs::exists(zabd / "quarantine-1") == (std::string(damage.name) != "log and checkpoint are gone"));
@@ -96,14 +101,14 @@ TEST_CASE("S-13: a standalone server refuses to start on damage, and changes not
     const TemporaryDirectory directory;
     auto options = options_for(directory.path());
     make_server(options, 9, 5);
-    options.quarantine = false;
+    options.member = false;
     flip_bit(directory.path() / "zabd/log/0000000000000001.log", 4300);
     const StoredServer server(options);
     CHECK(server.error.code == ErrorKind::kDamaged);
     CHECK_FALSE(fs::exists(directory.path() / "zabd" / "quarantine-1"));
 }
 
-TEST_CASE("what the visitor finds damaged is put aside as well", "[storage][recovery]") {
+TEST_CASE("what the visitor finds damaged is damage as well", "[storage][recovery]") {
     const TemporaryDirectory directory;
     const auto options = options_for(directory.path());
     make_server(options, 9, 5);
@@ -111,9 +116,8 @@ TEST_CASE("what the visitor finds damaged is put aside as well", "[storage][reco
         if (summary.present) return failure(ErrorKind::kDamaged, "the digest is another one");
         return {};
     });
-    REQUIRE(server.error.where.empty());
-    CHECK(server.storage.quarantine->reason == "the digest is another one");
-    check_empty(server);
+    CHECK(server.error.code == ErrorKind::kDamaged);
+    CHECK(server.error.where == "the digest is another one");
 }
 
 TEST_CASE("an error that is no damage ends the start of a member too", "[storage][recovery]") {
@@ -123,7 +127,6 @@ TEST_CASE("an error that is no damage ends the start of a member too", "[storage
     const StoredServer server(
         options, [](const CheckpointSummary&) { return failure(ErrorKind::kUnsupported, "of another time"); });
     CHECK(server.error.code == ErrorKind::kUnsupported);
-    CHECK(server.quarantines == 0);
 }
 
 TEST_CASE("log and checkpoint in directories of their own are put aside where they are", "[storage][recovery]") {
@@ -132,6 +135,7 @@ TEST_CASE("log and checkpoint in directories of their own are put aside where th
     const auto options = options_for(directory.path(), log_directory.path());
     make_server(options, 9, 5);
     flip_bit(directory.path() / "zabd/checkpoint/head", 100);
+    REQUIRE(put_aside(options));
     const StoredServer server(options);
     REQUIRE(server.error.where.empty());
     check_empty(server);
@@ -154,11 +158,13 @@ TEST_CASE("Z-15: killed at any call of the disk, a quarantine never leaves an em
         fs::copy(top.path() / "made", options.data_root, fs::copy_options::recursive);
         exit_code = run_forked([&] {
                         DiskCalls::instance().die_before(call);
+                        const bool moved = put_aside(options).has_value();
                         const StoredServer server(options);
                         DiskCalls::instance().die_before(0);
-                        ::_exit(server.quarantines == 1 ? 0 : 1);
+                        ::_exit(moved ? 0 : 1);
                     }).exit_code;
         REQUIRE((exit_code == 0 || exit_code == DiskCalls::kKilled));
+        if (!StoredServer(options).storage.log) REQUIRE(put_aside(options));
         const StoredServer server(options);
         INFO(server.error.where);
         REQUIRE(server.error.where.empty());
@@ -176,7 +182,7 @@ TEST_CASE("Z-15: a fresh directory has no history, and a lost hard state is dama
         const StoredServer server(options);
         CHECK(server.storage.hard_state_found.generation == 0);
         CHECK_FALSE(server.storage.hard_state_found.has_history);
-        CHECK(server.quarantines == 0);
+        CHECK(server.error.where.empty());
     }
     fs::remove(directory.path() / "zabd" / "hard-state");
     const StoredServer server(options);
@@ -204,11 +210,43 @@ TEST_CASE("S-14: a quarantine that finds no space is repeated by the next start"
     make_server(options, 9, 5);
     flip_bit(directory.path() / "zabd" / "checkpoint" / "head", 100);
     DiskCalls::instance().fail(failures);
-    for (int attempt = 0; attempt < 3; ++attempt) CHECK(StoredServer(options).error.code == ErrorKind::kNoSpace);
+    for (int attempt = 0; attempt < 3; ++attempt) CHECK(put_aside(options).error().code == ErrorKind::kNoSpace);
     DiskCalls::instance().fail({});
+    REQUIRE(put_aside(options));
     const StoredServer server(options);
-    REQUIRE(server.storage.quarantine);
-    CHECK(server.storage.quarantine->directory == directory.path() / "zabd" / "quarantine-1");
-    CHECK(fs::exists(server.storage.quarantine->directory / "log"));
+    REQUIRE(server.error.where.empty());
+    CHECK(fs::exists(directory.path() / "zabd/quarantine-1/log"));
     CHECK_FALSE(server.storage.hard_state_found.has_history);
+}
+
+TEST_CASE("killed at any call of the disk, a rewrite leaves all of the history or a refusal", "[storage][quarantine]") {
+    const TemporaryDirectory top;
+    const auto options = options_for(top.path() / "data");
+    const auto zxid = Zxid::of(1, 9);
+    const LogRecord tail[] = {{Zxid::of(2, 1), Bytes::copy_of(std::string(1 << 20, 'p'))}};
+    const IntactHistory history{[&](const auto& visit) { visit(image_of(zxid, 1, "new")); }, zxid, tail};
+    make_server(options_for(top.path() / "made"), 9, 5);
+    auto metadata = read_metadata({top.path() / "made", top.path() / "made"}).value().value();
+    metadata.hard_state.timelines = {{.id = TimelineId{7}}};
+    fs::remove_all(top.path() / "made/zabd/log");
+    int exit_code = DiskCalls::kKilled;
+    for (std::uint64_t call = 1; exit_code == DiskCalls::kKilled; ++call) {
+        CAPTURE(call);
+        fs::remove_all(options.data_root);
+        fs::copy(top.path() / "made", options.data_root, fs::copy_options::recursive);
+        exit_code = run_forked([&] {
+                        DiskCalls::instance().die_before(call);
+                        ::_exit(replace_generation({options.data_root, options.log_root}, metadata, history) ? 0 : 1);
+                    }).exit_code;
+        const StoredServer server(options);
+        if (!server.storage.log && server.error.code == ErrorKind::kDamaged && exit_code == DiskCalls::kKilled)
+            continue;
+        REQUIRE(server.error.where == "");
+        REQUIRE(server.nodes.at(NodeId::kRoot) == "new");
+        REQUIRE(server.records == std::vector{tail[0].zxid});
+        REQUIRE(
+            (static_cast<const HardState&>(server.found.hard_state) == static_cast<HardState&>(metadata.hard_state)));
+        REQUIRE(fs::exists(options.data_root / "zabd/quarantine-1/checkpoint/head"));
+    }
+    CHECK(exit_code == 0);
 }

@@ -41,12 +41,7 @@ struct Server {
                                         return Result<void>{};
                                     }},
                       .on_state = [](const RecoveredState&, Checkpoint&) { return Result<void>{}; },
-                      .on_record = [this](const LogRecord& record) { records.push_back(record.zxid.counter()); },
-                      .on_quarantine =
-                          [this](const Quarantine&) {
-                              nodes.clear();
-                              records.clear();
-                          }});
+                      .on_record = [this](const LogRecord& record) { records.push_back(record.zxid.counter()); }});
         if (opened) {
             storage = std::move(*opened);
         } else {
@@ -179,7 +174,7 @@ TEST_CASE("the file initialize marks the key of an empty member, and goes", "[st
     const auto file = (c.in_log_root ? log : data) / kInitializeFile;
     std::filesystem::create_directories(file.parent_path());
     if (c.there) std::ofstream(file) << "";
-    const Server server({.data_root = data, .log_root = log, .quarantine = c.member});
+    const Server server({.data_root = data, .log_root = log, .member = c.member});
     REQUIRE(server.error.empty());
     CHECK_FALSE(std::filesystem::exists(file));
     CHECK(server.storage.initialized == (c.there && c.member));
@@ -190,7 +185,7 @@ TEST_CASE("what the visitor refuses ends the recovery", "[storage][recovery]") {
     const TemporaryDirectory directory;
     const auto refuse = [](const RecoveredState&, Checkpoint&) { return failure(ErrorKind::kDamaged, "refused"); };
     const auto opened = open_storage({.data_root = directory.path(), .log_root = {}},
-                                     {.state = {}, .on_state = refuse, .on_record = {}, .on_quarantine = {}});
+                                     {.state = {}, .on_state = refuse, .on_record = {}});
     REQUIRE_FALSE(opened);
     CHECK(opened.error().where == "refused");
 }

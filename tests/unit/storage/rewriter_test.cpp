@@ -2,6 +2,7 @@
 
 #include "storage/checkpoint/pending_images.hpp"
 #include "storage/checkpoint/spare_directory.hpp"
+#include "storage/disk/file_watch.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
@@ -428,11 +429,17 @@ TEST_CASE("the checkpoint's thread rewrites without a batch to wake it", "[stora
     CheckpointSummary summary;
     auto options = kEagerRewrite;
     options.patience = 1ms;
+    FileWatch watch;
     auto checkpoint =
-        Checkpoint::open({.directory = sparse.path, .rewrite = options}, model.visitor(), summary).value();
+        Checkpoint::open({.directory = sparse.path, .rewrite = options, .watch = &watch}, model.visitor(), summary)
+            .value();
     checkpoint->start([](const auto&) {});
     while (checkpoint->figures().rewrites.count == 0 || fs::exists(sparse.spare)) std::this_thread::sleep_for(1ms);
     CHECK(checkpoint->size_bytes() == checkpoint->figures().rewrites.bytes_after);
+    checkpoint->stop();
+    CHECK(watch.check());
+    fs::remove(sparse.path / "data.mdb");
+    CHECK_FALSE(watch.check());
 }
 
 TEST_CASE("hurry() and stop() write their batches beside a rewrite", "[storage][rewrite]") {

@@ -48,13 +48,7 @@ struct StoredServer {
                                            found = told;
                                            return judge ? judge(told.checkpoint) : Result<void>{};
                                        },
-                                   .on_record = [this](const LogRecord& record) { records.push_back(record.zxid); },
-                                   .on_quarantine =
-                                       [this](const Quarantine&) {
-                                           nodes.clear();
-                                           records.clear();
-                                           ++quarantines;
-                                       }});
+                                   .on_record = [this](const LogRecord& record) { records.push_back(record.zxid); }});
         if (opened) {
             storage = std::move(*opened);
         } else {
@@ -96,7 +90,6 @@ struct StoredServer {
     std::map<NodeId, std::string> nodes;
     std::vector<Zxid> records;
     RecoveredState found;
-    int quarantines = 0;
     Error error;
 
 private:

@@ -1,0 +1,71 @@
+// Notices that somebody else has removed or replaced a file that the server relies on. Writes would not show it: they
+// go on into a file without a name.
+//
+// Test      The name must lead to the same inode, the file must not be shorter, and bytes that we have synced lately
+//           must still be there. So a copy over the file is noticed, but not a new owner, mode, time or hard link.
+// Own work  Files that are opened for writing through this FileSystem are watched, and its calls raise no alarm. A
+//           write gains no system call. Other writers use rely_on() and release().
+// After it  The directory may be somebody else's, so no name in it changes any more. Such calls, and those that have
+//           failed because of the finding, return ErrorKind::kNoSpace. Their callers then wait as on a full disk. Any
+//           other error would end the process, whose memory may have the only copy.
+// Threads   any. A file has one writer. No lock is held during a system call.
+#pragma once
+
+#include "storage/disk/file.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <mutex>
+#include <thread>
+
+namespace zabd::storage {
+
+class FileWatch final : public FileSystem {
+public:
+    static constexpr std::chrono::milliseconds kInterval{250};
+
+    /// Starts a thread that calls check() every kInterval.
+    void start();
+    /// Looks at the files now: all, or those in `place`. ErrorKind::kDamaged: this or an earlier look has a finding.
+    Result<void> check(const std::filesystem::path& place = {});
+    /// These two touch no file. The first finding stays.
+    [[nodiscard]] bool alarmed() const { return alarmed_; }
+    [[nodiscard]] std::string finding() const;
+
+    /// From now on the file must stay, with the first `bytes` that it has now.
+    void rely_on(const std::filesystem::path& path, std::size_t bytes);
+    /// Looks a last time at this file, or at those in this directory.
+    void release(const std::filesystem::path& place);
+
+    Result<std::unique_ptr<File>> open(const std::filesystem::path& path) override;
+    Result<std::unique_ptr<File>> open_to_read(const std::filesystem::path& path) override;
+    Result<std::unique_ptr<File>> create(const std::filesystem::path& path, bool secret) override;
+    Result<void> rename(const std::filesystem::path& from, const std::filesystem::path& to) override;
+    Result<void> remove(const std::filesystem::path& path) override;
+    Result<void> sync_directory(const std::filesystem::path& directory) override;
+    Result<std::vector<std::string>> list(const std::filesystem::path& directory) override;
+
+private:
+    struct Expected;
+    class WatchedFile;
+    using Entry = std::shared_ptr<Expected>;  // shared with the open file, whose name may change
+
+    /// Watches the file that has this name now, unless the name is watched already.
+    Entry add(const std::filesystem::path& path, const Entry& renamed = {});
+    /// As release() for one file. nullptr: it was not watched.
+    Entry take(const std::filesystem::path& path);
+    [[nodiscard]] std::vector<std::filesystem::path> watched_in(const std::filesystem::path& place) const;
+    void look_at(const std::filesystem::path& path);
+    void alarm(const std::filesystem::path& path, std::string_view what);  // under the lock
+    template <class Call>
+    auto unless_alarmed(const Call& call) -> decltype(call());
+
+    mutable std::mutex mutex_;  // guards the next two, and what the entries point to
+    std::map<std::filesystem::path, Entry> entries_;
+    std::string finding_;
+    std::atomic<bool> alarmed_ = false;
+    std::jthread thread_;
+};
+
+}  // namespace zabd::storage

@@ -1,0 +1,96 @@
+"""Files are removed or replaced under running servers. Nothing that was acknowledged is lost, even in a crash later."""
+
+import pathlib
+import subprocess
+
+import pytest
+
+import harness
+import timings
+from backups import create
+from ensemble import Ensemble
+from starts import put_back
+from writers import Writer, lost
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+SAVED = "(?s)written anew from memory.*recovered zxid"
+BUSY = {"preAllocSize": 1024, "snapCount": 20}
+
+
+@pytest.mark.timed
+@pytest.mark.parametrize("job", ["rm live/log/zabd/log/*", "rm -r live", "mv live away", "cp -a old/. live",
+                                 "truncate -s0 live/data/zabd/checkpoint/*"])
+def test_a_standalone_server_saves_its_state_anew(tmp_path: pathlib.Path, job: str) -> None:
+    live = tmp_path / "live"
+    with harness.zabd(tmp_path / "server", BUSY, dataDir=live / "data", dataLogDir=live / "log") as server:
+        server.stop()
+        put_back(live, tmp_path / "old")
+        writer = Writer("orders", [server.start()])
+        writer.wait_for_progress(150)
+        subprocess.run(job, shell=True, cwd=tmp_path, check=False)  # rm fails if the server has just made a file
+        with timings.measure(f"a server notices {job}", at_most=1):
+            server.await_in_log("while the server ran")
+        server.await_in_log(SAVED)
+        writer.wait_for_progress()
+        writer.stop()
+        server.kill()
+        assert lost([writer], server.start()) == [] and len(writer.sessions) == 1
+
+
+@pytest.mark.parametrize("paths", [[], ["/kept"]])
+def test_a_stop_looks_a_last_time(tmp_path: pathlib.Path, paths: list[str]) -> None:
+    with harness.zabd(tmp_path) as server:
+        for path in paths:
+            create(server, path)
+        (server.data_dir / "zabd/hard-state").unlink()
+        assert server.stop() == 0
+        create(server.start(), *(f"{path}/child" for path in paths))
+
+
+def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> None:
+    (tmp_path / "disk").mkdir()
+    (tmp_path / "link").symlink_to("disk")
+    with harness.zabd(tmp_path / "server", dataDir=tmp_path / "link") as server:
+        create(server, "/kept")
+        (tmp_path / "disk").rename(tmp_path / "away")
+        server.await_in_log("cannot save the state")
+        (tmp_path / "disk").mkdir()
+        server.await_in_log(SAVED)
+        server.kill()
+        create(server.start(), "/kept/child")
+
+
+def test_a_job_hits_all_members_at_once(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path, config=BUSY, reconfigEnabled="true") as ensemble:
+        members = list(ensemble.members.values())
+        writers = [Writer(f"w{number}", [member]) for number, member in enumerate(members)]
+        for writer in writers:
+            writer.wait_for_progress()
+        for member in members:
+            (member.data_dir / "zabd").rename(member.data_dir / "trash")
+            member.owns_config = True
+        for member in members:
+            member.await_in_log(SAVED)
+        for writer in writers:
+            writer.wait_for_progress()
+            writer.stop()
+        ensemble.kill_all()
+        ensemble.launch(1, 2, 3)
+        ensemble.await_converged(node_by_node=False)
+        assert lost(writers, members[0]) == []
+        assert not any("will send new ones" in member.log_text() for member in members)
+
+
+def test_proposals_are_saved_without_being_applied(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path, config={"zabd.checkpoint.quietMs": 600_000}) as ensemble:
+        ensemble.kill(3)
+        create(ensemble[ensemble.await_leader()], "/acknowledged")
+        ensemble.kill(1, 2)
+        ensemble.launch(1)  # without a quorum it cannot know what was committed
+        ensemble[1].await_in_log("(?s)recovered zxid.*recovered zxid")
+        harness.run("rm", "-r", ensemble[1].data_dir / "zabd")
+        ensemble[1].await_in_log("(?s)proposals=[1-9].*recovered zxid")
+        ensemble.kill(1)
+        ensemble.launch(1, 3)
+        assert "/acknowledged" in ensemble.tree(ensemble.await_leader())
