@@ -186,5 +186,5 @@ groups:
         expr: increase(zabd_repairs_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has replaced its data by its leader's"
+          summary: "{{ $labels.instance }} has replaced its log and checkpoint"
           description: Its log says why. Check its disk and memory.
