@@ -91,5 +91,7 @@ struct HardStateFound {
 Result<HardStateFound> read_hard_state(FileSystem& files, const std::filesystem::path& path);
 /// HardState::members, from their file beside the hard state. Changes nothing.
 Result<std::string> read_stored_members(FileSystem& files, const std::filesystem::path& directory);
+/// Replaces the members and then the hard state, whatever their files hold.
+Result<void> write_hard_state(FileSystem& files, const std::filesystem::path& path, const StoredHardState& state);
 
 }  // namespace zabd::storage

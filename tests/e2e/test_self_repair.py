@@ -65,7 +65,7 @@ def rot(server: harness.Server, pattern: str) -> None:
 def test_a_member_repairs_damaged_files(tmp_path: pathlib.Path, pattern: str) -> None:
     with Ensemble(tmp_path, config=SCRUBBING) as ensemble:
         rot(ensemble[3], pattern)
-        ensemble[3].await_in_log("moved log and checkpoint to")
+        ensemble[3].await_in_log("Moved log and checkpoint to")
         ensemble.await_converged()
         assert ensemble.tree(3)["/precious"][0].startswith(PRECIOUS)
         assert "found damage" not in ensemble[1].log_text()
@@ -92,6 +92,8 @@ def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_pat
             link.result(Op.SET_DATA, wire.set_data("/changed", word.encode()))
             link.result(Op.CREATE, wire.create(f"/{word}"))
     copy(1, 2)
+    # With the same timelines it is no fork, as if a bug had changed the tree.
+    harness.run("cp", ensemble[1].data_dir / "zabd/hard-state", ensemble[3].data_dir / "zabd")
     with ensemble:
         ensemble[3].await_in_log(r"3 differed: /changed \(data\), /right \(missing\), /wrong \(extra\)")
         ensemble.await_converged()

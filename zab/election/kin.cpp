@@ -100,7 +100,7 @@ std::string Kin::why_foreign(ServerId server) const {
 std::string Kin::obstacles() const {
     const auto& heard = heard_.messages();
     const auto other = std::ranges::find_if(heard, [&](const auto& entry) { return foreign(entry.first); });
-    if (other != heard.end()) return " This server stays out, because " + why_foreign(other->first) + ".";
+    if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";
     const auto why = why_behind_archive(identity_.branch, archived_);
     if (why.empty()) return {};
     return " This server " + why +

@@ -53,7 +53,7 @@ TEST_CASE("a slot comes back as it was, and not with a bit changed", "[storage][
     REQUIRE(back);
     CHECK(back->write == slot.write);
     CHECK(back->state == slot.state);
-    for (std::size_t at = 0; at < 144 + 25 * kTimelinesMax; ++at) {
+    for (std::size_t at = 0; at < 144 + 26 * kTimelinesMax; ++at) {
         auto changed = bytes;
         changed[at] ^= 1;
         CAPTURE(at);
