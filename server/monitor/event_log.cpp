@@ -11,6 +11,17 @@ namespace {
 
 constexpr unsigned kSlowRequestsPerSecond = 10;
 
+/// printable() alone would cut off the remedy, which comes last.
+std::string printable_advice(std::string_view text) {
+    constexpr std::size_t kPieceBytes = 200, kPiecesMax = 4;
+    std::string shown;
+    for (std::size_t piece = 1; piece < kPiecesMax && text.size() > kPieceBytes; ++piece) {
+        shown += printable(text.substr(0, kPieceBytes));
+        text.remove_prefix(kPieceBytes);
+    }
+    return shown + printable(text);
+}
+
 void log_event(const core::Event& event) {
     using enum core::Event::Kind;
     const auto detail = printable(event.detail);
@@ -31,8 +42,8 @@ void log_event(const core::Event& event) {
             return spdlog::warn("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
         case kRole:
         case kPeer: return spdlog::info("{}", detail);
-        case kWarning: return spdlog::warn("{}", detail);
-        case kAlarm: return spdlog::error("{}", detail);
+        case kWarning: return spdlog::warn("{}", printable_advice(event.detail));
+        case kAlarm: return spdlog::error("{}", printable_advice(event.detail));
         case kUnserved: return spdlog::warn("clients are not served: {}", event.detail);  // no text from outside
     }
 }

@@ -86,7 +86,7 @@ def test_a_fresh_sole_voter_stops_when_its_ensemble_claims_it(reconfig, emptied,
         create(member, "/astray")
 
         ensemble.launch(*others)
-        member.await_in_log("configured as the only voter, but server=. serves another history")
+        member.await_in_log("configured as the only voter, but server=. serves another history.*members instead")
         assert ensemble.mode(emptied) is None and member.running()
         ensemble.await_all_in()
         assert "/app" in tree_of(ensemble[others[0]])
