@@ -56,6 +56,10 @@ QuorumPacket expiry_of(SessionId session) {
             .data = wire::encoded_request({.session = session, .xid = 0, .op = OpCode::kCloseSession, .body = {}})};
 }
 
+std::optional<wire::Alive> alive_in(const QuorumPacket& packet) {
+    return packet.type == PacketType::kAlive ? wire::decode_alive(packet.data.view()) : std::nullopt;
+}
+
 }  // namespace
 
 bool is_poison(const QuorumPacket& packet) {
@@ -183,10 +187,14 @@ void PacketTap::plant_in_requests(QuorumPacket packet, Bug bug, Random& random, 
             break;
         case Bug::kTouchesDropped:
             if (type == PacketType::kPing) packet.data = {};
+            if (auto alive = alive_in(packet); alive && alive->touches) {
+                alive->touches->clear();
+                packet.data = Bytes::copy_of(wire::encoded_alive(*alive));
+            }
             break;
         case Bug::kExpiredByFollower:
-            if (type == PacketType::kPing && random.per_mille(20))
-                for (const auto& touch : wire::decode_touches(packet.data.view()))
+            if (const auto alive = alive_in(packet); alive && alive->touches && random.per_mille(20))
+                for (const auto& touch : wire::decode_touches(*alive->touches))
                     wire::encode(out.sent, expiry_of(touch.session));
             break;
         default: break;

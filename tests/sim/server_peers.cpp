@@ -116,6 +116,7 @@ void Server::carry_out(const core::MembersChanged&) {
 void Server::carry_out(core::SendElection& output) {
     if (deadlocked_) return;
     auto payload = outputs_.bytes.substr(output.begin, output.size);
+    if (output.if_idle && stage_.planted.is(Bug::kTouchesDropped)) return;  // a heartbeat repeats them
     if (output.if_idle) return mesh_.offer_election(id(), output.to, std::move(payload));
     payload = vote_with_planted_bug(std::move(payload), id(), stage_.planted);
     if (const auto said = wire::decode_notification(payload)) {
