@@ -27,6 +27,7 @@
 #include "server/upkeep/archive_ends.hpp"
 #include "server/upkeep/repairs.hpp"
 #include "server/upkeep/upkeep_shell.hpp"
+#include "storage/reservation.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -164,7 +165,8 @@ private:
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
     Shutdown shutdown_;
-    storage::Metadata metadata_;  // when the data were closed
+    std::optional<storage::Reservation> reservation_;  // until save_only_copy() has succeeded
+    storage::Metadata metadata_;                       // when the data were closed
     asio::signal_set signals_{io_, SIGINT, SIGTERM};
     Surroundings surroundings_;
     ServiceManager& service_manager_ = surroundings_.service_manager;
@@ -519,6 +521,7 @@ void Runtime::Impl::finish() {
             repairs_->note(zab::Fault::kRemoved, intact.error().where);
         if (found_damage()) repairs_->note(zab::Fault::kSuspect, "the data were damaged");
     }
+    if (repairs_->pending() && repairs_->pending() != zab::Fault::kDistrusted) reservation_.emplace(config_.data_dir);
     metadata_ = storage_.metadata();
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
@@ -528,6 +531,7 @@ void Runtime::Impl::finish() {
 
 Result<void> Runtime::Impl::save_only_copy() {
     const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
+    if (done) reservation_.reset();
     // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }

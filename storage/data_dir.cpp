@@ -5,6 +5,7 @@
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
 #include "storage/hard_state.hpp"
+#include "storage/reservation.hpp"
 #include "storage/stray_files.hpp"
 
 #include <fcntl.h>
@@ -237,6 +238,7 @@ public:
     }
 
     Result<std::unique_ptr<DataDir>> run() {
+        if (auto unreserved = check_unreserved(data_->root_); !unreserved) return std::unexpected(unreserved.error());
         for (const auto& root : data_->roots()) {
             if (auto checked = check_place(root, data_->root_); !checked) return std::unexpected(checked.error());
         }
@@ -279,6 +281,7 @@ private:
     /// Checks the formats of an existing data directory, or creates a new one. The root's format is written last: if it
     /// exists, the directory is complete.
     Result<void> check_or_create() {
+        if (auto unreserved = check_unreserved(data_->root_); !unreserved) return unreserved;
         if (auto fitting = check_pair(data_->root_, data_->log_root_); !fitting) return fitting;  // now under the lock
         const auto state = read_format(data_->root_);
         if (!state) return std::unexpected(state.error());

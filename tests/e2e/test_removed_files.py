@@ -9,7 +9,7 @@ import harness
 import timings
 from backups import create
 from ensemble import Ensemble
-from starts import put_back
+from starts import put_back, start_once
 from writers import Writer, lost
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -59,6 +59,17 @@ def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> 
         server.await_in_log(SAVED)
         server.kill()
         create(server.start(), "/kept/child")
+
+
+def test_no_second_server_starts_while_the_only_copy_is_in_memory(tmp_path: pathlib.Path) -> None:
+    (tmp_path / "disk").mkdir()
+    (tmp_path / "link").symlink_to("disk")
+    with harness.zabd(tmp_path / "server", dataLogDir=tmp_path / "link") as server:
+        create(server, "/kept")
+        (tmp_path / "disk").rename(tmp_path / "away")
+        server.await_in_log("cannot save the state")
+        second = start_once(harness.zabd(tmp_path / "second", dataDir=server.data_dir, dataLogDir=tmp_path / "away"))
+        assert second.code and "saving its state anew" in second.log
 
 
 def test_a_job_hits_all_members_at_once(tmp_path: pathlib.Path) -> None:
