@@ -1,5 +1,6 @@
 #include "server/storage_shell.hpp"
 
+#include "server/upkeep/repairs.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"
@@ -30,7 +31,16 @@ public:
             records.clear();
         };
         const auto on_record = [this](core::LogRecovered record) { records.push_back(record.zxid); };
-        const auto opened = shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint);
+        const auto open = [&] {
+            return shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint);
+        };
+        auto opened = open();
+        if (member && !opened && opened.error().code == ErrorKind::kDamaged) {  // as Runtime::open() does
+            Repairs repairs;
+            repairs.note(zab::Fault::kCorrupt, opened.error().where);
+            REQUIRE(repairs.carry_out(config_, {}));
+            opened = open();
+        }
         INFO((opened ? "" : opened.error().where));
         REQUIRE(opened);
         shell.start();
