@@ -265,8 +265,6 @@ private:
         return {};
     }
 
-    [[nodiscard]] bool one_root() const { return data_->roots().size() == 1; }
-
     Result<void> lock(const fs::path& path) {
         const int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0640);
         if (descriptor < 0) return std::unexpected(system_error(errno, path, "open"));
