@@ -1,7 +1,9 @@
 """Files are removed or replaced under running servers. Nothing that was acknowledged is lost, even in a crash later."""
 
+import contextlib
 import pathlib
 import subprocess
+from collections.abc import Iterator
 
 import pytest
 
@@ -48,13 +50,20 @@ def test_a_stop_looks_a_last_time(tmp_path: pathlib.Path, paths: list[str]) -> N
         create(server.start(), *(f"{path}/child" for path in paths))
 
 
-def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> None:
-    (tmp_path / "disk").mkdir()
-    (tmp_path / "link").symlink_to("disk")
-    with harness.zabd(tmp_path / "server", dataDir=tmp_path / "link") as server:
+@contextlib.contextmanager
+def unable_to_save(directory: pathlib.Path, key: str) -> Iterator[harness.Server]:
+    """A server with the node /kept. `key` names a link to disk/, which has been moved to away/."""
+    (directory / "disk").mkdir()
+    (directory / "link").symlink_to("disk")
+    with harness.zabd(directory / "server", {key: directory / "link"}) as server:
         create(server, "/kept")
-        (tmp_path / "disk").rename(tmp_path / "away")
+        (directory / "disk").rename(directory / "away")
         server.await_in_log("cannot save the state")
+        yield server
+
+
+def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> None:
+    with unable_to_save(tmp_path, "dataDir") as server:
         (tmp_path / "disk").mkdir()
         server.await_in_log(SAVED)
         server.kill()
@@ -62,12 +71,7 @@ def test_the_only_copy_waits_until_it_can_be_written(tmp_path: pathlib.Path) -> 
 
 
 def test_no_second_server_starts_while_the_only_copy_is_in_memory(tmp_path: pathlib.Path) -> None:
-    (tmp_path / "disk").mkdir()
-    (tmp_path / "link").symlink_to("disk")
-    with harness.zabd(tmp_path / "server", dataLogDir=tmp_path / "link") as server:
-        create(server, "/kept")
-        (tmp_path / "disk").rename(tmp_path / "away")
-        server.await_in_log("cannot save the state")
+    with unable_to_save(tmp_path, "dataLogDir") as server:
         second = start_once(harness.zabd(tmp_path / "second", dataDir=server.data_dir, dataLogDir=tmp_path / "away"))
         assert second.code and "saving its state anew" in second.log
 
