@@ -320,6 +320,8 @@ def test_a_migrated_member_does_not_join_an_ensemble_that_formed_without_it(orig
 
 def test_a_single_copy_that_all_go_on_from_is_reported(tmp_path):
     with Ensemble(tmp_path) as ensemble:
+        ensemble.kill(2)  # so that nothing commits before it is in the log of server 1
+        ensemble.await_all_in()
         create(ensemble[1], "/old")
         zxid = zxid_of(ensemble[1])
         ensemble.kill_all()
