@@ -22,6 +22,9 @@ Inquiry::Inquiry(const Replica& replica, Voter& voter)
 void Inquiry::on(Instant now, const ElectionMessage& message) {
     missed_leader_.on(now, message);
     backing_.on(replica_.lived(), message);
+    looking_zookeepers_.erase(message.from);
+    if (!message.notification.zabd && message.notification.state == wire::PeerState::kLooking)
+        looking_zookeepers_.insert(message.from);
 }
 
 void Inquiry::follow_members() {
@@ -61,10 +64,16 @@ std::optional<std::string> Inquiry::check(Instant now, Learner& learner, Outputs
     return server_name(leader) + " was elected, but does not say that it leads";
 }
 
+void Inquiry::tell(std::vector<ServerId> servers, Voter::Remarks remarks, Outputs& out) const {
+    if (replica_.members().joint().votes(replica_.options().self))
+        std::erase_if(servers, [&](ServerId server) { return looking_zookeepers_.contains(server); });
+    if (!servers.empty()) voter_.tell(std::move(servers), remarks, out);
+}
+
 void Inquiry::call_absent_members(Instant now, const Learners& learners, Outputs& out) {
     if (now < call_at_) return;
     call_at_ = now + std::min(kCallPause, replica_.ticks(1));
-    if (auto absent = learners.absent(); !absent.empty()) voter_.tell(std::move(absent), {}, out);
+    tell(learners.absent(), {}, out);
 }
 
 Inquiry::Verdict Inquiry::check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out) {
@@ -74,7 +83,7 @@ Inquiry::Verdict Inquiry::check_silence(Instant now, ServerId leader, bool parti
     if (missed_leader_.quorum_reachable_for(now) > options.silence) return Verdict::kLinksDead;
     if (options.serves_read_only && missed_leader_.missed_for(now) > options.silence) return Verdict::kReadOnly;
     if (missed_leader_.asks(now))
-        voter_.tell(voter_.election().other_voters(), {.misses_leader = leader != options.self, .asks = true}, out);
+        tell(voter_.election().other_voters(), {.misses_leader = leader != options.self, .asks = true}, out);
     return Verdict::kStay;
 }
 
@@ -82,7 +91,7 @@ bool Inquiry::ask_for_backing(std::vector<ServerId> servers, Outputs& out) {
     if (replica_.options().election_patience() == Millis(0)) return false;
     if (backing_.asks(replica_.lived())) {
         std::erase_if(servers, [&](ServerId server) { return !replica_.members().joint().votes(server); });
-        if (!servers.empty()) voter_.tell(std::move(servers), {.asks = true}, out);
+        tell(std::move(servers), {.asks = true}, out);
     }
     return backing_.due(replica_.lived());
 }

@@ -5,6 +5,8 @@
 // Silence   A learner that misses its leader and a leader that misses its quorum ask the voters. They leave their role
 //           if a quorum has given the leader up, or has been answering for Options::silence (missed_leader.hpp).
 // Absent    A leader tells absent members where it is, because one that was away may know none of the others any more.
+// ZooKeeper ends an election, or repeats its vote, only after a silence. So one that looks for a leader hears none of this
+//           from a voter. It gets answers to its own notifications.
 #pragma once
 
 #include "base/ids.hpp"
@@ -18,6 +20,7 @@
 #include "zab/replica.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +33,7 @@ public:
 
     /// What another server says about itself, at any time.
     void on(Instant now, const ElectionMessage& message);
+    void on(const ElectionLink& link) { looking_zookeepers_.erase(link.peer); }
     /// The committed members are others now.
     void follow_members();
     /// Our election has ended.
@@ -42,6 +46,7 @@ public:
     [[nodiscard]] bool is_zabd(ServerId server) const { return backing_.is_zabd(server); }
 
 private:
+    void tell(std::vector<ServerId> servers, Voter::Remarks remarks, Outputs& out) const;
     void call_absent_members(Instant now, const Learners& learners, Outputs& out);
     enum class Verdict : std::uint8_t { kStay, kLeaderGivenUp, kLinksDead, kReadOnly };
     [[nodiscard]] Verdict check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out);
@@ -53,6 +58,7 @@ private:
     MissedLeader missed_leader_;
     Backing backing_;
     Instant call_at_{};
+    std::set<ServerId> looking_zookeepers_;  // by the last message on the present link
 };
 
 }  // namespace zabd::zab

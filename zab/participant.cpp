@@ -290,6 +290,7 @@ void Participant::Impl::tell(ServerId server, Outputs& out) const {
 void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
     if (alone) return;
     self_check.on(link);
+    inquiry.on(link);
     voter.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl says nothing until it sees whether our first bytes are a login.
     if (link.up && serving && replica.hard_state().mixed()) tell(link.peer, out);

@@ -28,5 +28,28 @@ TEST_CASE("a leader that nobody connects to asks, and gives up unless a quorum b
     CHECK(inquiry.check(bench.now, leader, bench.out).has_value() == (followed != 1));
 }
 
+TEST_CASE("a ZooKeeper server that looks for a leader is left in silence until its link ends", "[zab][election]") {
+    Bench bench;
+    Voter voter(bench.replica);
+    Inquiry inquiry(bench.replica, voter);
+    voter.end_role(bench.now, {.designated = ServerId{1}});
+    inquiry.begin(bench.now, voter.elect(bench.now, bench.out).value());
+    const Leader leader(bench.replica, false, bench.now);
+    const auto told = [&] {
+        bench.wait(Millis(1000));
+        bench.out.clear();
+        (void)inquiry.check(bench.now, leader, bench.out);
+        std::set<ServerId> servers;
+        for (const auto& output : bench.out)
+            for (const auto server : std::get<SendNotification>(output).to) servers.insert(server);
+        return servers;
+    };
+
+    inquiry.on(bench.now, {ServerId{2}, {.state = wire::PeerState::kLooking, .leader = 1}});
+    CHECK(told() == std::set{ServerId{3}});
+    inquiry.on(ElectionLink{ServerId{2}, false});
+    CHECK(told() == std::set{ServerId{2}, ServerId{3}});
+}
+
 }  // namespace
 }  // namespace zabd::zab
