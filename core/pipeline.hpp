@@ -77,7 +77,6 @@ public:
     /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
     /// this for itself, and the node is no part of the digest.
     void set_config(WallTime time);
-    void count_ephemerals_in(const znode::SubtreeCounts::Tops& tops) { machine_.count_ephemerals_in(tops); }
     /// Follows the memory of the voters and of the state, and gives back what the tree no longer needs.
     void look_after_memory(Outputs& out);
     /// The last state that was applied and is durable in our log.

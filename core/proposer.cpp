@@ -80,7 +80,7 @@ bool Proposer::prepare_close_session(const Asker& asker, Next next) {
 /// ZooKeeper servers get the list whenever they can take it: they need it to replay their fuzzy snapshots exactly.
 bool Proposer::lists_ephemerals(SessionId session, bool mixed) const {
     const auto usage = overlay().ephemeral_usage_of(session);
-    if (std::cmp_less_equal(usage.count, machine_.nodes_per_slice())) return true;
+    if (machine_.fits_one_slice(usage)) return true;
     return mixed && std::cmp_less(usage.path_bytes + 4 * usage.count, wire::kZookeeperTxnBytesMax);
 }
 

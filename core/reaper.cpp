@@ -7,6 +7,7 @@ namespace zabd::core {
 namespace {
 
 constexpr int kNodesAtOnce = 4096;
+constexpr std::size_t kPathBytesAtOnce = 256 << 10;
 
 }  // namespace
 
@@ -46,8 +47,10 @@ void Reaper::look_for_containers(const znode::Tree& tree, const Now& now) {
     if (!scan_from_) return;
     const auto& containers = tree.inventory().containers();
     auto entry = containers.lower_bound(*scan_from_);
-    for (int count = 0; count < kNodesAtOnce && entry != containers.end(); ++count, ++entry)
-        if (const auto& node = tree.at(entry->second); due(node, now.wall)) found_.push_back(tree.path_of(node));
+    std::size_t bytes = 0;
+    for (int count = 0; count < kNodesAtOnce && bytes < kPathBytesAtOnce && entry != containers.end(); ++count, ++entry)
+        if (const auto& node = tree.at(entry->second); due(node, now.wall))
+            bytes += found_.emplace_back(tree.path_of(node)).size();
     scan_from_ = entry == containers.end() ? std::nullopt : std::optional(entry->first);
     next_at_ = now.monotonic;
 }

@@ -12,6 +12,7 @@
 namespace zabd::core {
 namespace {
 
+constexpr std::size_t kSlicePathBytesPerNode = 256;
 constexpr std::uint64_t kSessionBytes = 256;  // in memory, in all tables together
 
 }  // namespace
@@ -76,17 +77,22 @@ std::size_t StateMachine::nodes_per_slice() const {
     return std::max<std::size_t>(options_.work_per_step / Work::kNodeChanged / 5, 1);
 }
 
+bool StateMachine::fits_one_slice(znode::EphemeralUsage usage) const {
+    return std::cmp_less_equal(usage.count, nodes_per_slice()) &&
+           std::cmp_less_equal(usage.path_bytes, nodes_per_slice() * kSlicePathBytesPerNode);
+}
+
 void StateMachine::begin_slices_if_many(const wire::TxnHeader& header, std::string_view body) {
     if (header.type != wire::OpCode::kCloseSession) return;
-    const auto nodes = state_.tree.ephemeral_count_of(header.session);
-    if (nodes <= nodes_per_slice()) return;
+    if (fits_one_slice(state_.tree.ephemerals().usages().of(header.session))) return;
     ending_.emplace(znode::SessionEnd(header, body, state_), figures());
-    images_.expect_nodes(2 * nodes);
+    images_.expect_nodes(2 * state_.tree.ephemeral_count_of(header.session));
 }
 
 /// The images are made slice by slice too, and go to the checkpoint together.
 bool StateMachine::apply_slice() {
-    const bool last = ending_->slices.apply_slice(state_, changes_, nodes_per_slice());
+    const bool last =
+        ending_->slices.apply_slice(state_, changes_, nodes_per_slice(), nodes_per_slice() * kSlicePathBytesPerNode);
     collect_images();
     images_.image_nodes(state_.tree);
     return last;

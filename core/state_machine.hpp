@@ -61,8 +61,8 @@ public:
     /// The changes of the last apply(). They point into the transaction's bytes.
     [[nodiscard]] const znode::Changes& changes() const { return changes_; }
     [[nodiscard]] bool is_whole() const { return !ending_; }
-    /// The end of a session with more ephemerals than this is applied in slices.
-    [[nodiscard]] std::size_t nodes_per_slice() const;
+    /// False: the end of a session with these ephemerals is applied in slices.
+    [[nodiscard]] bool fits_one_slice(znode::EphemeralUsage usage) const;
 
     // --- changes without a transaction; each server makes them for itself, and none affects the digest ---
     /// A ZooKeeper server knows no other passwords. Sessions that are open while one is a member keep them until they
@@ -70,7 +70,6 @@ public:
     void accept_zookeeper_passwords();
     /// Sets /zookeeper/config, if it exists and has another text.
     void set_config(std::string_view text, WallTime time);
-    void count_ephemerals_in(const znode::SubtreeCounts::Tops& tops) { state_.tree.count_ephemerals_in(tops); }
     /// Nodes can move only while no change of theirs waits for its image.
     [[nodiscard]] bool may_compact() const { return is_whole() && !images_.has_marked_nodes(); }
     /// Gives back a slice of the memory that the tree no longer needs. Requires may_compact().
@@ -99,6 +98,7 @@ public:
     void check_invariants() const;
 
 private:
+    [[nodiscard]] std::size_t nodes_per_slice() const;
     /// Begins to apply the transaction in slices, if it ends a session with many ephemerals.
     void begin_slices_if_many(const wire::TxnHeader& header, std::string_view body);
     /// True: it was the last one.

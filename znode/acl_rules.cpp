@@ -186,16 +186,51 @@ private:
     std::set<const Acl*, Less> seen_;
 };
 
+bool has_super(Identities who) { return std::ranges::find(who, kSuper, &Id::scheme) != who.end(); }
+
+bool grants(const AclList& list, std::int32_t wanted, const auto& has_match) {
+    return list.empty() || std::ranges::any_of(list, [&](const Acl& entry) {
+               if ((entry.permissions & wanted) == 0) return false;
+               return entry.id.scheme == kWorld ? entry.id.id == kAnyone : has_match(entry.id);
+           });
+}
+
 }  // namespace
 
-bool allowed(const AclList& list, std::int32_t wanted, Identities who) {
-    if (list.empty()) return true;
-    if (std::any_of(who.begin(), who.end(), [](const Id& identity) { return identity.scheme == kSuper; })) return true;
-    return std::any_of(list.begin(), list.end(), [&](const Acl& entry) {
-        if ((entry.permissions & wanted) == 0) return false;
-        if (entry.id.scheme == kWorld) return entry.id.id == kAnyone;
-        return std::any_of(who.begin(), who.end(), [&](const Id& identity) { return matches(entry.id, identity); });
-    });
+bool allowed(const AclList& list, std::int32_t wanted, Identities who) { return Permissions(who).allow(list, wanted); }
+
+bool Permissions::allow(const AclList& list, std::int32_t wanted) {
+    constexpr std::size_t kComparisonsMax = 64;
+    // Against a single short list, an index of the identities would cost more than it saves.
+    const bool first_and_short = comparisons_ == 0 && list.size() <= 4;
+    comparisons_ += (list.size() + 1) * (who_.size() + 1);
+    if (first_and_short || comparisons_ <= kComparisonsMax) {
+        const auto has_match = [&](const Id& entry) {
+            return std::ranges::any_of(who_, [&](const Id& identity) { return matches(entry, identity); });
+        };
+        return has_super(who_) || grants(list, wanted, has_match);
+    }
+    if (!index_) index_ = std::make_unique<Index>(who_);
+    if (index_->super) return true;
+    const auto [result, fresh] = index_->results.try_emplace({&list, wanted});
+    if (fresh) result->second = grants(list, wanted, [&](const Id& entry) { return index_->has_match(entry); });
+    return result->second;
+}
+
+Permissions::Index::Index(Identities who) : super(has_super(who)) {
+    for (const auto& identity : who) {
+        if (identity.scheme == kIp || identity.id == kSuper) {
+            others.push_back(&identity);
+        } else {
+            literal.emplace(std::hash<std::string>{}(identity.id), &identity);
+        }
+    }
+}
+
+bool Permissions::Index::has_match(const Id& entry) const {
+    const auto [first, end] = literal.equal_range(std::hash<std::string>{}(entry.id));
+    return std::any_of(first, end, [&](const auto& found) { return matches(entry, *found.second); }) ||
+           std::ranges::any_of(others, [&](const Id* identity) { return matches(entry, *identity); });
 }
 
 std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities who, AclSchemes schemes) {
@@ -204,20 +239,21 @@ std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities wh
         return valid_entry(list->front().id, schemes) ? std::move(list) : std::nullopt;
     AclList fixed;
     Repeats repeated;
+    std::size_t expanded_bytes = 0;
     for (const auto& entry : *list) {
         if (list->size() > 1 && repeated(entry)) continue;
         if (entry.id.scheme == kAuth) {
             const auto before = fixed.size();
             for (const auto& identity : who)
                 if (authenticated(identity) && !is_other_spelling(identity, who))
-                    fixed.push_back({entry.permissions, identity});
+                    expanded_bytes += fixed.emplace_back(Acl{entry.permissions, identity}).id.id.size();
             if (fixed.size() == before) return std::nullopt;
         } else if (valid_entry(entry.id, schemes)) {
             fixed.push_back(entry);
         } else {
             return std::nullopt;
         }
-        if (fixed.size() > kAclEntriesMax) return std::nullopt;
+        if (fixed.size() > kAclEntriesMax || expanded_bytes > kAclExpansionBytesMax) return std::nullopt;
     }
     return fixed;
 }

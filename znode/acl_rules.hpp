@@ -10,10 +10,15 @@
 #include "wire/acl.hpp"
 
 #include <cstddef>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
 
 namespace zabd::znode {
 
@@ -21,10 +26,39 @@ using Identities = std::span<const wire::Id>;
 
 /// Most entries of a list after its "auth" entries are expanded.
 inline constexpr std::size_t kAclEntriesMax = 100'000;
+/// Most bytes of identities that its "auth" entries may expand to.
+inline constexpr std::size_t kAclExpansionBytesMax = 8 << 20;
 
 /// Does `list` grant one of the bits of `wanted` to a client with these identities? An empty list grants everything to
 /// everybody, and every list grants everything to super.
 [[nodiscard]] bool allowed(const wire::AclList& list, std::int32_t wanted, Identities who);
+
+/// allowed() for the many checks of one request. Together they cost the sum of the identities and of the different
+/// lists, not their product.
+class Permissions {
+public:
+    /// `who` outlives this.
+    explicit Permissions(Identities who) : who_(who) {}
+
+    /// Results are kept by the address of `list`, so it has to stay there unchanged as long as this is used.
+    [[nodiscard]] bool allow(const wire::AclList& list, std::int32_t wanted);
+
+private:
+    struct Index {
+        explicit Index(Identities who);
+        [[nodiscard]] bool has_match(const wire::Id& entry) const;
+
+        bool super;
+        /// By the hash of the id. A table of the ids would compare secrets in a time that depends on them.
+        std::unordered_multimap<std::size_t, const wire::Id*> literal;
+        std::vector<const wire::Id*> others;  // these also match entries with another text
+        std::map<std::pair<const wire::AclList*, std::int32_t>, bool> results;
+    };
+
+    Identities who_;
+    std::size_t comparisons_ = 0;
+    std::unique_ptr<Index> index_;  // once they are many
+};
 
 /// What an ACL may name besides world, auth, digest and ip.
 struct AclSchemes {
@@ -33,7 +67,7 @@ struct AclSchemes {
 };
 
 /// The list to store: without duplicates, and with "auth" replaced by the client's authenticated identities.
-/// nullopt (InvalidACL): the list is null or empty, has an invalid entry, or would exceed kAclEntriesMax.
+/// nullopt (InvalidACL): the list is null or empty, has an invalid entry, or would exceed a limit above.
 [[nodiscard]] std::optional<wire::AclList> normalized_acl(std::optional<wire::AclList> list, Identities who,
                                                           AclSchemes schemes = {});
 

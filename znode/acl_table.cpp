@@ -36,7 +36,7 @@ AclId AclTable::intern(const wire::AclList& list) {
     while (contains(AclId{last_id_}));  // ids wrap after 2^32 lists
     const AclId id{last_id_};
     id_of_encoded_.emplace(scratch_, id);
-    entries_.emplace(id, Entry{list, 1});
+    entries_.emplace(id, Entry{std::make_shared<const wire::AclList>(list), scratch_.size(), 1});
     memory_bytes_ += memory_bytes_of(list);
     new_.push_back(id);
     return id;
@@ -59,7 +59,11 @@ const wire::AclList& AclTable::list(AclId id) const {
     if (id == AclId::kOpen) return open_list();
     const auto found = entries_.find(id);
     ZABD_ASSERT(found != entries_.end());
-    return found->second.list;
+    return *found->second.list;
+}
+
+std::size_t AclTable::encoded_bytes(AclId id) const {
+    return id == AclId::kOpen ? wire::encoded(open_list()).size() : entries_.at(id).encoded_bytes;
 }
 
 AclTable::Entry& AclTable::entry(AclId id) {
@@ -72,8 +76,8 @@ void AclTable::release_unused(std::vector<AclImage>& images) {
     for (const auto id : unused_) {
         const auto found = entries_.find(id);
         if (found == entries_.end() || found->second.users > 0) continue;
-        id_of_encoded_.erase(wire::encoded(found->second.list));
-        memory_bytes_ -= memory_bytes_of(found->second.list);
+        id_of_encoded_.erase(wire::encoded(*found->second.list));
+        memory_bytes_ -= memory_bytes_of(*found->second.list);
         entries_.erase(found);
         images.push_back({id, std::nullopt});
     }
@@ -88,7 +92,7 @@ void AclTable::append_new(std::vector<AclImage>& images) {
 std::vector<AclImage> AclTable::images() const {
     std::vector<AclImage> images;
     images.reserve(entries_.size());
-    for (const auto& [id, entry] : entries_) images.push_back({id, wire::encoded(entry.list)});
+    for (const auto& [id, entry] : entries_) images.push_back({id, wire::encoded(*entry.list)});
     std::ranges::sort(images, {}, &AclImage::id);
     return images;
 }
@@ -98,7 +102,7 @@ bool AclTable::restore(AclId id, std::string_view encoded_list) {
     if (!list || contains(id) || *list == open_list()) return false;
     if (!id_of_encoded_.emplace(wire::encoded(*list), id).second) return false;
     memory_bytes_ += memory_bytes_of(*list);
-    entries_.emplace(id, Entry{std::move(*list), 0});
+    entries_.emplace(id, Entry{std::make_shared<const wire::AclList>(std::move(*list)), encoded_list.size(), 0});
     unused_.push_back(id);
     last_id_ = std::max(last_id_, static_cast<std::uint32_t>(id));
     return true;

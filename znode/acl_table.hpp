@@ -12,12 +12,15 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
 
 namespace zabd::znode {
+
+using SharedAcl = std::shared_ptr<const wire::AclList>;
 
 class AclTable {
 public:
@@ -29,6 +32,9 @@ public:
     void release(AclId id);
     [[nodiscard]] bool contains(AclId id) const;
     [[nodiscard]] const wire::AclList& list(AclId id) const;
+    /// For a caller that needs the list after its last node has gone. Not of kOpen.
+    [[nodiscard]] SharedAcl share(AclId id) const { return entries_.at(id).list; }
+    [[nodiscard]] std::size_t encoded_bytes(AclId id) const;
 
     /// Removes the lists without users, and appends an image for each.
     void release_unused(std::vector<AclImage>& images);
@@ -49,7 +55,8 @@ public:
 
 private:
     struct Entry {
-        wire::AclList list;
+        SharedAcl list;
+        std::size_t encoded_bytes = 0;
         std::uint64_t users = 0;
     };
     [[nodiscard]] Entry& entry(AclId id);

@@ -464,19 +464,19 @@ SessionEnd::SessionEnd(const wire::TxnHeader& header, std::string_view body, con
     ZABD_ASSERT(std::cmp_equal(count, state.tree.ephemeral_count_of(header.session)));
 }
 
-bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_max) {
+bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_max, std::size_t bytes_max) {
     changes.clear();
     const auto left = state.tree.ephemeral_count_of(header_.session);
     if (listed_) {
-        while (changes.paths.size() < std::min(left, nodes_max))
-            changes.paths.emplace_back(listed_->get_counted().value_or(""));
+        for (std::size_t bytes = 0; changes.paths.size() < std::min(left, nodes_max) && bytes < bytes_max;)
+            bytes += changes.paths.emplace_back(listed_->get_counted().value_or("")).size();
     } else {
-        changes.paths = state.tree.ephemerals_of(header_.session, nodes_max);
+        changes.paths = state.tree.ephemerals_of(header_.session, nodes_max, bytes_max);
     }
     Step step(header_, {}, state, changes, Fit::kExact, Author::kByDigest);
     step.remove_ephemerals(changes.paths);
     step.finish();
-    if (left > nodes_max) return false;
+    if (left > changes.paths.size()) return false;
     changes.results.emplace_back().type = header_.type;
     return true;
 }

@@ -110,8 +110,9 @@ public:
     /// The transaction must decode, and `body` must outlive the object.
     SessionEnd(const wire::TxnHeader& header, std::string_view body, const State& state);
 
-    /// Removes up to `nodes_max` ephemerals. Clears `changes` first. True: this was the last slice.
-    bool apply_slice(State& state, Changes& changes, std::size_t nodes_max);
+    /// Removes ephemerals until they are `nodes_max`, or their paths have `bytes_max`. Clears `changes` first.
+    /// True: this was the last slice.
+    bool apply_slice(State& state, Changes& changes, std::size_t nodes_max, std::size_t bytes_max);
     [[nodiscard]] const wire::TxnHeader& header() const { return header_; }
 
 private:

@@ -3,7 +3,6 @@
 
 #include "base/ids.hpp"
 #include "znode/node.hpp"
-#include "znode/subtree_counts.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -54,24 +53,19 @@ public:
     void add(Key key, Slot slot, std::string_view path) {
         slots_.emplace_hint(slots_.end(), key, slot);
         usages_.add(key.first, {1, std::ssize(path)});
-        subtrees_.add(path);
     }
     void remove(Key key, std::string_view path) {
         slots_.erase(key);
         usages_.add(key.first, {-1, -std::ssize(path)});
-        subtrees_.remove(path);
     }
 
     /// By session, and then in order of creation.
     [[nodiscard]] const std::map<Key, Slot>& slots() const { return slots_; }
     [[nodiscard]] const EphemeralUsages& usages() const { return usages_; }
-    [[nodiscard]] const SubtreeCounts& subtrees() const { return subtrees_; }
-    [[nodiscard]] SubtreeCounts& subtrees() { return subtrees_; }
 
 private:
     std::map<Key, Slot> slots_;
     EphemeralUsages usages_;
-    SubtreeCounts subtrees_;
 };
 
 }  // namespace zabd::znode

@@ -12,7 +12,6 @@
 #include "base/time.hpp"
 #include "znode/ephemerals.hpp"
 #include "znode/node.hpp"
-#include "znode/subtree_counts.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -48,8 +47,6 @@ public:
     void remove_deadline(const Node& node);
 
     [[nodiscard]] const Ephemerals& ephemerals() const { return ephemerals_; }
-    /// The counts of ephemerals in chosen subtrees. They need the paths, so the tree fills in those of a new subtree.
-    [[nodiscard]] SubtreeCounts& ephemeral_subtrees() { return ephemerals_.subtrees(); }
     /// In order of creation.
     [[nodiscard]] const std::map<NodeId, Slot>& containers() const { return containers_; }
     /// The TTL nodes without children, by mtime + TTL.

@@ -1,6 +1,7 @@
 #include "znode/node_store.hpp"
 
 #include "base/assert.hpp"
+#include "znode/owner.hpp"
 
 #include <cstring>
 #include <memory>
@@ -68,24 +69,28 @@ Slot NodeStore::add(const HashedPath& path, Slot parent, std::string_view name) 
     node.node_name = NodeName(name);
     node.parent = parent;
     index_.add(path.hash, slot);
-    for (Slot above = parent; above != kNoSlot; above = at(above).parent) ++descendants_[above];
     return slot;
 }
 
 void NodeStore::remove(const HashedPath& path, Slot slot) {
     index_.remove(path.hash, slot);
     Node& node = at(slot);
-    for (Slot above = node.parent; above != kNoSlot; above = at(above).parent) --descendants_[above];
+    if (const auto entry = std::exchange(descendants_[slot], 0); entry >= kMany)
+        free_summaries_.push_back(entry - kMany);
     std::destroy_at(&node);
     std::construct_at(&node);
     if (slot < unlinked_from_) node.next_sibling = std::exchange(first_free_, slot);
 }
 
 void NodeStore::link(Slot slot, NodeDetails& of_parent) {
-    if (of_parent.child_count++ == 0) return void(of_parent.first_child = slot);
-    const Slot last = std::exchange(at(of_parent.first_child).previous_sibling, slot);
-    at(slot).previous_sibling = last;
-    at(last).next_sibling = slot;
+    Node& node = at(slot);
+    if (of_parent.child_count++ == 0) {
+        of_parent.first_child = slot;
+    } else {
+        node.previous_sibling = std::exchange(at(of_parent.first_child).previous_sibling, slot);
+        at(node.previous_sibling).next_sibling = slot;
+    }
+    count_change(node.parent, NodeSums::of(node), node.name().size());
 }
 
 void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
@@ -100,6 +105,62 @@ void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
     // The first child's previous_sibling is the last child.
     const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : of_parent.first_child;
     if (next != kNoSlot) at(next).previous_sibling = node.previous_sibling;
+    count_change(node.parent, -NodeSums::of(node), -std::uint64_t{node.name().size()});
+}
+
+NodeSums NodeSums::of(const Node& node) {
+    return {1, kind_of(node.owner()) == Kind::kEphemeral ? 1U : 0U, node.data.size()};
+}
+
+void NodeStore::note_data(const Node& node, std::size_t bytes_before) {
+    if (const auto more = std::uint64_t{node.data.size()} - bytes_before)
+        count_change(node.parent, {.data_bytes = more}, 0);
+}
+
+void NodeStore::count_change(Slot parent, NodeSums change, std::uint64_t name_bytes) {
+    for (Slot slot = parent; slot != kNoSlot; slot = at(slot).parent, name_bytes = 0) {
+        if (auto& entry = descendants_[slot]; entry >= kMany) {
+            auto& summary = summaries_[entry - kMany];
+            summary.below += change;
+            summary.child_name_bytes += name_bytes;
+        } else if (entry + change.nodes == kMany) {
+            add_summary(slot);
+        } else {
+            entry += change.nodes;
+        }
+    }
+}
+
+void NodeStore::add_summary(Slot slot) {
+    if (free_summaries_.empty()) {
+        free_summaries_.push_back(static_cast<std::uint32_t>(summaries_.size()));
+        summaries_.emplace_back();
+    }
+    summaries_[free_summaries_.back()] = {sums_below(at(slot)), child_name_bytes(at(slot))};
+    descendants_[slot] = kMany + free_summaries_.back();
+    free_summaries_.pop_back();
+}
+
+const NodeStore::Summary* NodeStore::summary_of(const Node& node) const {
+    const auto entry = node.first_child() == kNoSlot ? 0 : descendants_[at(node.first_child()).parent];
+    return entry < kMany ? nullptr : &summaries_[entry - kMany];
+}
+
+NodeSums NodeStore::sums_below(const Node& node) const {
+    if (const auto* summary = summary_of(node)) return summary->below;
+    NodeSums sums;
+    for (Slot slot = node.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) {
+        sums += NodeSums::of(at(slot));
+        sums += sums_below(at(slot));
+    }
+    return sums;
+}
+
+std::uint64_t NodeStore::child_name_bytes(const Node& node) const {
+    if (const auto* summary = summary_of(node)) return summary->child_name_bytes;
+    std::uint64_t bytes = 0;
+    for (Slot slot = node.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) bytes += at(slot).name().size();
+    return bytes;
 }
 
 std::string NodeStore::path_of(const Node& node) const {
@@ -143,19 +204,26 @@ Slot NodeStore::allocate_slot() {
 
 void NodeStore::check_children(const Node& parent) const {
     std::uint32_t count = 0;
-    std::size_t below = 0;
+    NodeSums below;
+    std::uint64_t name_bytes = 0;
     const Node* previous = nullptr;
     for (Slot slot = parent.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) {
         const Node& child = at(slot);
         ++count;
-        below += 1 + descendant_count(child);
+        below += NodeSums::of(child);
+        below += sums_below(child);
+        name_bytes += child.name().size();
         ZABD_ASSERT(&at(child.parent) == &parent);
         ZABD_ASSERT(child.id > (previous ? previous->id : parent.id));
         ZABD_ASSERT(!previous || &at(child.previous_sibling) == previous);
         previous = &child;
     }
     ZABD_ASSERT(count == parent.child_count());
-    ZABD_ASSERT(below == descendant_count(parent));
+    ZABD_ASSERT(below.nodes == descendant_count(parent));
+    if (const auto* summary = summary_of(parent)) {
+        ZABD_ASSERT(below == summary->below);
+        ZABD_ASSERT(name_bytes == summary->child_name_bytes);
+    }
     ZABD_ASSERT(!previous || &at(at(parent.first_child()).previous_sibling) == previous);
 }
 

@@ -5,6 +5,8 @@
 //           Only compaction.hpp gives slots back, and moves nodes for that.
 // Paths     are not stored. A node with the right hash is verified by comparing names up to the root, so a hash
 //           collision only costs time. The hash mixes 128 bits, so colliding paths can only be found by a search.
+// Sums      a node with many descendants has running sums of them. Any other has only their number, and a question
+//           walks them. So the sums take next to no memory.
 #pragma once
 
 #include "znode/node.hpp"
@@ -17,6 +19,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::znode {
 
@@ -32,16 +35,39 @@ struct HashedPath {
     std::uint32_t hash;
 };
 
+/// Of a set of nodes, or a change of that. A decrease wraps around.
+struct NodeSums {
+    std::uint32_t nodes = 0;
+    std::uint32_t ephemerals = 0;
+    std::uint64_t data_bytes = 0;
+
+    [[nodiscard]] static NodeSums of(const Node& node);
+    NodeSums& operator+=(const NodeSums& other) {
+        nodes += other.nodes;
+        ephemerals += other.ephemerals;
+        data_bytes += other.data_bytes;
+        return *this;
+    }
+    friend NodeSums operator-(const NodeSums& sums) { return {-sums.nodes, -sums.ephemerals, -sums.data_bytes}; }
+    friend bool operator==(const NodeSums&, const NodeSums&) = default;
+};
+
 class NodeStore {
 public:
     [[nodiscard]] Node& at(Slot slot) { return nodes_[slot]; }
     [[nodiscard]] const Node& at(Slot slot) const { return nodes_[slot]; }
 
     /// How many nodes are below the one in this slot. The store keeps the count as nodes come and go.
-    [[nodiscard]] std::uint32_t descendants(Slot slot) const { return descendants_[slot]; }
+    [[nodiscard]] std::uint32_t descendants(Slot slot) const {
+        const auto entry = descendants_[slot];
+        return entry < kMany ? entry : summaries_[entry - kMany].below.nodes;
+    }
     [[nodiscard]] std::size_t descendant_count(const Node& node) const {
         return node.first_child() == kNoSlot ? 0 : descendants(at(node.first_child()).parent);
     }
+    /// Both look at kMany nodes at most.
+    [[nodiscard]] NodeSums sums_below(const Node& node) const;
+    [[nodiscard]] std::uint64_t child_name_bytes(const Node& node) const;
     [[nodiscard]] std::string path_of(const Node& node) const;
     /// The same into `path`, except that the root's is "".
     void write_path(const Node& node, std::string& path) const;
@@ -51,10 +77,12 @@ public:
     /// Adds a node with only name and parent set. `path` is the parent's path and `name`. kNoSlot if the node exists.
     Slot add(const HashedPath& path, Slot parent, std::string_view name);
     void remove(const HashedPath& path, Slot slot);
-    /// Makes an added node its parent's last child.
+    /// Makes an added node its parent's last child. It has its data and its owner by now.
     void link(Slot slot, NodeDetails& of_parent);
     /// Takes a node out of its parent's children, before it is removed.
     void unlink(Slot slot, NodeDetails& of_parent);
+    /// The node's data have just changed, and had `bytes_before`.
+    void note_data(const Node& node, std::size_t bytes_before);
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { index_.prefetch(path.hash); }
     /// Some node whose path has this hash, or nullptr. Reads no node.
@@ -78,11 +106,25 @@ public:
 private:
     friend class Compaction;
 
+    static constexpr std::uint32_t kMany = 64;
+    struct Summary {
+        NodeSums below;
+        std::uint64_t child_name_bytes = 0;
+    };
+
+    /// nullptr: the node has few descendants.
+    [[nodiscard]] const Summary* summary_of(const Node& node) const;
+    void add_summary(Slot slot);
+    /// The children of `parent` have changed so, and are linked accordingly.
+    void count_change(Slot parent, NodeSums change, std::uint64_t name_bytes);
     [[nodiscard]] bool has_path(const Node& node, std::string_view path) const;
     Slot allocate_slot();
 
     StableArray<Node> nodes_;
-    StableArray<std::uint32_t> descendants_;  // by slot; a node has no room for it
+    /// By slot, as a node has no room for it. Below kMany: their number. Else kMany plus an index of summaries_.
+    StableArray<std::uint32_t> descendants_;
+    std::vector<Summary> summaries_;
+    std::vector<std::uint32_t> free_summaries_;
     PathIndex index_;
     Slot first_free_ = kNoSlot;  // linked by next_sibling
     /// During a compaction: free slots from here on are not linked, because it fills or removes them.

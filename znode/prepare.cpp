@@ -9,7 +9,6 @@
 #include "znode/quota.hpp"
 #include "znode/sequence_counter.hpp"
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -183,13 +182,8 @@ private:
     const PrepareOptions& options_;
     const WriteContext& context_;
     Prepared prepared_;
-
-    /// Results for long lists, by list and permission: a multi may need the same one thousands of times.
-    struct Verdict {
-        bool allowed = false;
-        std::shared_ptr<const AclList> list;  // keeps the list alive, so that no other list gets its address
-    };
-    std::map<std::pair<const AclList*, std::int32_t>, Verdict> verdicts_;
+    Permissions permissions_{context_.identities};
+    std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_
 };
 
 void Checker::prefetch_nodes(const std::vector<RequestedOperation>& operations) const {
@@ -348,13 +342,9 @@ std::int64_t Checker::owner_of(OpCode op, const Creation& creation) const {
 }
 
 bool Checker::may(std::int32_t permission, const PendingNode& node) {
-    constexpr std::size_t kLong = 32;
     if (!options_.check_acls || (!node.acl_in_flight && node.acl == AclId::kOpen)) return true;
-    const auto& list = overlay_.acl_of(node);
-    if (list.size() < kLong) return allowed(list, permission, context_.identities);
-    const auto [verdict, first] = verdicts_.try_emplace({&list, permission});
-    if (first) verdict->second = {allowed(list, permission, context_.identities), node.acl_in_flight};
-    return verdict->second.allowed;
+    if (node.acl_in_flight) checked_.push_back(node.acl_in_flight);
+    return permissions_.allow(overlay_.acl_of(node), permission);
 }
 
 /// The limits bind other clients, so only who may change the members may change them. /zookeeper is open to all.

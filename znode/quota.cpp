@@ -24,6 +24,8 @@ bool can_have_quota(std::string_view path) {
 }  // namespace
 
 QuotaText parse_quota(std::string_view text) {
+    constexpr std::size_t kTextBytesMax = 256;  // twice what all four items can take
+    if (text.size() > kTextBytesMax) text = text.substr(0, text.find_last_of(",;", kTextBytesMax) + 1);
     QuotaText quota;
     while (!text.empty()) {
         const auto item = text.substr(0, text.find_first_of(",;"));
@@ -69,15 +71,15 @@ std::string stats_path(std::string_view quota_path) {
 
 std::optional<std::string_view> Quotas::covering(std::string_view path) const {
     if (usage_of_.empty()) return std::nullopt;
-    for (; path.size() > 1; path = parent_path(path)) {
-        if (const auto found = usage_of_.find(path); found != usage_of_.end()) return found->first;
-    }
-    return std::nullopt;
+    const auto deepest = paths_.deepest_covering(path);
+    if (!deepest) return std::nullopt;
+    return usage_of_.find(*deepest)->first;
 }
 
 QuotaDelta Quotas::usage(const Tree& tree, std::string_view quota_path) const {
     if (const auto known = usage_of_.find(quota_path); known != usage_of_.end()) return known->second;
-    auto usage = usage_of(tree, quota_path);
+    const auto sums = tree.sums_at(quota_path);
+    QuotaDelta usage{.count = sums.nodes, .bytes = static_cast<std::int64_t>(sums.data_bytes)};
     const auto below = std::string(quota_path) + '/';
     for (auto deeper = usage_of_.lower_bound(below); deeper != usage_of_.end(); ++deeper) {
         if (!deeper->first.starts_with(below)) break;
@@ -91,12 +93,14 @@ void Quotas::add(const Tree& tree, std::string_view quota_path) {
     const auto usage_here = usage(tree, quota_path);
     if (auto* above = usage_above(quota_path)) *above += -usage_here;
     usage_of_.emplace(quota_path, usage_here);
+    paths_.add(quota_path);
 }
 
 void Quotas::remove(std::string_view quota_path) {
     const auto found = usage_of_.find(quota_path);
     if (found == usage_of_.end()) return;
     if (auto* above = usage_above(quota_path)) *above += found->second;
+    paths_.remove(quota_path);
     usage_of_.erase(found);
 }
 
@@ -132,15 +136,6 @@ QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_vie
     };
     if (exceeds(limit.count_hard, limit.bytes_hard)) return QuotaExcess::kHard;
     return exceeds(limit.count, limit.bytes) ? QuotaExcess::kSoft : QuotaExcess::kNone;
-}
-
-QuotaDelta usage_of(const Tree& tree, std::string_view path) {
-    QuotaDelta usage;
-    const Node* top = tree.find(path);
-    if (!top) return usage;
-    tree.for_each_in_subtree(
-        *top, [&](const Node& node) { usage += {.count = 1, .bytes = static_cast<std::int64_t>(node.data.size())}; });
-    return usage;
 }
 
 }  // namespace zabd::znode

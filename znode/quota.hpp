@@ -8,6 +8,8 @@
 // Ignored   quotas on the root and on /zookeeper, which contains these nodes.
 #pragma once
 
+#include "znode/path_trie.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -25,6 +27,7 @@ struct QuotaText {
     std::int64_t bytes_hard = -1;
 };
 
+/// Ignores the items after the first 256 bytes: each write below the quota parses the text.
 [[nodiscard]] QuotaText parse_quota(std::string_view text);
 [[nodiscard]] std::string usage_text(std::int64_t count, std::int64_t bytes);
 
@@ -57,7 +60,7 @@ class Quotas {
 public:
     /// Path of the deepest quota at or above `path`; nullopt if there is none.
     [[nodiscard]] std::optional<std::string_view> covering(std::string_view path) const;
-    /// Walks the tree only if no such quota has been added.
+    /// If no such quota has been added, this looks at each quota below the path.
     [[nodiscard]] QuotaDelta usage(const Tree& tree, std::string_view quota_path) const;
 
     /// Has no effect on an existing quota. Usage that the new quota covers moves to it from the next quota above, and
@@ -75,13 +78,11 @@ private:
     [[nodiscard]] QuotaDelta* usage_above(std::string_view quota_path);
 
     std::map<std::string, QuotaDelta, std::less<>> usage_of_;
+    PathTrie paths_;  // of usage_of_
 };
 
 /// Which limit `delta` at `path` would exceed. Proposals in flight are not counted.
 enum class QuotaExcess : std::uint8_t { kNone, kSoft, kHard };
 [[nodiscard]] QuotaExcess quota_excess(const Tree& tree, const Quotas& quotas, std::string_view path, QuotaDelta delta);
-
-/// Count and bytes at and below `path`. Walks the tree.
-[[nodiscard]] QuotaDelta usage_of(const Tree& tree, std::string_view path);
 
 }  // namespace zabd::znode

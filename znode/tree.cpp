@@ -63,6 +63,23 @@ const Node* Tree::find(const HashedPath& path) const {
     return slot == kNoSlot ? nullptr : &store_.at(slot);
 }
 
+/// Where a node exists, so do all above it, which allows a binary search.
+std::string_view Tree::existing_ancestor(std::string_view path) const {
+    ZABD_ASSERT(path.starts_with('/'));
+    if (const auto parent = path.substr(0, path.rfind('/')); find(parent)) return parent;
+    std::size_t found = 0;  // at a slash. No slash after `last` ends the path of a node
+    for (auto last = path.size() - 1; found < last;) {
+        const auto middle = found + (last - found + 1) / 2;
+        const auto slash = path.substr(0, last + 1).find('/', middle);
+        if (slash != std::string_view::npos && find(path.substr(0, slash))) {
+            found = slash;
+        } else {
+            last = middle - 1;
+        }
+    }
+    return path.substr(0, found);
+}
+
 void Tree::for_each_child(const Node& node, const std::function<void(const Node&)>& visit) const {
     for (Slot slot = node.first_child(); slot != kNoSlot; slot = at(slot).next_sibling) visit(at(slot));
 }
@@ -81,22 +98,21 @@ void Tree::for_each_in_subtree(const Node& top, const std::function<void(const N
     }
 }
 
-void Tree::count_ephemerals_in(const SubtreeCounts::Tops& tops) {
-    auto& subtrees = inventory_.ephemeral_subtrees();
-    if (!subtrees.choose(tops)) return;
-    std::string path;
-    for (const auto& [key, slot] : ephemerals().slots()) {
-        store_.write_path(at(slot), path);
-        subtrees.add(path);
-    }
+NodeSums Tree::sums_at(std::string_view path) const {
+    const auto* node = find(path);
+    if (!node) return {};
+    auto sums = store_.sums_below(*node);
+    return sums += NodeSums::of(*node);
 }
 
-std::vector<std::string> Tree::ephemerals_of(SessionId session, std::size_t max) const {
+std::vector<std::string> Tree::ephemerals_of(SessionId session, std::size_t max, std::size_t bytes_max) const {
     std::vector<std::string> paths;
     const auto& slots = ephemerals().slots();
     auto entry = slots.lower_bound({session, NodeId::kNone});
     for (; entry != slots.end() && entry->first.first == session && paths.size() < max; ++entry) {
         paths.push_back(path_of(at(entry->second)));
+        if (paths.back().size() >= bytes_max) break;
+        bytes_max -= paths.back().size();
     }
     return paths;
 }
@@ -200,6 +216,7 @@ const Node& Tree::set_data(const DataChange& change) {
     const auto bytes_before = node.data.size();
     node.data.assign(change.data);
     inventory_.note_data(node, bytes_before);
+    store_.note_data(node, bytes_before);
     set_digest(details, compute_digest(node, change.path));
     return node;
 }

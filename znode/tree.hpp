@@ -40,6 +40,8 @@ public:
     /// "" and "/" are the root. nullptr: no such node. The pointer is valid until the node is removed, or
     /// moved by a compaction.
     [[nodiscard]] const Node* find(const HashedPath& path) const;
+    /// The path of the deepest node above an absolute `path` that exists, as a part of `path`. The root's is "".
+    [[nodiscard]] std::string_view existing_ancestor(std::string_view path) const;
     /// find(path) will be called soon.
     void prefetch(const HashedPath& path) const { store_.prefetch(path); }
     [[nodiscard]] const NodeStore& store() const { return store_; }
@@ -52,12 +54,13 @@ public:
     /// All nodes in the order of their memory, which is much faster.
     void for_each_node(auto visit) const { store_.for_each(visit); }
     [[nodiscard]] std::size_t descendant_count(const Node& node) const { return store_.descendant_count(node); }
+    /// Of the node and all below it, in O(1). Zeros if there is no such node.
+    [[nodiscard]] NodeSums sums_at(std::string_view path) const;
     [[nodiscard]] const Inventory& inventory() const { return inventory_; }
     [[nodiscard]] const Ephemerals& ephemerals() const { return inventory_.ephemerals(); }
-    /// From now on ephemerals().subtrees() counts in these. Looks at all ephemerals if one of them is new.
-    void count_ephemerals_in(const SubtreeCounts::Tops& tops);
-    /// Paths of the session's ephemerals, in order of creation: at most the first `max`.
-    [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX) const;
+    /// Paths of the session's ephemerals, in order of creation. The list ends when it has `max` paths or `bytes_max`.
+    [[nodiscard]] std::vector<std::string> ephemerals_of(SessionId session, std::size_t max = SIZE_MAX,
+                                                         std::size_t bytes_max = SIZE_MAX) const;
     void for_each_ephemeral_owner(const std::function<void(SessionId)>& visit) const;
 
     [[nodiscard]] std::size_t node_count() const { return store_.size(); }

@@ -92,19 +92,13 @@ void Watches::fire(EventType type, std::string_view path, Fired& fired) {
     fired.once.clear();
     fired.audiences.clear();
     if (empty()) return;
-    const bool recursive = type != EventType::kNodeChildrenChanged;
     if (const auto slot = slot_of(path); slot != kNoSlot) {
         add_audience(slot, WatchKind::kPersistent, fired);
-        if (recursive) add_audience(slot, WatchKind::kPersistentRecursive, fired);
         fire_once(slot, kinds_fired_once_by(type), fired.once);
     }
-    if (!recursive) return;
-    for (const auto& [length, watchers] : recursive_lengths_) {
-        if (length >= path.size()) return;
-        const bool ancestor = length == 1 || (length > 1 && path[length] == '/');
-        const auto slot = ancestor ? slot_of(path.substr(0, length)) : kNoSlot;
-        if (slot != kNoSlot) add_audience(slot, WatchKind::kPersistentRecursive, fired);
-    }
+    if (type == EventType::kNodeChildrenChanged) return;
+    recursive_.for_each_covering(
+        path, [&](std::string_view, Slot slot) { add_audience(slot, WatchKind::kPersistentRecursive, fired); });
 }
 
 void Watches::fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified) {
@@ -177,12 +171,12 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
     if (before == kinds) return;
     auto& path = paths_[slot];
     auto& owner = owners_[watcher.connection];
-    count_kinds(path, owner, before, kinds);
+    count_kinds(slot, owner, before, kinds);
     if (before == 0) {
         watcher.place = static_cast<std::uint32_t>(owner.paths.size());
         owner.paths.push_back(slot);
         --path.gone;
-        subtrees_.add(path.text);
+        subtrees_.add(slot, path.text);
         memory_bytes_ += kWatcherBytes;
     } else if (kinds == 0) {  // the owner's last path moves into the place
         ZABD_ASSERT(owner.paths.at(watcher.place) == slot);
@@ -191,17 +185,19 @@ void Watches::change_kinds(Slot slot, Watcher& watcher, Kinds kinds) {
         if (last != slot) position(paths_[last].watchers, watcher.connection)->place = watcher.place;
         if (owner.paths.empty()) owners_.erase(watcher.connection);
         ++path.gone;
-        subtrees_.remove(path.text);
+        subtrees_.remove(slot, path.text);
         memory_bytes_ -= kWatcherBytes;
     }
 }
 
-void Watches::count_kinds(Path& path, Owner& owner, Kinds before, Kinds after) {
+void Watches::count_kinds(Slot slot, Owner& owner, Kinds before, Kinds after) {
+    auto& path = paths_[slot];
     const auto follow = [](auto& count, bool was, bool is) { count = count + (is ? 1 : 0) - (was ? 1 : 0); };
     const auto follow_kinds = [&](auto& count, Kinds kinds) {
         follow(count, (before & kinds) != 0, (after & kinds) != 0);
     };
     const bool path_was_in = path.any(kDataTable);
+    const bool was_recursive = path.any(kRecursive);
     const bool owner_was_in = owner.data_watches != 0;
     for (std::size_t kind = 0; kind < path.by_kind.size(); ++kind)
         follow_kinds(path.by_kind[kind], static_cast<Kinds>(1U << kind));
@@ -214,10 +210,14 @@ void Watches::count_kinds(Path& path, Owner& owner, Kinds before, Kinds after) {
 
     const auto changed = before ^ after;
     if ((changed & (kPersistent | kRecursive)) != 0) ++revision_;
-    if ((changed & kRecursive) == 0) return;
-    const auto length = recursive_lengths_.try_emplace(path.text.size()).first;
-    follow_kinds(length->second, kRecursive);
-    if (length->second == 0) recursive_lengths_.erase(length);
+    if (was_recursive == path.any(kRecursive)) return;
+    if (was_recursive) {
+        recursive_.remove(path.text);
+        memory_bytes_ -= PathTrie::kPathBytes + path.text.size();
+    } else {
+        recursive_.add(path.text, slot);
+        memory_bytes_ += PathTrie::kPathBytes + path.text.size();
+    }
 }
 
 std::size_t Watches::count_of(ConnectionId connection) const {
@@ -225,10 +225,11 @@ std::size_t Watches::count_of(ConnectionId connection) const {
     return found == owners_.end() ? 0 : found->second.paths.size();
 }
 
-void Watches::count_in(const SubtreeCounts::Tops& tops) {
-    if (!subtrees_.choose(tops)) return;
-    for (const auto& [connection, owner] : owners_)
-        for (const auto slot : owner.paths) subtrees_.add(paths_[slot].text);
+void Watches::count_some(std::size_t paths_max) {
+    subtrees_.catch_up(paths_.size(), paths_max, [&](std::size_t slot) {
+        const auto& path = paths_[slot];
+        return std::pair(std::string_view(path.text), path.watchers.size() - path.gone);
+    });
 }
 
 // --- listing ---------------------------------------------------------------------------------------------------------

@@ -5,14 +5,15 @@
 //           never kNodeChildrenChanged. One path can have watches of several kinds.
 // Order     the watchers of a path are in ascending order of connections: the same history gives the same output.
 // Bounds    the caller limits the number of watches, and removes those of a connection that has gone.
-// Cost      an event costs one lookup for each different length of a recursively watched path, not one for each
-//           ancestor, and one step for each watcher of its path if any of their watches fires once. Persistent watchers
-//           cost nothing here: they are reported as an Audience. The table grows by one bucket at a time.
+// Cost      an event costs one pass over its path, and one step for each watcher of that path if any of their watches
+//           fires once. Persistent watchers cost nothing here: they are reported as an Audience. The table grows by one
+//           bucket at a time.
 #pragma once
 
 #include "base/ids.hpp"
 #include "wire/requests.hpp"
 #include "znode/path_index.hpp"
+#include "znode/path_trie.hpp"
 #include "znode/stable_array.hpp"
 #include "znode/subtree_counts.hpp"
 
@@ -20,7 +21,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -71,8 +71,10 @@ public:
         std::size_t watches = 0;
     };
     [[nodiscard]] const DataCounts& data_counts() const { return data_counts_; }
-    /// From now on subtrees() counts pairs of path and connection in these. Looks at all watches if one of them is new.
-    void count_in(const SubtreeCounts::Tops& tops);
+    /// From now on subtrees() counts pairs of path and connection in these.
+    void count_in(const SubtreeCounts::Tops& tops) { subtrees_.choose(tops); }
+    /// Counts the existing watches of up to `paths_max` paths for a new subtree, if there is one.
+    void count_some(std::size_t paths_max);
     [[nodiscard]] const SubtreeCounts& subtrees() const { return subtrees_; }
 
     /// At most `max` of the connection's watched paths, beginning with number `from`. The order has no meaning.
@@ -110,7 +112,7 @@ private:
     void fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified);
     void add_audience(Slot slot, WatchKind kind, Fired& fired) const;
     void change_kinds(Slot slot, Watcher& watcher, Kinds kinds);
-    void count_kinds(Path& path, Owner& owner, Kinds before, Kinds after);
+    void count_kinds(Slot slot, Owner& owner, Kinds before, Kinds after);
     /// After watchers have gone. References to the path and to its watchers are invalid then.
     void sweep(Slot slot);
 
@@ -118,7 +120,7 @@ private:
     PathIndex index_;  // of paths_
     Slot first_free_ = kNoSlot;
     std::unordered_map<ConnectionId, Owner> owners_;
-    std::map<std::size_t, std::size_t> recursive_lengths_;  // length of recursively watched paths -> number of watchers
+    PathTrie recursive_;  // the paths with recursive watches, and their slots
     std::size_t count_ = 0;
     DataCounts data_counts_;
     SubtreeCounts subtrees_;

@@ -1,7 +1,6 @@
 #include "core/clients/event_history.hpp"
 
 #include "base/assert.hpp"
-#include "wire/jute.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -57,8 +56,8 @@ void EventHistory::begin_block() {
 void EventHistory::add_acl(Block& block, AclId id, const znode::AclTable& acls) {
     const auto [entry, fresh] = block.acls.try_emplace(id);
     if (!fresh) return;
-    entry->second = acls.list(id);
-    block.bytes += wire::encoded(entry->second).size();
+    entry->second = acls.share(id);
+    block.bytes += acls.encoded_bytes(id);
 }
 
 void EventHistory::skip_to(Zxid zxid) {
@@ -75,7 +74,7 @@ EventHistory::Past EventHistory::Block::at(std::size_t index) const {
     return {.zxid = event.zxid,
             .type = event.type(),
             .path = std::string_view(paths).substr(event.path_begin(), end - event.path_begin()),
-            .acl = event.acl == AclId::kOpen ? nullptr : &acls.at(event.acl)};
+            .acl = event.acl == AclId::kOpen ? nullptr : acls.at(event.acl).get()};
 }
 
 }  // namespace zabd::core

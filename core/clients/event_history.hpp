@@ -87,7 +87,7 @@ private:
         Zxid last;
         std::vector<Event> events;
         std::string paths;
-        std::map<AclId, wire::AclList> acls;  // copies: the node may be gone, and its list with it
+        std::map<AclId, znode::SharedAcl> acls;  // the node may be gone, and its list with it
         std::size_t bytes = 0;
 
         [[nodiscard]] Past at(std::size_t index) const;

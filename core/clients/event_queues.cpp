@@ -43,9 +43,9 @@ void EventQueues::add_event(const Applied& applied, const znode::Trigger& trigge
     }
     const wire::AclList* acl = nullptr;
     if (core_.options.prepare.check_acls && trigger.acl != AclId::kOpen) {
-        const auto [copy, fresh] = open_->acls.try_emplace(trigger.acl, core_.pipeline.state().acls.list(trigger.acl));
-        if (fresh) count(znode::AclTable::memory_bytes_of(copy->second));
-        acl = &copy->second;
+        const auto [kept, fresh] = open_->acls.try_emplace(trigger.acl, core_.pipeline.state().acls.share(trigger.acl));
+        acl = kept->second.get();
+        if (fresh) count(znode::AclTable::memory_bytes_of(*acl));
     }
     FrameWriter writer(open_->frames);
     const auto size = write_event(trigger.type, trigger.path, applied.header.zxid, writer);
@@ -119,14 +119,11 @@ std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
 
     const auto begin = bytes.size();
     std::size_t frames = 0;
-    const wire::AclList* judged = nullptr;
-    bool may_see = true;
+    znode::Permissions permissions(client.identities);
     for (const auto index : chosen_) {
         // A client that may not read the node gets no event. Its one-shot watch is used up all the same.
         const auto& event = fanout->events[index];
-        if (std::exchange(judged, event.acl) != event.acl)
-            may_see = !event.acl || znode::allowed(*event.acl, wire::kRead, client.identities);
-        if (!may_see) continue;
+        if (event.acl && !permissions.allow(*event.acl, wire::kRead)) continue;
         bytes.append(fanout->frames, event.begin, event.size);
         ++frames;
     }

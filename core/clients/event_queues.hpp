@@ -50,8 +50,8 @@ struct Fanout {
     std::string frames{};
     std::vector<Event> events{};
     std::vector<Link> links{};
-    std::map<AclId, wire::AclList> acls{};  // copies: the node may be gone, and its list with it
-    std::size_t bytes = 0;                  // in memory, roughly
+    std::map<AclId, znode::SharedAcl> acls{};  // the node may be gone, and its list with it
+    std::size_t bytes = 0;                     // in memory, roughly
 };
 
 class EventQueues {

@@ -13,7 +13,8 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(core_.pipeline.is_whole());
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
-    const ReadContext context{core_.pipeline.state(),          watches_, client, core_.work, out,
+    znode::Permissions permissions(client.identities);
+    const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out,
                               core_.options.prepare.check_acls};
     const auto bytes_before = out.bytes.size();
     const auto work_before = core_.work.done();

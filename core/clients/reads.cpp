@@ -24,7 +24,7 @@ using znode::WatchKind;
 
 bool has_permission(const ReadContext& context, const Node& node, std::int32_t permissions) {
     if (!context.check_acls || node.acl == AclId::kOpen) return true;
-    return znode::allowed(context.state.acls.list(node.acl), permissions, context.client.identities);
+    return context.permissions.allow(context.state.acls.list(node.acl), permissions);
 }
 
 /// False: a limit forbids it.

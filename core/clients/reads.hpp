@@ -15,6 +15,7 @@
 #include "wire/jute.hpp"
 #include "wire/opcodes.hpp"
 #include "wire/requests.hpp"
+#include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
 
 #include <cstddef>
@@ -26,8 +27,9 @@ struct ReadContext {
     const znode::State& state;
     ClientWatches& watches;
     const Client& client;
-    Work& work;    // for what a read costs beyond the bytes of its reply
-    Outputs& out;  // for limits that it hits
+    znode::Permissions& permissions;  // of that client
+    Work& work;                       // for what a read costs beyond the bytes of its reply
+    Outputs& out;                     // for limits that it hits
     bool check_acls = true;
 };
 

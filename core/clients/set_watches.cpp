@@ -1,12 +1,11 @@
 #include "core/clients/set_watches.hpp"
 
 #include "znode/acl_rules.hpp"
-#include "znode/path.hpp"
+#include "znode/path_trie.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -35,32 +34,23 @@ class Coverage {
 public:
     /// There is at least one path.
     Coverage(const std::vector<wire::Text>& exact, const std::vector<wire::Text>& recursive)
-        : exact_(exact.begin(), exact.end()),
-          recursive_(recursive.begin(), recursive.end()),
-          prefix_(exact.empty() ? recursive.front() : exact.front()) {
+        : exact_(exact.begin(), exact.end()), prefix_(exact.empty() ? recursive.front() : exact.front()) {
         for (const auto* paths : {&exact, &recursive})
             for (const std::string_view path : *paths)
                 prefix_ = {prefix_.begin(), std::ranges::mismatch(prefix_, path).in1};
-        for (const std::string_view path : recursive) lengths_.insert(path.size());
+        for (const std::string_view path : recursive) recursive_.add(path);
     }
 
     /// Every covered path begins with this. Most events can be passed over for that alone.
     [[nodiscard]] std::string_view prefix() const { return prefix_; }
     [[nodiscard]] bool covers(EventType type, std::string_view path) const {
         if (exact_.contains(path)) return true;
-        if (type == EventType::kNodeChildrenChanged) return false;
-        for (const auto length : lengths_) {
-            if (length > path.size()) break;
-            const bool at_or_above = length == path.size() || length == 1 || (length > 1 && path[length] == '/');
-            if (at_or_above && recursive_.contains(path.substr(0, length))) return true;
-        }
-        return false;
+        return type != EventType::kNodeChildrenChanged && recursive_.deepest_covering(path);
     }
 
 private:
     std::unordered_set<std::string_view> exact_;
-    std::unordered_set<std::string_view> recursive_;
-    std::set<std::size_t> lengths_;  // of the recursive ones
+    znode::PathTrie recursive_;
     std::string_view prefix_;
 };
 
@@ -85,7 +75,7 @@ private:
         return static_cast<std::int64_t>(changed.value) > static_cast<std::int64_t>(request_.relative_zxid.value);
     }
     [[nodiscard]] bool may_read(const wire::AclList& acl) const {
-        return !context_.check_acls || znode::allowed(acl, wire::kRead, context_.client.identities);
+        return !context_.check_acls || context_.permissions.allow(acl, wire::kRead);
     }
 
     void set_if_unchanged(const std::vector<wire::Text>& paths, WatchKind kind, EventType event,
@@ -137,11 +127,7 @@ void Rearming::find_changed(const EventHistory& history) {
 /// deletion in its parent, or in the next node above that still exists.
 bool Rearming::may_have_changed(std::string_view path) const {
     if (const auto* node = tree_.find(path)) return unseen(node->mzxid()) || unseen(node->pzxid());
-    while (path.starts_with('/') && path.size() > 1) {
-        path = znode::parent_path(path);
-        if (const auto* above = tree_.find(path)) return unseen(above->pzxid());
-    }
-    return false;
+    return path.starts_with('/') && unseen(tree_.find(tree_.existing_ancestor(path))->pzxid());
 }
 
 void Rearming::replay(const EventHistory& history) {

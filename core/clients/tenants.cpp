@@ -52,16 +52,14 @@ void Tenants::set_rules(znode::LimitRules rules) {
     const auto former_accounts = std::exchange(accounts_, {});
     const auto former_rules = std::exchange(rules_, std::move(rules));  // former_accounts point into them
 
-    znode::SubtreeCounts::Tops with_watches, with_ephemerals;
+    znode::SubtreeCounts::Tops with_watches;
     for (const auto& named : rules_) {
         const auto& [name, rule] = named;
         if (rule.of != znode::LimitRule::Of::kSubtree) continue;
         subtrees_.push_back(&accounts_.try_emplace({name, {}}, Account{&named}).first->second);
         if (rule.watches) with_watches.insert(rule.tenant);
-        if (rule.ephemerals) with_ephemerals.insert(rule.tenant);
     }
     watches_.count_in(with_watches);
-    core_.pipeline.count_ephemerals_in(with_ephemerals);
     if (!any()) return;
     for (const auto& [id, client] : clients_) {
         if (client.session == SessionId::kNone || client.phase == Client::Phase::kClosing) continue;
@@ -277,8 +275,7 @@ bool Tenants::admits_write(const Client& client, const Request& request, Outputs
 /// With those in flight. Or more, but so that `more` are within the limit.
 std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const {
     const auto& tree = core_.pipeline.state().tree;
-    if (account.is_subtree())
-        return tree.ephemerals().subtrees().in(account.limits().tenant) + account.ephemerals_in_flight;
+    if (account.is_subtree()) return tree.sums_at(account.limits().tenant).ephemerals + account.ephemerals_in_flight;
     if (account.ephemerals_bound + more <= account.limits().ephemerals) return account.ephemerals_bound;
     core_.work.add(account.members.size() * 2 * Work::kEvent);
     account.ephemerals_bound = account.ephemerals_in_flight;

@@ -4,7 +4,6 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <vector>
 
 namespace zabd::core {
 namespace {
@@ -27,13 +26,11 @@ std::string hidden_below(std::string_view path) {
 std::string shown_path(const WalkContext& context, std::string_view path) {
     if (!context.check_acls || !path.starts_with('/') || path == znode::kRootPath) return std::string(path);
     const auto& tree = context.state.tree;
-    std::vector<std::size_t> slashes;  // each ends the path of a node above
-    for (std::size_t at = 0; at != std::string_view::npos; at = path.find('/', at + 1)) slashes.push_back(at);
-    const auto exists = [&](std::size_t end) { return tree.find(path.substr(0, end)) != nullptr; };
-    const auto gone = std::partition_point(slashes.begin() + 1, slashes.end(), exists);
-    const auto& deepest = *tree.find(path.substr(0, *(gone - 1)));
-    if (const auto* closed = highest_unreadable(context, deepest)) return hidden_below(tree.path_of(*closed));
-    return gone != slashes.end() ? hidden_below(path.substr(0, *gone)) : std::string(path);
+    const auto existing = tree.existing_ancestor(path);
+    if (const auto* closed = highest_unreadable(context, *tree.find(existing)))
+        return hidden_below(tree.path_of(*closed));
+    const auto gone = path.find('/', existing.size() + 1);
+    return gone != std::string_view::npos ? hidden_below(path.substr(0, gone)) : std::string(path);
 }
 
 NamedNodes<znode::Ephemerals::Key> ephemerals_named(const WalkContext& context, NameTest test,

@@ -220,6 +220,31 @@ TEST_CASE("a list of many entries takes no quadratic time", "[znode][acl]") {
     CHECK(normalized_acl(list, {})->size() == 40'000);
 }
 
+TEST_CASE("a check of many entries and identities has the result of the one pair that matters", "[znode][acl]") {
+    const std::vector<Id> ids{kWorld,           kBob, kAddress, kSuper, {"ip", "10.0.0.0/8"}, {"sasl", "super"},
+                              {"sasl", kBob.id}};
+    AclList list(100, {kAll, kAmy});
+    std::vector<Id> who(100, {"digest", "other:hash"});
+    for (const auto& entry : ids) {
+        for (const auto& identity : ids) {
+            list.back() = {wire::kRead, entry};
+            who.back() = identity;
+            Permissions permissions(who);
+            for (const auto wanted : {wire::kRead, wire::kWrite, wire::kRead})
+                CHECK(permissions.allow(list, wanted) == allowed({list.back()}, wanted, {&identity, 1}));
+        }
+    }
+}
+
+TEST_CASE("auth entries expand to a limited number of bytes", "[znode][acl]") {
+    const std::vector<Id> who{{"digest", std::string(kAclExpansionBytesMax / 8, 'u')}};
+    AclList list;
+    for (int i = 1; i <= 9; ++i) list.push_back({i, {"auth", ""}});
+    CHECK_FALSE(normalized_acl(list, who));
+    list.pop_back();
+    CHECK(normalized_acl(list, who));
+}
+
 TEST_CASE("digest hashes are hidden, everything else is shown", "[znode][acl]") {
     CHECK(redacted(
               {{1, kBob}, {2, kAddress}, {3, {"sasl", "a:b"}}, {4, {"digest", "u:h:i"}}, {5, {"digest", "plain"}}}) ==

@@ -85,6 +85,12 @@ TEST_CASE("the nodes of a quota are known by their paths", "[znode][quota]") {
     if (node) CHECK(node->quota_path == c.quota_path);
 }
 
+TEST_CASE("only whole items at the begin of a long text count", "[znode][quota]") {
+    const auto quota = parse_quota("count=5," + std::string(240, ',') + "bytes=123456");
+    CHECK(quota.count == 5);
+    CHECK(quota.bytes == -1);
+}
+
 TEST_CASE("the deepest quota at or above a path covers it", "[znode][quota]") {
     const State state;
     Quotas quotas;

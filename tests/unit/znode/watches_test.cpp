@@ -285,3 +285,15 @@ TEST_CASE("random use agrees with a plain model of the rules", "[znode][watches]
         REQUIRE(watches.count() == model.count());
     }
 }
+
+TEST_CASE("a new subtree is counted in slices while its watches come and go", "[znode][watches]") {
+    Watches watches;
+    for (const auto* path : {"/s/1", "/s/2", "/other", "/s/3", "/s/4"}) watches.add({path, kFirst});
+    watches.count_in({"/s"});
+    watches.count_some(2);
+    CHECK(watches.subtrees().in("/s") == 2);
+    for (const auto* path : {"/s/2", "/s/4", "/s/5"}) watches.add({path, kSecond});
+    for (const auto* path : {"/s/1", "/s/3"}) watches.remove(path, kFirst, wire::WatcherType::kAny);
+    while (watches.subtrees().is_behind()) watches.count_some(2);
+    CHECK(watches.subtrees().in("/s") == 5);
+}
