@@ -13,13 +13,20 @@ Core::Core(const Options& options, Recovered recovered)
     : impl_(std::make_unique<Impl>(options, std::move(recovered))) {}
 Core::~Core() = default;
 
-void Core::step(const Input& input, Outputs& out) {
+Lap Core::step(const Input& input, Outputs& out) {
+    const auto& work = impl_->work_;
+    ZABD_ASSERT(!work.interrupted() || std::holds_alternative<TimeSpent>(input));
+    bool settles = true;
     if (const auto* frame = std::get_if<ClientFrame>(&input)) {
-        if (impl_->clients_.on(*frame, out) == ClientSessions::Sequel::kNone) return;
+        settles = impl_->clients_.on(*frame, out) == ClientSessions::Sequel::kAny;
+    } else if (const auto* spent = std::get_if<TimeSpent>(&input)) {
+        settles = work.interrupted();
+        impl_->on(*spent, out);
     } else {
         std::visit([&](const auto& event) { impl_->on(event, out); }, input);
     }
-    impl_->settle(out);
+    if (settles && !work.interrupted()) impl_->settle(out);
+    return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
 }
 
 void Core::expect(std::string_view frames) const {
@@ -68,6 +75,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     pipeline_.set_time(now_.monotonic);
     if (!started_) start(out);
     work_.grant(options_.work_per_step);
+    work_.begin_lap(options_.work_per_lap);
     pipeline_.step_zab(zab::Tick{}, out);
     reaper_.time_passed(pipeline_.state().tree, now_.wall, {.all = passed, .served = member_.time_passed(out)});
     clients_.time_passed(out);
@@ -81,19 +89,49 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     pipeline_.look_after_memory(out);
 }
 
-/// Each kind of work has a share of its own, so that none can starve another.
+void Core::Impl::on(const TimeSpent& spent, Outputs& out) {
+    ZABD_ASSERT(spent.time.count() >= 0);
+    clients_.charge(work_.end_lap(static_cast<std::uint64_t>(spent.time.count() * Work::kPerMicrosecond / 1000)));
+    if (!work_.interrupted()) return;
+    if (work_.resume(Chore::kTransactions)) pipeline_.resume(out);
+    if (work_.resume(Chore::kLearners)) member_.handle_deferred(out);
+    if (work_.resume(Chore::kClients)) clients_.take_turns(out);
+    if (work_.resume(Chore::kExpiry)) expire_sessions(out);
+    if (work_.resume(Chore::kWatches)) clients_.maintain_watches();
+    if (work_.resume(Chore::kReaping)) reap(out);
+    if (work_.resume(Chore::kShares) || shares_left_ != 0) grant_shares(out);
+}
+
 void Core::Impl::on(const GoOn&, Outputs& out) {
+    shares_left_ = 4;
+    grant_shares(out);
+}
+
+/// Each kind of work has a share of its own, so that none can starve another.
+void Core::Impl::grant_shares(Outputs& out) {
     const auto share = options_.work_per_step / 2 + 1;
-    work_.grant(pipeline_.is_whole() ? share : 2 * share);
-    pipeline_.go_on(out);
-    work_.grant(share / 2 + 1);
-    member_.handle_deferred(out);
-    work_.grant(share);
-    clients_.take_up_held(out);
-    clients_.take_turns(out);
-    work_.grant(share / 2 + 1);
-    expire_sessions(out);
-    clients_.remove_dropped_watches();
+    while (shares_left_ != 0 && !work_.interrupted() && !work_.awaits_time(Chore::kShares)) {
+        work_.shorten_lap();
+        switch (shares_left_--) {
+            case 4:
+                work_.grant(pipeline_.is_whole() ? share : 2 * share);
+                pipeline_.go_on(out);
+                break;
+            case 3:
+                work_.grant(share / 2 + 1);
+                member_.handle_deferred(out);
+                break;
+            case 2:
+                work_.grant(share);
+                clients_.take_up_held(out);
+                clients_.take_turns(out);
+                break;
+            default:
+                work_.grant(share / 2 + 1);
+                expire_sessions(out);
+                clients_.maintain_watches();
+        }
+    }
 }
 
 bool Core::Impl::has_work() const {
@@ -119,7 +157,7 @@ bool Core::Impl::may_expire() const {
 }
 
 void Core::Impl::expire_sessions(Outputs& out) {
-    while (member_.sessions().has_expired() && may_expire() && work_.left()) {
+    while (member_.sessions().has_expired() && may_expire() && work_.may_continue(Chore::kExpiry)) {
         const auto session = member_.sessions().next_expired().value_or(SessionId::kNone);
         if (!pipeline_.accepts(session)) continue;  // it was heard again, or is being closed already
         ++status_.sessions_expired;
@@ -139,7 +177,7 @@ void Core::Impl::submit_reaping(std::string_view path, Outputs& out) {
 }
 
 void Core::Impl::reap(Outputs& out) {
-    while (may_reap() && work_.left()) {
+    while (may_reap() && work_.may_continue(Chore::kReaping)) {
         const auto path =
             reaper_.next(pipeline_.state().tree, now_,
                          {.proposed = pipeline_.zab().zxid_proposed(), .applied = pipeline_.zxid_applied()});

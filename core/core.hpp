@@ -5,8 +5,8 @@
 // Outputs   outputs.hpp: frames to clients and servers, orders for the log, the hard state and the checkpoint, events.
 // Queries   status() for the figures; inspect() to look at nodes, sessions, watches and connections.
 // Effects   none: no clock, random source, thread, file or socket. The same inputs give the same outputs.
-// Steps     are short (work.hpp). What takes longer is put off: while has_work(), give GoOn whenever nothing else
-//           waits.
+// Batches   are short, by the time that the shell measures (work.hpp). What takes longer is put off: while has_work(),
+//           give GoOn whenever nothing else waits.
 // Order     the caller keeps outputs first in, first out for each connection and towards the log and the checkpoint.
 // Errors    none returned. Bad frames end in an error reply or CloseClient; a broken invariant stops the process.
 // Bounds    writes wait for credit (write_window.hpp). If much of a client waits, PauseClient asks for backpressure.
@@ -46,12 +46,19 @@ enum class Unfinished : std::uint8_t {
     kRequests,
 };
 
+/// When the core needs TimeSpent (work.hpp).
+enum class Lap : std::uint8_t {
+    kRunning,
+    kOver,         // before the next input of this batch
+    kInterrupted,  // at once, and before any query: the step is not complete
+};
+
 class Core {
 public:
     Core(const Options& options, Recovered recovered);
     ~Core();
 
-    void step(const Input& input, Outputs& out);
+    Lap step(const Input& input, Outputs& out);
     /// Optional, and only saves time: these frames, with their length prefixes, will be the next inputs.
     void expect(std::string_view frames) const;
 

@@ -27,6 +27,7 @@ struct Core::Impl {
     Impl(const Options& options, Recovered recovered);
 
     void on(const TimeIs& time, Outputs& out);
+    void on(const TimeSpent& spent, Outputs& out);
     void on(const GoOn&, Outputs& out);
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogRoom& room, Outputs& out) { pipeline_.on(room, out); }
@@ -53,6 +54,7 @@ struct Core::Impl {
     void change_role(const zab::RoleChanged& changed, Outputs& out);
     void applied(const Applied& applied, Outputs& out);
 
+    void grant_shares(Outputs& out);
     void start(Outputs& out);
     [[nodiscard]] bool may_expire() const;
     void expire_sessions(Outputs& out);
@@ -70,6 +72,7 @@ struct Core::Impl {
     FirstInLine first_in_line_{pipeline_.zxid_applied()};
     Reaper reaper_;
 
+    int shares_left_ = 0;   // of the GoOn in progress
     bool started_ = false;  // the first TimeIs has come: recovery is over
     Instant started_at_;
     std::set<SessionId> expired_here_;  // sessions whose end this leader has proposed

@@ -7,6 +7,7 @@
 #include "core/clients/client_image.hpp"
 #include "zab/events.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <limits>
 #include <string_view>
@@ -18,6 +19,12 @@ namespace zabd::core {
 /// `monotonic` never goes back; `wall` may.
 struct TimeIs {
     Now now;
+};
+
+/// How long the core has worked since the last TimeIs or TimeSpent. Core::step() says when to give it. Give it also when
+/// the frames of one client end, so that no other client is charged for them.
+struct TimeSpent {
+    std::chrono::nanoseconds time{};
 };
 
 /// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
@@ -152,7 +159,7 @@ struct ResetStatistics {
 using zab::RenewKey;
 using zab::StepDown;
 
-using Input = std::variant<TimeIs, GoOn, SentToClient, SendBuffersFull, HandingOver,                      //
+using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFull, HandingOver,           //
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
                            Inherited, SaslTokenChecked, ClientUnread, Backpressure,                       //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //

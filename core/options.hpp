@@ -59,6 +59,7 @@ struct Options {
 
     // What keeps one client from hurting the others.
     std::uint64_t work_per_step = 200'000;       // about 2 ms; see work.hpp
+    std::uint64_t work_per_lap = 0;              // 0: the shell gives no TimeSpent
     std::size_t send_room_bytes = 1 << 20;       // per client: at so much unsent output, its requests and events wait
     std::size_t large_answer_bytes = 256 << 10;  // see admission.hpp
     std::size_t event_bytes_max = 256 << 20;     // of events that wait for all clients together

@@ -146,8 +146,12 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
 }
 
 void Pipeline::apply_while_work_is_left(Outputs& out) {
-    for (std::size_t count = 0; is_behind() && work_.left() && (pace_ != Pace::kNone || !is_whole()); ++count) {
-        if (count % znode::Prefetch::kPathsMax == 0) prefetch_for_transactions(unapplied_, state().tree);
+    while (is_behind() && (pace_ != Pace::kNone || !is_whole()) && work_.may_continue(Chore::kTransactions)) {
+        if (prefetched_ == 0) {
+            prefetch_for_transactions(unapplied_, state().tree);
+            prefetched_ = std::min(unapplied_.queue().size(), znode::Prefetch::kPathsMax);
+        }
+        --prefetched_;
         apply_next(out);
     }
 }

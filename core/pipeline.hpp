@@ -72,6 +72,8 @@ public:
     void set_pace(Pace pace) { pace_ = pace; }
     /// Applies some of them.
     void go_on(Outputs& out);
+    /// The end of a lap has interrupted that.
+    void resume(Outputs& out) { carry_out_all(true, out); }
     /// Finishes a transaction that is half applied, however long that takes.
     void make_whole(Outputs& out);
     /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
@@ -135,6 +137,7 @@ private:
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;
     Unapplied unapplied_;           // while the state is not whole, the first one is half applied
+    std::size_t prefetched_ = 0;    // so many of them have their nodes in the cache
     bool deliveries_held_ = false;  // as zab was last told
     Pace pace_ = Pace::kFull;
     std::uint64_t proposals_received_ = 0;  // by a follower, while it serves

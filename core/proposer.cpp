@@ -47,7 +47,7 @@ std::string_view Proposer::prepare(const Asker& asker, const Operation& operatio
     proposal.log_bytes = txn_.size() + options_.log_overhead_bytes_max;
     in_flight_.add(proposal);
     ++count_;
-    work_.add(Work::kTransaction + Work::of_bytes(txn_.size()));
+    work_.add(2 * Work::kItem + Work::of_bytes(txn_.size()));
     return txn_;
 }
 
@@ -57,8 +57,6 @@ std::uint64_t Proposer::prepare_write(const Asker& asker, const Write& write, Ne
     context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;
     auto prepared = preparer_.prepare(write.op, write.body, context, txn_);
-    // An operation takes about as many units as it has bytes.
-    if (write.op == wire::OpCode::kMulti) work_.add(write.body.size());
     if (prepared.limit)
         out.items.emplace_back(LimitHit{*prepared.limit, asker.session, asker.address(), std::move(prepared.path)});
     return prepared.growth_bytes;
@@ -72,7 +70,6 @@ bool Proposer::prepare_close_session(const Asker& asker, Next next) {
         znode::Preparer::prepare_unlisted_close(context, txn_);
         return false;
     }
-    work_.add(2 * Work::kNodeChanged * static_cast<std::uint64_t>(overlay().ephemeral_usage_of(asker.session).count));
     preparer_.prepare_close_session(context, txn_);
     return true;
 }

@@ -49,7 +49,7 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
     }
     apply_to_sessions(header, in.rest(), hard_state);
 
-    work_.add(Work::kTransaction + Work::of_bytes(committed.txn.size()));
+    work_.add(2 * Work::kItem + Work::of_bytes(committed.txn.size()));
     images_.add_log_bytes(committed.txn.size());
     const DigestSample digest{header.zxid, state_.tree.digest()};
     if (exact) digests_.sample(digest);
@@ -74,7 +74,7 @@ void StateMachine::warn_of(znode::Inventory::SequenceUse fullest, Outputs& out) 
 }
 
 std::size_t StateMachine::nodes_per_slice() const {
-    return std::max<std::size_t>(options_.work_per_step / Work::kNodeChanged / 5, 1);
+    return std::max<std::size_t>(options_.work_per_step / Work::kItem / 8, 1);
 }
 
 bool StateMachine::fits_one_slice(znode::EphemeralUsage usage) const {
@@ -99,7 +99,7 @@ bool StateMachine::apply_slice() {
 }
 
 void StateMachine::collect_images() {
-    work_.add(Work::kNodeChanged * changes_.nodes.size() / 2);  // a node that comes or goes is there with its parent
+    work_.add(Work::kItem * changes_.nodes.size());
     images_.add(changes_);
 }
 

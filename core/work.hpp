@@ -1,43 +1,89 @@
 // The work that the core has done, and how much more it may do before others get their turn.
 //
-// Why       one thread serves all clients and the other members. So no step may take long, and the core has no clock to
-//           see how long it takes. It counts nodes, events and bytes instead, which gives the same result in every run.
-// Unit      about 10 ns of the core's thread, with what the shells do for the outputs.
-// Rule      whoever has a piece of work asks left() before it begins, and adds the cost afterwards. So a step exceeds
-//           its grant by one piece at most. What is put off makes Core::has_work() true.
+// Why       one thread serves all clients and the other members, so no batch of inputs may take long.
+// Unit      10 ns of the core's thread.
+// Laps      The core has no clock. It counts the least that its work can cost, and stops after a lap of a few pieces.
+//           The shell then says how long the lap really took (TimeSpent). The overrun counts as work too, so a cost that
+//           nobody has foreseen ends the batch all the same. After a slow lap, the next one has a single piece.
+// Rule      a loop asks may_continue() before each piece, and counts the piece afterwards. If the lap is over, its chore
+//           is resumed with TimeSpent. If the grant is used up, Core::has_work() is true.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <utility>
 
 namespace zabd::core {
+
+/// A loop that the end of a lap can interrupt.
+enum class Chore : std::uint8_t { kTransactions, kLearners, kClients, kExpiry, kWatches, kReaping, kShares };
 
 class Work {
 public:
     static constexpr std::int64_t kPerMicrosecond = 100;
 
-    static constexpr std::uint64_t kRequest = 25;      // to answer a small read
-    static constexpr std::uint64_t kTransaction = 50;  // to propose one, or to apply one
-    static constexpr std::uint64_t kNodeChanged = 40;
-    static constexpr std::uint64_t kNodeListed = 2;
-    static constexpr std::uint64_t kPathListed = 10;  // to put a path together from the names
-    static constexpr std::uint64_t kWatch = 40;       // to add or remove one
-    static constexpr std::uint64_t kEvent = 3;        // to note one for a client, or to write it
-    static constexpr std::uint64_t kRecipient = 400;  // to write to one more socket
-
+    static constexpr std::uint64_t kItem = 25;     // a request, a transaction, a node or a watch
+    static constexpr std::uint64_t kSocket = 400;  // to write to one more. That happens after the batch, in no lap
     [[nodiscard]] static constexpr std::uint64_t of_bytes(std::size_t bytes) { return bytes / 16; }
 
     /// So much may be done from now on, whatever was left. Until the first call there is no limit.
-    void grant(std::uint64_t units) { allowed_ = done_ + units; }
-    void add(std::uint64_t units) { done_ += units; }
-    [[nodiscard]] bool left() const { return done_ < allowed_; }
-    /// Since the start.
-    [[nodiscard]] std::uint64_t done() const { return done_; }
+    void grant(std::uint64_t units) { allowed_ = done() + units; }
+    void add(std::uint64_t units) { counted_ += units; }
+    [[nodiscard]] bool left() const { return done() < allowed_; }
+    /// Since the start: with the overruns, and without them.
+    [[nodiscard]] std::uint64_t done() const { return counted_ + overruns_; }
+    [[nodiscard]] std::uint64_t counted() const { return counted_; }
+
+    // --- laps ---
+    /// With 0 units, as before the first call, no lap ever ends.
+    void begin_lap(std::uint64_t units) {
+        lap_units_ = units;
+        lap_begin_ = counted_;
+        lap_end_ = units == 0 ? kUnlimited : counted_ + units;
+    }
+    /// The lap ends after the next piece, because nothing is known of its cost.
+    void shorten_lap() {
+        if (lap_units_ != 0) lap_end_ = std::min(lap_end_, counted_ + 1);
+    }
+    [[nodiscard]] bool lap_is_over() const { return counted_ >= lap_end_; }
+    /// Begins the next lap. Returns the overrun if this one was slow, and else 0.
+    std::uint64_t end_lap(std::uint64_t measured) {
+        const auto overrun = measured - std::min(measured, counted_ - lap_begin_);
+        overruns_ += overrun;
+        begin_lap(lap_units_);
+        if (overrun <= kSlowLaps * lap_units_) return 0;
+        shorten_lap();
+        return overrun;
+    }
+
+    // --- chores ---
+    [[nodiscard]] bool may_continue(Chore chore) { return left() && !(lap_is_over() && awaits_time(chore)); }
+    /// For a chore that needs a new lap. True: this one has work in it, so the chore is interrupted.
+    [[nodiscard]] bool awaits_time(Chore chore) {
+        if (lap_units_ == 0 || counted_ == lap_begin_) return false;
+        interrupted_ |= bit_of(chore);
+        return true;
+    }
+    [[nodiscard]] bool interrupted() const { return interrupted_ != 0; }
+    /// True: the chore was interrupted, and the caller resumes it.
+    [[nodiscard]] bool resume(Chore chore) {
+        return (std::exchange(interrupted_, interrupted_ & ~bit_of(chore)) & bit_of(chore)) != 0;
+    }
 
 private:
-    std::uint64_t done_ = 0;
-    std::uint64_t allowed_ = std::numeric_limits<std::uint64_t>::max();
+    static constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
+    static constexpr std::uint64_t kSlowLaps = 8;  // a cold cache explains an overrun of so many laps
+    static unsigned bit_of(Chore chore) { return 1U << std::to_underlying(chore); }
+
+    std::uint64_t counted_ = 0;
+    std::uint64_t overruns_ = 0;
+    std::uint64_t allowed_ = kUnlimited;  // of done()
+    std::uint64_t lap_units_ = 0;
+    std::uint64_t lap_begin_ = 0;  // this and the next: of counted()
+    std::uint64_t lap_end_ = kUnlimited;
+    unsigned interrupted_ = 0;  // a bit for each Chore
 };
 
 }  // namespace zabd::core

@@ -2,7 +2,7 @@
 //
 // Batches   The first input after end_batch() begins a batch, and the core gets the time before it. The owner carries
 //           out outputs() and then calls end_batch().
-// Measures  the stages of sampled writes, and the longest turn.
+// Measures  the core's laps (core/work.hpp), the stages of sampled writes, and the longest turn.
 // Threads   the io thread only.
 #pragma once
 
@@ -13,6 +13,7 @@
 #include "server/monitor/turn_meter.hpp"
 #include "server/process.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <optional>
@@ -24,7 +25,8 @@ namespace zabd::server {
 class CoreDriver {
 public:
     /// Creates the core. A second call, after damaged data were moved away, discards the core and its outputs.
-    void open(const core::Options& options, core::Recovered recovered) {
+    void open(core::Options options, core::Recovered recovered) {
+        options.work_per_lap = kWorkPerLap;
         outputs_.clear();
         core_.emplace(options, std::move(recovered));
     }
@@ -36,22 +38,26 @@ public:
     }
 
     void give(const core::Input& input) {
-        begin_batch();
-        if (stages_.measuring()) {
-            stages_.before_step(input);
-            core_->step(input, outputs_);
-            stages_.after_step(core_->zxid_applied());
-        } else {
-            core_->step(input, outputs_);
-        }
+        batch_open_ ? end_lap() : begin_batch();
+        sender_ = ConnectionId::kNone;
+        step_with_stages(input);
     }
     /// As give(), but may choose the frame for a measurement.
     void give_frame(const core::ClientFrame& frame) {
-        begin_batch();
-        if (!stages_.due()) return give(frame);
+        const bool same_sender = std::exchange(sender_, frame.connection) == frame.connection;
+        if (!batch_open_) {
+            begin_batch();
+        } else if (!same_sender || lap_ == core::Lap::kOver) {
+            end_lap();
+        }
+        if (!stages_.due()) return step_with_stages(frame);
         stages_.before_frame(outputs_);
-        core_->step(frame, outputs_);
+        step(frame);
         stages_.after_frame(frame, outputs_, *core_);
+    }
+    /// Charges the last client of the batch. Call it before the outputs are carried out.
+    void end_inputs() {
+        if (batch_open_) end_lap();
     }
     [[nodiscard]] core::Outputs& outputs() { return outputs_; }
     /// What an output sends. Valid until the next input or the end of the batch.
@@ -73,19 +79,42 @@ public:
 
 private:
     static constexpr std::size_t kBytesReservedMax = 8 << 20;  // capacity for replies that is kept between batches
+    static constexpr std::uint64_t kWorkPerLap = 1200;         // about 32 small reads, for one look at the clock
+    /// In a longer lap the thread may have been preempted, which is no client's fault. To find out takes a system call.
+    static constexpr std::chrono::microseconds kLapTrustedMax{200};
 
     void begin_batch() {
-        if (std::exchange(batch_open_, true)) return;
         ZABD_ASSERT(core_);
+        batch_open_ = true;
         stages_.on_batch_begin();
+        lap_begin_ = std::chrono::steady_clock::now();
+        turns_.on_batch_begin(lap_begin_);
+        step(core::TimeIs{{instant_of(lap_begin_), wall_now()}});
+        if (lap_ == core::Lap::kOver) end_lap();
+    }
+    void step_with_stages(const core::Input& input) {
+        if (!stages_.measuring()) return step(input);
+        stages_.before_step(input);
+        step(input);
+        stages_.after_step(core_->zxid_applied());
+    }
+    void step(const core::Input& input) {
+        lap_ = core_->step(input, outputs_);
+        while (lap_ == core::Lap::kInterrupted) end_lap();
+    }
+    void end_lap() {
         const auto now = std::chrono::steady_clock::now();
-        turns_.on_batch_begin(now);
-        core_->step(core::TimeIs{{instant_of(now), wall_now()}}, outputs_);
+        std::chrono::nanoseconds time = now - std::exchange(lap_begin_, now);
+        if (time > kLapTrustedMax) time = std::min<std::chrono::nanoseconds>(time, turns_.used_lately());
+        lap_ = core_->step(core::TimeSpent{time}, outputs_);
     }
 
     std::optional<core::Core> core_;
     core::Outputs outputs_;
     bool batch_open_ = false;  // the core has the time of this batch
+    core::Lap lap_ = core::Lap::kRunning;
+    std::chrono::steady_clock::time_point lap_begin_;
+    ConnectionId sender_ = ConnectionId::kNone;  // of the last input, if that was a frame
     StageSampler stages_;
     TurnMeter turns_;
 };

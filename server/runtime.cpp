@@ -347,6 +347,7 @@ void Runtime::Impl::settle() {
 }
 
 void Runtime::Impl::carry_out_batch() {
+    core_.end_inputs();
     for (auto& output : core_.outputs().items) {
         std::visit([this](auto& one) { carry_out(one); }, output);
     }

@@ -27,7 +27,7 @@ bool takes_frames(const Client& client) {
 // --- frames ----------------------------------------------------------------------------------------------------------
 
 bool Admission::admit(Client& client, std::string_view frame, Outputs& out) {
-    return client.held.empty() && !client.unsent.has_events() &&
+    return client.held.empty() && !client.unsent.has_events() && scheduler_.may_bypass(client) &&
            (core_.work.left() || client.phase == Client::Phase::kNew) && may_execute(client, frame, out);
 }
 
@@ -146,7 +146,6 @@ void Admission::begin_grant(Client& client) {
 
 void Admission::end_grant(Client& client, const Turns::Turn& turn) {
     const auto grant = *std::exchange(grant_, std::nullopt);
-    core_.work.add(Work::kRequest);
     client.held.credit_finish_ = credit_line_.served(turn, grant.spent * kUnitsPerByte);
     if (grant.next_cost) credit_line_.add(client.id, client.held.credit_finish_, *grant.next_cost * kUnitsPerByte);
 }

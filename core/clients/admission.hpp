@@ -15,7 +15,6 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
-#include "core/clients/connection_table.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"
@@ -58,15 +57,10 @@ public:
 
     /// A client waits for credit, and there is some.
     [[nodiscard]] bool has_credit_to_give() const { return !credit_line_.empty() && member_.window().has_credit(); }
-    /// Like Scheduler::give_turn(), for the next of those clients. Its writes are admitted up to its share.
-    void give_credit(ConnectionTable& connections, auto&& serve) {
-        const auto turn = credit_line_.next();
-        auto* client = connections.find(turn.connection);
-        if (!client) return;
-        begin_grant(*client);
-        if (serve(*client)) scheduler_.wake(*client);
-        end_grant(*client, turn);
-    }
+    /// The next of those clients. Between the other two calls, its writes are admitted up to its share.
+    [[nodiscard]] Turns::Turn next_for_credit() { return credit_line_.next(); }
+    void begin_grant(Client& client);
+    void end_grant(Client& client, const Turns::Turn& turn);
 
     /// The buffers of all clients are full no longer.
     void buffers_relieved();
@@ -91,8 +85,6 @@ private:
     void await_credit(Client& client, std::uint64_t cost);
     void set_awaits_credit(Client& client, bool awaits);
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
-    void begin_grant(Client& client);
-    void end_grant(Client& client, const Turns::Turn& turn);
 
     CoreContext core_;
     const Member& member_;
@@ -103,7 +95,7 @@ private:
     Scheduler& scheduler_;
 
     Turns credit_line_;
-    /// During give_credit().
+    /// From begin_grant() to end_grant().
     struct Grant {
         std::uint64_t share = 0;  // bytes
         std::uint64_t spent = 0;

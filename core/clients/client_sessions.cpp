@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
+#include <utility>
 
 namespace zabd::core {
 
@@ -28,7 +29,8 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       handshakes_(core, member, connections_, availability_, passwords_, tenants_, order_, replies_),
       dispatcher_(core, member, availability_, authentication_, tenants_, loads_, order_, replies_),
       resuming_(core, member, connections_, availability_, handshakes_, order_, replies_),
-      admission_(core, member, availability_, tenants_, order_, replies_, scheduler_) {}
+      admission_(core, member, availability_, tenants_, order_, replies_, scheduler_),
+      sharing_(core, connections_, scheduler_, admission_) {}
 
 // --- the way of a frame ----------------------------------------------------------------------------------------------
 
@@ -47,6 +49,7 @@ ClientSessions::Sequel ClientSessions::on(const ClientFrame& input, Outputs& out
     const bool at_once = (was_open || !availability_.waited_enough(client)) &&
                          (admission_.admit(client, frame, out) || dispatcher_.may_overtake(client, frame, out));
     if (at_once) {
+        sharing_.note_bypass(client);
         execute(client, frame, core_.now.monotonic, out);
     } else {
         keep_alive(client, out);
@@ -68,35 +71,28 @@ void ClientSessions::execute(Client& client, std::string_view frame, Instant sin
 /// That does not happen for a client that reads slowly: it has no room, and so it has no turn.
 void ClientSessions::take_turns(Outputs& out) {
     const bool crowded = replies_.events().bytes() > core_.options.event_bytes_max / 2;
-    bool late = false;
     const auto serve = [&](Client& client) {
         if (client.unsent.has_events() && replies_.has_room(client))
-            late = late || crowded || core_.now.monotonic - client.unsent.oldest_events().since > kEventsLate;
+            events_late_ =
+                events_late_ || crowded || core_.now.monotonic - client.unsent.oldest_events().since > kEventsLate;
         const bool more = take_turn(client, out);
         admission_.update_pause(client, out);
         return more;
     };
-    while (has_turns() && core_.work.left() && core_.pipeline.is_whole()) {
-        credit_is_next_ = admission_.has_credit_to_give() && !(credit_is_next_ && scheduler_.has_turns());
-        if (credit_is_next_) {
-            admission_.give_credit(connections_, serve);
-        } else {
-            scheduler_.give_turn(serve);
-        }
-    }
-    turns_left_over_ = has_turns();
+    if (!sharing_.give_turns(serve)) return;
+    const bool late = std::exchange(events_late_, false);
+    turns_left_over_ = sharing_.has_turns();
     core_.pipeline.set_pace(!late || !turns_left_over_ ? Pace::kFull : crowded ? Pace::kNone : Pace::kOnePerStep);
 }
 
 bool ClientSessions::take_new_turns(Outputs& out) {
-    if (!has_turns()) turns_left_over_ = false;  // the credit that they waited for may have been used
-    if (!has_turns() || turns_left_over_) return false;
+    if (!sharing_.has_turns()) turns_left_over_ = false;  // the credit that they waited for may have been used
+    if (!sharing_.has_turns() || turns_left_over_) return false;
     take_turns(out);
-    return !turns_left_over_;
+    return !turns_left_over_ && !core_.work.interrupted();
 }
 
 bool ClientSessions::take_turn(Client& client, Outputs& out) {
-    const auto end = core_.work.done() + core_.options.work_per_step / 16;
     if (!client.pending.empty() && !order_.answer_turns(client, out)) return true;
     do {
         if (client.unsent.has_events()) {
@@ -107,7 +103,7 @@ bool ClientSessions::take_turn(Client& client, Outputs& out) {
         const auto held = admission_.admit_held(client, out);
         if (!held) return false;
         execute(client, held->frame, held->since, out);
-    } while (core_.work.done() < end);
+    } while (sharing_.turn_goes_on());
     return client.unsent.has_events() || !client.held.empty();
 }
 
@@ -274,6 +270,7 @@ void ClientSessions::follow_key(Outputs& out) {
 // --- time, and work that was put off ---------------------------------------------------------------------------------
 
 void ClientSessions::time_passed(Outputs& out) {
+    sharing_.begin_batch();
     loads_.time_passed();
     resuming_.time_passed(out);
     tenants_.follow_rules(out);

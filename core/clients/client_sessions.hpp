@@ -35,6 +35,7 @@
 #include "core/clients/resuming.hpp"
 #include "core/clients/scheduler.hpp"
 #include "core/clients/tenants.hpp"
+#include "core/clients/time_sharing.hpp"
 #include "core/context.hpp"
 #include "core/ensemble/member.hpp"
 #include "core/inputs.hpp"
@@ -101,8 +102,9 @@ public:
     void take_turns(Outputs& out);
     /// The same, unless clients were left over the last time: those wait for GoOn. True: some were served.
     [[nodiscard]] bool take_new_turns(Outputs& out);
-    void remove_dropped_watches() { watches_.remove_dropped(); }
-    [[nodiscard]] bool has_work() const { return has_turns() || watches_.has_dropped(); }
+    void charge(std::uint64_t overrun) { sharing_.charge(overrun); }
+    void maintain_watches() { watches_.maintain(); }
+    [[nodiscard]] bool has_work() const { return sharing_.has_turns() || watches_.has_work(); }
     [[nodiscard]] Unfinished unfinished() const;
 
     /// After each input: notices a new key of session passwords.
@@ -128,7 +130,6 @@ public:
 
 private:
     void execute(Client& client, std::string_view frame, Instant since, Outputs& out);
-    [[nodiscard]] bool has_turns() const { return scheduler_.has_turns() || admission_.has_credit_to_give(); }
     /// True: it wants another turn.
     [[nodiscard]] bool take_turn(Client& client, Outputs& out);
     void wake_if_waiting(Client& client);
@@ -159,9 +160,10 @@ private:
     Dispatcher dispatcher_;
     Resuming resuming_;
     Admission admission_;
+    TimeSharing sharing_;
 
     bool turns_left_over_ = false;  // when take_turns() last ended
-    bool credit_is_next_ = false;   // turns of the scheduler and turns for credit alternate
+    bool events_late_ = false;      // in the turns since then
     Instant keep_alive_at_{};
 };
 

@@ -79,6 +79,8 @@ private:
     friend class Scheduler;
     bool scheduled_ = false;
     std::uint64_t finish_ = 0;  // see Turns
+    std::uint64_t debt_ = 0;
+    std::uint64_t recent_overrun_ = 0;  // the largest, fading with each lap
 };
 
 struct Client {

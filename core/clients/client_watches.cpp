@@ -8,7 +8,6 @@
 namespace zabd::core {
 
 bool ClientWatches::add(const Client& client, std::string_view path, znode::WatchKind kind, Outputs& out) {
-    core_.work.add(Work::kWatch);
     const bool too_many = table_.count_of(client.id) >= core_.options.watches_max;
     const bool no_memory = table_.memory_bytes() >= bytes_max();
     if ((too_many || no_memory || tenants_.any()) && !table_.has(path, client.id, wire::WatcherType::kAny)) {
@@ -23,7 +22,6 @@ bool ClientWatches::add(const Client& client, std::string_view path, znode::Watc
 }
 
 bool ClientWatches::may_set_again(const Client& client, std::size_t count, Outputs& out) {
-    core_.work.add(count * Work::kWatch);
     if (table_.count_of(client.id) + count > core_.options.watches_max)
         return out.items.emplace_back(client.hit(Limit::kConnectionWatches)), false;
     tenants_.count_watches(client, count);
@@ -54,20 +52,21 @@ void ClientWatches::adopt(ConnectionId connection, const std::vector<ClientImage
 void ClientWatches::drop(ConnectionId connection) {
     if (table_.count_of(connection) == 0) return;
     dropped_.push_back(connection);
-    remove_dropped();
+    maintain();
 }
 
-void ClientWatches::remove_dropped() {
-    const auto slice = std::max<std::size_t>(core_.options.work_per_step / Work::kWatch / 16, 1);
-    while (!dropped_.empty() && core_.work.left()) {
-        core_.work.add(Work::kWatch * table_.remove_some(dropped_.front(), slice));
-        if (table_.count_of(dropped_.front()) == 0) dropped_.pop_front();
+void ClientWatches::maintain() {
+    constexpr std::size_t kCountedPerItem = 16;
+    while (has_work() && core_.work.may_continue(Chore::kWatches)) {
+        core_.work.add(Work::kItem);
+        table_.count_some(kCountedPerItem);
+        if (!dropped_.empty() && table_.remove_some(dropped_.front(), 1) == 0) dropped_.pop_front();
     }
 }
 
 /// A sixteenth more is borne, so that a client that is refused a watch does not lose the others too.
 Client* ClientWatches::one_too_many(Clients& clients) const {
-    if (has_dropped() || table_.memory_bytes() <= bytes_max() + bytes_max() / 16) return nullptr;
+    if (!dropped_.empty() || table_.memory_bytes() <= bytes_max() + bytes_max() / 16) return nullptr;
     const auto rank = [&](const auto& entry) { return std::tuple(table_.count_of(entry.first), entry.first); };
     const auto most = std::ranges::max_element(clients, {}, rank);
     return most == clients.end() ? nullptr : &most->second;

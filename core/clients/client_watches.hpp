@@ -42,9 +42,9 @@ public:
     void adopt(ConnectionId connection, const std::vector<ClientImage::Watch>& watches);
 
     void drop(ConnectionId connection);
-    [[nodiscard]] bool has_dropped() const { return !dropped_.empty(); }
-    /// While the step has work left.
-    void remove_dropped();
+    [[nodiscard]] bool has_work() const { return !dropped_.empty() || table_.subtrees().is_behind(); }
+    /// Removes dropped watches, and counts for new rules of subtrees, while work is left.
+    void maintain();
     /// The client with the most watches, if they take more memory than there is; else nullptr.
     [[nodiscard]] Client* one_too_many(Clients& clients) const;
 

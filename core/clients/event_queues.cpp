@@ -27,7 +27,6 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
         if (watchers != 0) {
             const auto link = add_link();
             for (const auto connection : fired_.once) share(connection, link);
-            core_.work.add(watchers * Work::kWatch);
         }
         for (const auto audience : fired_.audiences) watchers += tell(audience);
         core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
@@ -75,7 +74,7 @@ std::size_t EventQueues::tell(znode::Watches::Audience audience) {
 
 /// The watches of a connection may outlive it for a moment.
 void EventQueues::share(ConnectionId connection, std::uint32_t first_link) {
-    core_.work.add(2 * Work::kEvent);
+    core_.work.add(Work::of_bytes(sizeof(EventShare)));
     const auto found = clients_.find(connection);
     if (found == clients_.end() || found->second.phase == Client::Phase::kClosing) return;
     auto& client = found->second;
@@ -127,7 +126,7 @@ std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
         bytes.append(fanout->frames, event.begin, event.size);
         ++frames;
     }
-    core_.work.add(Work::kRecipient + chosen_.size() * Work::kEvent);
+    core_.work.add(Work::kSocket);
     core_.status.counters.event_bytes += bytes.size() - begin;
     while (lists-- != 0) pop_share(client);
     return frames;

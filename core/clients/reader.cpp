@@ -17,7 +17,8 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out,
                               core_.options.prepare.check_acls};
     const auto bytes_before = out.bytes.size();
-    const auto work_before = core_.work.done();
+    const auto work_before = core_.work.counted();
+    core_.work.add(Work::of_bytes(request.frame.size()));
     ReadOutcome outcome;
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
         outcome.error = set_watches(op, request.body, context, event_history_,
@@ -36,7 +37,7 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     replies_.send_reply(
         client, writer,
         {{request.header.xid, core_.zxid_applied(), outcome.error}, request.since, outcome.keep_body, op}, out);
-    loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.done() - work_before});
+    loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.counted() - work_before});
 }
 
 }  // namespace zabd::core

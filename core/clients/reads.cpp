@@ -42,7 +42,6 @@ std::size_t child_names_bytes(const znode::Tree& tree, const Node& node) {
 /// A wire::NamesReply, without a copy of the names in between.
 void put_child_names(const ReadContext& context, const Node& node, wire::Encoder& out) {
     const auto& tree = context.state.tree;
-    context.work.add(node.child_count() * Work::kNodeListed);
     out.put_int(static_cast<std::int32_t>(node.child_count()));
     std::array<char, 4096> chunk;
     // Growing step by step would touch twice as much fresh memory. One long name must not make this huge.
@@ -131,7 +130,6 @@ ErrorCode get_ephemerals(const ReadContext& context, const wire::NullablePathReq
     auto bare = prefix | std::views::filter([](char c) { return c < '\0' || c > ' '; });
     const bool all = bare.empty() || std::ranges::equal(bare, std::string_view("/"));
     const auto owned = context.state.tree.ephemerals_of(context.client.session);
-    context.work.add(owned.size() * Work::kPathListed);
     wire::NamesReply reply;
     for (const auto& path : owned)
         if (all || path.starts_with(prefix)) reply.names.push_back(path);
@@ -212,7 +210,6 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
         if (!ok) wire::encode(result, wire::ErrorReply{error});
         out.put_raw(scratch);
         bytes += scratch.size();
-        context.work.add(Work::kRequest);
         if (bytes <= kMultiReadBytesMax) continue;
         context.out.items.emplace_back(context.client.hit(Limit::kMultiReadBytes, request.path));
         return {ErrorCode::kSystemError};

@@ -18,7 +18,6 @@ void count_latency(Traffic& traffic, std::uint64_t ms) {
 void Replies::send_missed_event(Client& client, Zxid zxid, wire::EventType type, std::string_view path, Outputs& out) {
     FrameWriter writer(out.bytes);
     const auto size = write_event(type, path, zxid, writer);
-    core_.work.add(Work::kEvent);
     send(client, writer.begin(), size, out);
 }
 
@@ -31,7 +30,7 @@ void Replies::send_reply(Client& client, ReplyWriter& writer, const Answered& an
     const auto size = writer.finish_reply(answered.header, answered.keep_body);
     send(client, writer.begin(), size, out);
 
-    core_.work.add(Work::kRequest);
+    core_.work.add(Work::kItem);
     auto& status = core_.status;
     const auto bytes = static_cast<std::int64_t>(size - wire::kFramePrefixBytes);
     status.reply_bytes_last = bytes;

@@ -194,7 +194,7 @@ bool RequestOrder::answer_turns(Client& client, Outputs& out) {
         if (front.what == Waiting::For::kWrite) break;
         if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
         if (!availability_.answers(client)) return availability_.wait(client), true;
-        if (barrier && !core_.pipeline.alone() && !core_.work.left()) return false;
+        if (barrier && !core_.pipeline.alone() && !core_.work.may_continue(Chore::kClients)) return false;
         answer_turn(client, out);
     }
     return true;

@@ -4,11 +4,19 @@
 #include "core/clients/reads.hpp"
 #include "core/request.hpp"
 
+#include <algorithm>
+
 namespace zabd::core {
 
+/// One slow lap may be bad luck, such as a page fault. So a client pays no more than its recent laps have overrun too.
+void Scheduler::charge(Client& client, std::uint64_t overrun) {
+    auto& ticket = client.turn;
+    ticket.debt_ = (ticket.scheduled_ ? ticket.debt_ : 0) + std::min(overrun, ticket.recent_overrun_);
+    ticket.recent_overrun_ = std::max(overrun, ticket.recent_overrun_ / 8 * 7);
+}
+
 std::uint64_t Scheduler::cost_of_next(const Client& client) const {
-    if (client.unsent.has_events())
-        return Work::kRecipient + Work::of_bytes(client.unsent.oldest_events().frames.size());
+    if (client.unsent.has_events()) return Work::kSocket + Work::of_bytes(client.unsent.oldest_events().frames.size());
     const bool barrier = !client.pending.empty() && client.pending.front().what == Waiting::For::kBarrier;
     if ((!barrier && client.held.empty()) || client.phase != Client::Phase::kOpen) return 0;
     const auto request = parse_request(barrier ? client.pending.front().frame : client.held.front().frame, {});

@@ -1,6 +1,7 @@
 // The clients that may have something to do, in the order of their turns at the processor (turns.hpp).
 //
 // No stage calls an earlier one. When it has made more possible for a client, it wakes the client here.
+// Time that a client has taken beyond the count of its work is its debt, which adds to the cost of its next turn.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -21,25 +22,26 @@ public:
     /// No effect if the client waits for its turn already.
     void wake(Client& client) {
         if (!std::exchange(client.turn.scheduled_, true))
-            turns_.add(client.id, client.turn.finish_, cost_of_next(client));
+            turns_.add(client.id, client.turn.finish_, client.turn.debt_ + cost_of_next(client));
     }
     void wake(ConnectionId connection) {
         if (auto* client = connections_.find(connection)) wake(*client);
     }
     [[nodiscard]] bool has_turns() const { return !turns_.empty(); }
 
-    /// Calls serve(Client&) for the next client, unless that has gone. It returns whether the client wants more.
-    void give_turn(auto&& serve) {
-        const auto turn = turns_.next();
-        auto* client = connections_.find(turn.connection);
-        if (!client) return;
-        const auto before = core_.work.done();
-        const bool more = serve(*client);
-        core_.work.add(Work::kRequest);  // only now, so that each turn has work left for its first piece
-        client->turn.scheduled_ = false;
-        client->turn.finish_ = turns_.served(turn, core_.work.done() - before);
-        if (more) wake(*client);
+    /// end_turn() follows, unless the client has gone.
+    [[nodiscard]] Turns::Turn next_turn() { return turns_.next(); }
+    /// `cost` includes what take_debt() has returned when the turn began.
+    void end_turn(Client& client, const Turns::Turn& turn, std::uint64_t cost) {
+        client.turn.scheduled_ = false;
+        client.turn.finish_ = turns_.served(turn, cost);
     }
+
+    /// After each lap that has served the client, with the result of Work::end_lap().
+    static void charge(Client& client, std::uint64_t overrun);
+    [[nodiscard]] static std::uint64_t take_debt(Client& client) { return std::exchange(client.turn.debt_, 0); }
+    /// The client may be served outside a turn.
+    [[nodiscard]] bool may_bypass(const Client& client) const { return client.turn.debt_ == 0 || !has_turns(); }
 
 private:
     [[nodiscard]] std::uint64_t cost_of_next(const Client& client) const;

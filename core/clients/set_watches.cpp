@@ -134,7 +134,6 @@ void Rearming::replay(const EventHistory& history) {
     const Coverage away(changed_, changed_below_);
     const auto passed =
         history.for_each_after(request_.relative_zxid, away.prefix(), [&](const EventHistory::Past& past) {
-            context_.work.add(Work::kEvent);
             if (away.covers(past.type, past.path) && (!past.acl || may_read(*past.acl)))
                 tell(past.zxid, past.type, past.path);
         });

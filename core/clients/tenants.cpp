@@ -242,7 +242,6 @@ void Tenants::count_watches(const Client& client, std::size_t count) {
 std::uint64_t Tenants::watches_of(Account& account) const {
     if (account.is_subtree()) return watches_.subtrees().in(account.limits().tenant);
     if (account.watches_bound < account.limits().watches) return account.watches_bound;
-    core_.work.add(account.members.size() * Work::kEvent);
     account.watches_bound = 0;
     for (const auto member : account.members) account.watches_bound += watches_.count_of(member);
     return account.watches_bound;
@@ -277,7 +276,6 @@ std::uint64_t Tenants::ephemerals_of(Account& account, std::uint64_t more) const
     const auto& tree = core_.pipeline.state().tree;
     if (account.is_subtree()) return tree.sums_at(account.limits().tenant).ephemerals + account.ephemerals_in_flight;
     if (account.ephemerals_bound + more <= account.limits().ephemerals) return account.ephemerals_bound;
-    core_.work.add(account.members.size() * 2 * Work::kEvent);
     account.ephemerals_bound = account.ephemerals_in_flight;
     for (const auto member : account.members)
         account.ephemerals_bound += tree.ephemeral_count_of(clients_.at(member).session);

@@ -21,7 +21,7 @@ void Forwarding::forward(const Asker& asker, OpCode op, std::string_view body, O
                               wire::encoded_request({asker.session, asker.xid, op, body})};
     if (op != OpCode::kCreateSession) packet.identities.emplace(asker.identities.begin(), asker.identities.end());
     ZABD_ASSERT(role_.serving() && role_.leader_link() != LinkId::kNone);
-    core_.work.add(Work::kRequest + Work::of_bytes(body.size()));
+    core_.work.add(Work::kItem + Work::of_bytes(body.size()));
     forwarded_.push_back({asker.session, asker.xid});
     window_.add(packet.data.size());
     peers_.send(role_.leader_link(), packet, out);

@@ -107,7 +107,8 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
     if (from.packet.type == PacketType::kPing) return handle_touches(from);
     if (!learners_.contains(from.link)) return;
-    if (queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.left()) return handle_question(from, out);
+    if (queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.may_continue(Chore::kLearners))
+        return handle_question(from, out);
     if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the question waits
         const auto question = wire::decode_revalidation(from.packet.data.view());
         if (question && question->touch.timeout_ms > 0)
@@ -117,7 +118,7 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
 }
 
 void LeaderRequests::handle_deferred(Outputs& out) {
-    while (has_deferred() && core_.work.left()) handle_question(queues_.take_next(), out);
+    while (has_deferred() && core_.work.may_continue(Chore::kLearners)) handle_question(queues_.take_next(), out);
 }
 
 void LeaderRequests::handle_question(const zab::PacketForCore& from, Outputs& out) {

@@ -46,8 +46,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
     }
 
     const auto bytes = request.frame.size() + answered.reply_bytes;
-    const auto work =
-        write ? 2 * Work::kTransaction + operations.size() * Work::kNodeChanged + Work::of_bytes(bytes) : answered.work;
+    const auto work = write ? (4 + 2 * operations.size()) * Work::kItem + Work::of_bytes(bytes) : answered.work;
     const auto scaled = [&](std::uint64_t value) { return static_cast<std::int64_t>(value * times); };
     const Usage usage{.requests = scaled(1), .bytes = scaled(bytes), .cost = scaled(work)};
     total_ += usage;

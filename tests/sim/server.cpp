@@ -357,7 +357,9 @@ void Server::begin_batch() {
 
 void Server::step(const core::Input& input) {
     begin_batch();
-    core_->step(input, outputs_);
+    // Some laps are slow: they take up to a whole batch of a crowded server.
+    for (auto lap = core_->step(input, outputs_); lap != core::Lap::kRunning; ++laps_)
+        lap = core_->step(core::TimeSpent{Duration(laps_ % 7 == 0 ? laps_ % 23 : 0)}, outputs_);
     if (!recovering_) oracle_.stepped(core_->status().zxid_applied);
     carry_out_all();
 }

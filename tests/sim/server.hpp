@@ -271,6 +271,7 @@ private:
     bool batch_open_ = false;
     bool goes_on_ = false;  // a GoOn is on its way
     bool buffers_full_ = false;
+    std::uint64_t laps_ = 0;
     std::size_t frames_in_batch_ = 0;
     std::map<ConnectionId, Connection> connections_;
     std::uint64_t connection_last_ = 0;

@@ -28,9 +28,9 @@ void WorkChecker::on_batch_end(const BatchEnd& end, const Model&) {
             violated("I-WORK", fmt::format("one batch of server {} has {} {}", number(end.server), count, what));
     };
     for (const auto connection : batch.excused) batch.told.erase(connection);
-    check(batch.transactions, core::Work::kTransaction, "transactions");
-    check(batch.told.size(), core::Work::kRecipient, "clients that get events");
-    if (was_whole) check(batch.ephemerals, core::Work::kNodeChanged, "ephemerals of a session that ends");
+    check(batch.transactions, 2 * core::Work::kItem, "transactions");
+    check(batch.told.size(), core::Work::kSocket, "clients that get events");
+    if (was_whole) check(batch.ephemerals, 2 * core::Work::kItem, "ephemerals of a session that ends");
 }
 
 }  // namespace zabd::sim

@@ -98,7 +98,9 @@ TEST_CASE("large sessions expire on all members of an ensemble, which keeps its 
 }
 
 TEST_CASE("a small request passes any number of large ones", "[core][neighbours]") {
-    Server server(small_steps());
+    auto options = small_steps();
+    options.work_per_step = 400;  // less than two listings
+    Server server(options);
     const auto small = server.connect();
     create_many(server, small, CreateMode::kPersistent);
     std::vector<Server::Session> listers;

@@ -1,0 +1,77 @@
+// Gives clients their turns, and charges each lap (work.hpp) to the client that it has served.
+//
+// Turns     of the Scheduler and turns for Admission's credit alternate. A turn lasts a sixteenth of a batch.
+// Laps      A turn begins with a new lap, and may go on over several. A client's first request is a lap by itself, so a
+//           pipeline of slow requests is noticed after one of them.
+#pragma once
+
+#include "core/clients/admission.hpp"
+#include "core/clients/connection_table.hpp"
+#include "core/clients/scheduler.hpp"
+#include "core/context.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+namespace zabd::core {
+
+class TimeSharing {
+public:
+    /// The references outlive this.
+    TimeSharing(const CoreContext& core, ConnectionTable& connections, Scheduler& scheduler, Admission& admission)
+        : core_(core), connections_(connections), scheduler_(scheduler), admission_(admission) {}
+
+    [[nodiscard]] bool has_turns() const { return scheduler_.has_turns() || admission_.has_credit_to_give(); }
+    /// Calls serve(Client&), which returns whether the client wants more, while there are turns and work is left.
+    /// False: Chore::kClients is interrupted.
+    [[nodiscard]] bool give_turns(auto&& serve) {
+        while (open_ || (has_turns() && core_.work.left() && core_.pipeline.is_whole())) {
+            if (core_.work.awaits_time(Chore::kClients)) return false;
+            if (!open_ && !begin_turn()) continue;
+            bool more = true;
+            if (turn_goes_on() && core_.pipeline.is_whole()) {
+                served_ = open_->client->id;
+                more = serve(*open_->client);
+            }
+            if (more && core_.work.awaits_time(Chore::kClients)) return false;
+            end_turn(more);
+        }
+        return true;
+    }
+    /// During serve().
+    [[nodiscard]] bool turn_goes_on() const { return core_.work.done() < open_->end && !core_.work.lap_is_over(); }
+
+    void begin_batch() { served_ = last_sender_ = ConnectionId::kNone; }
+    /// A frame of the client is about to be executed outside a turn.
+    void note_bypass(const Client& client) {
+        served_ = client.id;
+        if (std::exchange(last_sender_, client.id) != client.id) core_.work.shorten_lap();
+    }
+    /// After each lap, with the result of Work::end_lap().
+    void charge(std::uint64_t overrun);
+
+private:
+    struct OpenTurn {
+        Client* client;  // stays valid, because only TimeSpent may follow an interruption
+        Turns::Turn turn;
+        std::uint64_t debt;
+        std::uint64_t begin;  // of Work::counted()
+        std::uint64_t end;    // of Work::done()
+    };
+    /// False: the next client has gone.
+    [[nodiscard]] bool begin_turn();
+    void end_turn(bool more);
+
+    CoreContext core_;
+    ConnectionTable& connections_;
+    Scheduler& scheduler_;
+    Admission& admission_;
+
+    std::optional<OpenTurn> open_;
+    bool for_credit_ = false;                         // the open turn, or else the last one
+    ConnectionId served_ = ConnectionId::kNone;       // in this lap
+    ConnectionId last_sender_ = ConnectionId::kNone;  // in this batch
+};
+
+}  // namespace zabd::core
