@@ -8,6 +8,7 @@
 #include "zab/events.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <string_view>
@@ -15,10 +16,19 @@
 
 namespace zabd::core {
 
+/// The send buffers of all clients together.
+struct SendBufferUse {
+    std::size_t bytes = 0;
+    std::size_t bytes_max = std::numeric_limits<std::size_t>::max();
+
+    [[nodiscard]] std::size_t room() const { return bytes < bytes_max ? bytes_max - bytes : 0; }
+};
+
 /// First of every batch, and at least every 100 ms: a much longer gap counts as a pause of this process.
 /// `monotonic` never goes back; `wall` may.
 struct TimeIs {
     Now now;
+    SendBufferUse send_buffers{};
 };
 
 /// How long the core has worked since the last TimeIs or TimeSpent. Core::step() says when to give it. Give it also when

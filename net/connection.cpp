@@ -382,6 +382,8 @@ std::size_t ClientServer::queued_bytes(ConnectionId id) const {
     return connection == nullptr ? 0 : connection->queued_bytes();
 }
 
+std::size_t ClientServer::queued_bytes_total() const { return connections_->queued_total; }
+
 bool ClientServer::uses_io_uring() const { return connections_->batch.way() == SocketBatch::Way::kIoUring; }
 
 std::size_t ClientServer::connection_count() const { return connections_->open_count; }

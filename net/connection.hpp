@@ -195,6 +195,7 @@ public:
     [[nodiscard]] bool is_open(ConnectionId connection) const;
     /// Bytes queued for this connection.
     [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const;
+    [[nodiscard]] std::size_t queued_bytes_total() const;
     [[nodiscard]] bool uses_io_uring() const;
     [[nodiscard]] std::size_t connection_count() const;
     [[nodiscard]] std::uint64_t rejected_count() const;  // refused because of a limit

@@ -8,11 +8,15 @@ namespace zabd::server {
 void ClientShell::open(const net::ServerOptions& options) {
     ZABD_ASSERT(!server_);
     server_.emplace(parts_.io, options, *this);
-    listings_.emplace(parts_.io, *parts_.core, *server_);
+    parts_.core.follow_send_buffers([this, max = options.write_bytes_total_max] {
+        return core::SendBufferUse{server_->queued_bytes_total(), max};
+    });
+    listings_.emplace(parts_.io, parts_.core, *server_);
 }
 
 void ClientShell::close() {
     listings_.reset();
+    parts_.core.follow_send_buffers({});
     server_.reset();
 }
 
@@ -61,7 +65,7 @@ void ClientShell::on_word(ConnectionId connection, net::Word word, std::string_v
     ++words_received_;
     bytes_received_ += word.size() + argument.size();
     parts_.carry_out_batch();
-    if (auto listing = parts_.words.listing(word)) {
+    if (auto listing = parts_.words.listing(connection, word)) {
         listings_->add(connection, std::move(listing));
     } else {
         server_->send(connection, parts_.words.answer(connection, word, argument));

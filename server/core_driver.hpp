@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -35,6 +36,12 @@ public:
     void restore(const core::Input& input) {
         ZABD_ASSERT(core_);
         core_->step(input, outputs_);
+    }
+
+    /// Each batch begins with the result of `use`. Empty: there are no connections.
+    void follow_send_buffers(std::function<core::SendBufferUse()> use) { send_buffers_ = std::move(use); }
+    [[nodiscard]] core::SendBufferUse send_buffers() const {
+        return send_buffers_ ? send_buffers_() : core::SendBufferUse{};
     }
 
     void give(const core::Input& input) {
@@ -89,7 +96,7 @@ private:
         stages_.on_batch_begin();
         lap_begin_ = std::chrono::steady_clock::now();
         turns_.on_batch_begin(lap_begin_);
-        step(core::TimeIs{{instant_of(lap_begin_), wall_now()}});
+        step(core::TimeIs{{instant_of(lap_begin_), wall_now()}, send_buffers()});
         if (lap_ == core::Lap::kOver) end_lap();
     }
     void step_with_stages(const core::Input& input) {
@@ -111,6 +118,7 @@ private:
 
     std::optional<core::Core> core_;
     core::Outputs outputs_;
+    std::function<core::SendBufferUse()> send_buffers_;
     bool batch_open_ = false;  // the core has the time of this batch
     core::Lap lap_ = core::Lap::kRunning;
     std::chrono::steady_clock::time_point lap_begin_;

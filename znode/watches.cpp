@@ -252,10 +252,11 @@ void Watches::for_each_of(ConnectionId connection, std::size_t from, std::size_t
 
 std::size_t Watches::for_each_data_watch(std::size_t from, std::size_t max,
                                          const std::function<void(std::string_view, ConnectionId)>& visit) const {
+    constexpr std::size_t kPathBytesPerLook = 128;
     for (std::size_t looked_at = 0; from < paths_.size(); ++from) {
         if (looked_at >= max) return from;
         const auto& path = paths_[from];
-        looked_at += 1 + path.watchers.size();
+        looked_at += 1 + path.watchers.size() + path.text.size() / kPathBytesPerLook;
         for (const auto& watcher : path.watchers)
             if ((watcher.kinds & kDataTable) != 0) visit(path.text, watcher.connection);
     }

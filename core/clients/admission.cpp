@@ -1,7 +1,5 @@
 #include "core/clients/admission.hpp"
 
-#include "core/clients/reads.hpp"
-
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -52,7 +50,6 @@ void Admission::release(Client& client) {
     frames_held_ -= client.held.size();
     client.held = {};
     paused_.erase(client.id);
-    awaiting_buffers_.erase(client.id);
 }
 
 // --- what a frame waits for ------------------------------------------------------------------------------------------
@@ -66,16 +63,16 @@ bool Admission::may_execute(Client& client, std::string_view frame, Outputs& out
 
     const auto request = parse_request(frame, {});
     if (!request) return true;
-    std::size_t answer = 0;
+    ReadSize size;
     if (is_write(request->header.op)) {
         if (!may_write(client, request->header.op, frame.size())) return false;
-    } else if (!client.pending.empty() || replies_.buffers_full() || tenants_.any()) {
-        answer = answer_bytes(*request, core_.pipeline.state(), client.session);
-        if (!may_answer(client, *request, answer)) return false;
+    } else if (!client.pending.empty() || replies_.buffers().are_short() || tenants_.any()) {
+        size = size_of(*request, core_.pipeline.state(), client);
+        if (!may_answer(client, *request, size)) return false;
     }
     if (!tenants_.any()) return true;
     if (handing_over_) return tenants_.wave_through(client.id), true;
-    return tenants_.lets_pass(client, *request, answer, out);
+    return tenants_.lets_pass(client, *request, size.answer, out);
 }
 
 bool Admission::writes_suspended() const {
@@ -102,18 +99,13 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     return true;
 }
 
-bool Admission::may_answer(const Client& client, const Request& request, std::size_t answer_bytes) {
+bool Admission::may_answer(const Client& client, const Request& request, ReadSize size) {
     const auto large = core_.options.large_answer_bytes;
     const auto& pending = client.pending;
     const bool promises = !pending.empty() && is_answered_here(request.header.op);
     if (promises && order_.is_full()) return false;
-    if (promises && pending.promised_bytes() + answer_bytes + pending.write_bytes_max() > large) return false;
-    if (replies_.buffers_full() && answer_bytes > large) return awaiting_buffers_.insert(client.id), false;
-    return true;
-}
-
-void Admission::buffers_relieved() {
-    for (const auto connection : std::exchange(awaiting_buffers_, {})) scheduler_.wake(connection);
+    if (promises && pending.promised_bytes() + size.total() + pending.write_bytes_max() > large) return false;
+    return replies_.buffers().admits(client.id, size.answer);
 }
 
 // --- credit ----------------------------------------------------------------------------------------------------------

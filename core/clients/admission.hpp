@@ -3,9 +3,9 @@
 // Order     A client's frames are admitted in the order of their arrival, each after the client's events.
 // Lease     see availability.hpp.
 // Room      A client's requests wait while its socket has no room (replies.hpp), so they are executed as fast as it
-//           reads. While the buffers of all clients are full, answers above Options::large_answer_bytes wait.
+//           reads. Answers above Options::large_answer_bytes also wait for room in send_buffers.hpp.
 // Promises  A read after a write must be answered right after that write, whether there is room then or not. So the
-//           answers to such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
+//           sizes of such reads may come to Options::large_answer_bytes at most, by estimate. Such reads also wait
 //           while all clients together have Options::outstanding_max requests pending.
 // Credit    A write needs credit in the member's window (write_window.hpp). Clients that wait for it get equal numbers
 //           of bytes, so a client that writes little goes first.
@@ -15,6 +15,7 @@
 
 #include "core/clients/availability.hpp"
 #include "core/clients/client_state.hpp"
+#include "core/clients/reads.hpp"
 #include "core/clients/replies.hpp"
 #include "core/clients/request_order.hpp"
 #include "core/clients/scheduler.hpp"
@@ -62,8 +63,6 @@ public:
     void begin_grant(Client& client);
     void end_grant(Client& client, const Turns::Turn& turn);
 
-    /// The buffers of all clients are full no longer.
-    void buffers_relieved();
     /// See HandingOver. The caller wakes the clients.
     void set_handing_over(bool now) { handing_over_ = now; }
 
@@ -78,7 +77,7 @@ private:
     [[nodiscard]] bool may_execute(Client& client, std::string_view frame, Outputs& out);
     [[nodiscard]] bool may_connect(Client& client, Outputs& out);
     [[nodiscard]] bool may_write(Client& client, wire::OpCode op, std::size_t bytes);
-    [[nodiscard]] bool may_answer(const Client& client, const Request& request, std::size_t answer_bytes);
+    [[nodiscard]] bool may_answer(const Client& client, const Request& request, ReadSize size);
     [[nodiscard]] bool writes_suspended() const;
     [[nodiscard]] bool has_too_much(const Client& client) const;
 
@@ -106,7 +105,6 @@ private:
     std::size_t bytes_awaiting_credit_ = 0;
     bool handing_over_ = false;
     std::set<ConnectionId> paused_;
-    std::set<ConnectionId> awaiting_buffers_;
 };
 
 }  // namespace zabd::core

@@ -175,9 +175,14 @@ void ClientSessions::on(const SentToClient& sent, Outputs& out) {
     if (client->held.paused()) keep_alive(*client, out);
 }
 
+void ClientSessions::on(const SendBufferUse& use, Outputs&) {
+    replies_.buffers().set_use(use);
+    for (const auto connection : replies_.buffers().take_woken()) scheduler_.wake(connection);
+}
+
 void ClientSessions::on(const SendBuffersFull& buffers, Outputs&) {
-    replies_.set_buffers_full(buffers.full);
-    if (!buffers.full) admission_.buffers_relieved();
+    replies_.buffers().set_full(buffers.full);
+    for (const auto connection : replies_.buffers().take_woken()) scheduler_.wake(connection);
 }
 
 void ClientSessions::on(const HandingOver& handing, Outputs&) {

@@ -63,6 +63,7 @@ public:
     Sequel on(const ClientFrame& frame, Outputs& out);
     void on(const SaslTokenChecked& checked, Outputs& out);
     void on(const SentToClient& sent, Outputs& out);
+    void on(const SendBufferUse& use, Outputs& out);
     void on(const SendBuffersFull& buffers, Outputs& out);
     void on(const HandingOver& handing, Outputs& out);
     void on(const ClientUnread& unread, Outputs& out);

@@ -112,8 +112,14 @@ std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
         for (auto link = client.unsent.events_[lists].first_link; link != Fanout::kEnd; link = fanout->links[link].next)
             chosen_.push_back(fanout->links[link].event);
     if (lists > 1) {
+        // Nested recursive watches repeat each event many times, so the repeats go before the sort.
+        std::vector<bool> seen(fanout->events.size());
+        std::erase_if(chosen_, [&](std::uint32_t event) {
+            const bool repeated = seen[event];
+            seen[event] = true;
+            return repeated;
+        });
         std::ranges::sort(chosen_);
-        chosen_.erase(std::ranges::unique(chosen_).begin(), chosen_.end());
     }
 
     const auto begin = bytes.size();

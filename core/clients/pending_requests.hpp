@@ -32,7 +32,7 @@ struct Waiting {
     Xid xid = 0;
     wire::OpCode op = wire::OpCode::kNotification;
     wire::ErrorCode error = wire::ErrorCode::kOk;
-    std::uint32_t bytes = 0;  // kWrite: of its frame. Else: of its answer, by estimate
+    std::uint32_t bytes = 0;  // kWrite: of its frame. Else: its ReadSize
     std::uint64_t group = 0;  // kBarrier: see Syncs. kWrite: see LostWrites
     Instant since{};
     std::string frame{};  // empty for a write on a standalone server, unless the audit log needs it
@@ -49,7 +49,7 @@ public:
     [[nodiscard]] bool has_lost() const { return lost_ != 0; }
     [[nodiscard]] bool has_barrier() const { return barriers_ != 0; }
     [[nodiscard]] std::size_t frame_bytes() const { return frame_bytes_; }
-    /// Of the answers to the reads, by estimate.
+    /// The sum of ReadSize over the reads.
     [[nodiscard]] std::size_t promised_bytes() const { return promised_bytes_; }
     /// Of the largest write since the queue was last empty.
     [[nodiscard]] std::size_t write_bytes_max() const { return write_bytes_max_; }

@@ -13,8 +13,10 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(core_.pipeline.is_whole());
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
+    const auto room = replies_.answer_room(client);
+    if (room == 0) return close_for_room(client, op, out);
     znode::Permissions permissions(client.identities);
-    const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out,
+    const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out, room,
                               core_.options.prepare.check_acls};
     const auto bytes_before = out.bytes.size();
     const auto work_before = core_.work.counted();
@@ -34,10 +36,22 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     } else if (is_read(op)) {
         outcome = read(op, request.body, context, writer.encoder());
     }
+    if (outcome.refused_bytes != 0 && op == OpCode::kMultiRead) {
+        out.items.emplace_back(client.hit(Limit::kMultiReadBytes));
+    } else if (outcome.refused_bytes > replies_.buffers().answer_bytes_max()) {
+        out.items.emplace_back(client.hit(Limit::kAnswerBytes, wire::name_of(op)));
+    } else if (outcome.refused_bytes != 0) {
+        return close_for_room(client, op, out);
+    }
     replies_.send_reply(
         client, writer,
         {{request.header.xid, core_.zxid_applied(), outcome.error}, request.since, outcome.keep_body, op}, out);
     loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.counted() - work_before});
+}
+
+void Reader::close_for_room(Client& client, OpCode op, Outputs& out) {
+    out.items.emplace_back(client.hit(Limit::kAnswerBytes, wire::name_of(op)));
+    replies_.close(client, out);
 }
 
 }  // namespace zabd::core

@@ -18,10 +18,13 @@ public:
            Replies& replies)
         : core_(core), watches_(watches), event_history_(event_history), loads_(loads), replies_(replies) {}
 
-    /// The state is whole, and the client has been sent all its events.
+    /// The state is whole, and the client has been sent all its events. If other clients have made the answer outgrow
+    /// the send buffers since its admission, this closes the connection.
     void answer(Client& client, const Request& request, Outputs& out);
 
 private:
+    void close_for_room(Client& client, wire::OpCode op, Outputs& out);
+
     CoreContext core_;
     ClientWatches& watches_;
     const EventHistory& event_history_;

@@ -5,11 +5,13 @@
 #include "core/request_paths.hpp"
 #include "wire/acl.hpp"
 #include "znode/acl_rules.hpp"
+#include "znode/path_list.hpp"
 
 #include <algorithm>
 #include <array>
 #include <optional>
 #include <ranges>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,38 +34,66 @@ bool add_watch(const ReadContext& context, std::string_view path, WatchKind kind
     return context.watches.add(context.client, path, kind, context.out);
 }
 
-/// By estimate: names are often alike.
+constexpr std::size_t kStatAndHeaderBytes = 92;  // of a reply, or of a result in a multiRead; at most
+
 std::size_t child_names_bytes(const znode::Tree& tree, const Node& node) {
-    if (node.child_count() == 0) return 0;
-    const auto& last = tree.at(tree.at(node.first_child()).previous_sibling);
-    return node.child_count() * (sizeof(std::int32_t) + last.name().size());
+    return node.child_count() * sizeof(std::int32_t) + tree.store().child_name_bytes(node);
 }
 
-/// A wire::NamesReply, without a copy of the names in between.
-void put_child_names(const ReadContext& context, const Node& node, wire::Encoder& out) {
-    const auto& tree = context.state.tree;
-    out.put_int(static_cast<std::int32_t>(node.child_count()));
-    std::array<char, 4096> chunk;
-    // Growing step by step would touch twice as much fresh memory. One long name must not make this huge.
-    constexpr std::size_t kReservedPerChildMax = 64;
-    const auto expected = std::min(child_names_bytes(tree, node), node.child_count() * kReservedPerChildMax);
-    if (expected > chunk.size()) context.out.bytes.reserve(context.out.bytes.size() + expected + chunk.size());
+std::size_t result_bytes_of(OpCode op, const Node& node, const znode::State& state) {
+    if (op == OpCode::kGetChildren || op == OpCode::kGetChildren2) return child_names_bytes(state.tree, node);
+    return op == OpCode::kGetAcl ? state.acls.encoded_bytes(node.acl) : op == OpCode::kGetData ? node.data.size() : 0;
+}
+
+std::size_t identity_bytes(const Client& client) {
+    std::size_t bytes = 0;
+    for (const auto& identity : client.identities)
+        bytes += 2 * sizeof(std::int32_t) + identity.scheme.size() + identity.id.size();
+    return bytes;
+}
+
+/// False: there is no room for a body of this size. A large buffer that grew later would be copied, and take twice as
+/// much, so this leaves space for the rest of the batch.
+bool reserve_body(const ReadContext& context, std::size_t bytes) {
+    if (bytes > context.room_bytes) return false;
+    auto& buffer = context.out.bytes;
+    const auto needed = buffer.size() + bytes + kStatAndHeaderBytes;
+    if (needed > buffer.capacity()) buffer.reserve(needed + bytes / 8);
+    return true;
+}
+
+/// Returns the bytes that the names have taken. nullopt: they do not fit.
+std::optional<std::size_t> copy_child_names(const znode::Tree& tree, const Node& node, std::span<char> to) {
     std::size_t used = 0;
     for (auto slot = node.first_child(); slot != znode::kNoSlot;) {
         const auto& child = tree.at(slot);
         slot = child.next_sibling;
         const auto name = child.name();
-        const auto bytes = sizeof(std::uint32_t) + name.size();
-        if (used + bytes > chunk.size()) out.put_raw({chunk.data(), std::exchange(used, 0)});
-        if (bytes > chunk.size()) {
-            out.put_counted(name);
-            continue;
-        }
-        store_big_endian(&chunk[used], static_cast<std::uint32_t>(name.size()));
-        name.copy(chunk.data() + used + sizeof(std::uint32_t), name.size());
-        used += bytes;
+        char* next = to.data() + used;
+        used += sizeof(std::uint32_t) + name.size();
+        if (used > to.size()) return std::nullopt;
+        store_big_endian(next, static_cast<std::uint32_t>(name.size()));
+        name.copy(next + sizeof(std::uint32_t), name.size());
     }
-    out.put_raw({chunk.data(), used});
+    return used;
+}
+
+/// A wire::NamesReply, without a copy of the names in between. `bytes` is child_names_bytes().
+void put_child_names(const znode::Tree& tree, const Node& node, std::size_t bytes, wire::Encoder& out) {
+    out.put_int(static_cast<std::int32_t>(node.child_count()));
+    const auto copied = copy_child_names(tree, node, {out.extend(bytes), bytes});
+    ZABD_ASSERT(copied == bytes);
+}
+
+/// The same for a short list, whose size would take a walk of its own. False: it is not short.
+bool put_few_child_names(const znode::Tree& tree, const Node& node, wire::Encoder& out) {
+    constexpr std::size_t kFew = 64;
+    std::array<char, 4096> names;
+    const auto bytes = node.child_count() < kFew ? copy_child_names(tree, node, names) : std::nullopt;
+    if (!bytes) return false;
+    out.put_int(static_cast<std::int32_t>(node.child_count()));
+    out.put_raw({names.data(), *bytes});
+    return true;
 }
 
 /// The node at `path` if the client may read it; otherwise NoNode or NoAuth.
@@ -97,14 +127,18 @@ ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request,
     return ErrorCode::kOk;
 }
 
-ErrorCode get_children(const ReadContext& context, const wire::ReadRequest& request, bool with_stat,
-                       wire::Encoder& out) {
+ReadOutcome get_children(const ReadContext& context, const wire::ReadRequest& request, bool with_stat,
+                         wire::Encoder& out) {
     const auto found = readable(context, request.path);
-    if (!found.node) return found.error;
-    if (request.watch && !add_watch(context, request.path, WatchKind::kChild)) return ErrorCode::kSystemError;
-    put_child_names(context, *found.node, out);
+    if (!found.node) return {found.error};
+    if (const auto& tree = context.state.tree; !put_few_child_names(tree, *found.node, out)) {
+        const auto bytes = child_names_bytes(tree, *found.node);
+        if (!reserve_body(context, bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
+        put_child_names(tree, *found.node, bytes, out);
+    }
+    if (request.watch && !add_watch(context, request.path, WatchKind::kChild)) return {ErrorCode::kSystemError};
     if (with_stat) wire::encode(out, znode::stat_of(*found.node));
-    return ErrorCode::kOk;
+    return {};
 }
 
 ErrorCode get_acl(const ReadContext& context, const wire::PathRequest& request, wire::Encoder& out) {
@@ -124,17 +158,22 @@ ErrorCode get_all_children_number(const ReadContext& context, const wire::PathRe
     return ErrorCode::kOk;
 }
 
-ErrorCode get_ephemerals(const ReadContext& context, const wire::NullablePathRequest& request, wire::Encoder& out) {
+ReadOutcome get_ephemerals(const ReadContext& context, const wire::NullablePathRequest& request) {
     const auto prefix = request.path.value_or("");
     // As in ZooKeeper, blanks and control characters do not count around nothing or "/", but they do around a name.
     auto bare = prefix | std::views::filter([](char c) { return c < '\0' || c > ' '; });
     const bool all = bare.empty() || std::ranges::equal(bare, std::string_view("/"));
-    const auto owned = context.state.tree.ephemerals_of(context.client.session);
-    wire::NamesReply reply;
-    for (const auto& path : owned)
-        if (all || path.starts_with(prefix)) reply.names.push_back(path);
-    wire::encode(out, reply);
-    return ErrorCode::kOk;
+    const auto& tree = context.state.tree;
+    const auto session = context.client.session;
+    context.work.add(Work::of_bytes(tree.ephemeral_count_of(session) * sizeof(Node)));
+    znode::PathList paths(tree.store(), all ? std::string_view() : prefix);
+    const auto& slots = tree.ephemerals().slots();
+    for (auto at = slots.lower_bound({session, NodeId::kNone}); at != slots.end() && at->first.first == session; ++at)
+        paths.add(at->second);
+    if (!reserve_body(context, paths.encoded_bytes()))
+        return {.error = ErrorCode::kSystemError, .refused_bytes = paths.encoded_bytes()};
+    paths.encode(context.out.bytes);
+    return {};
 }
 
 ErrorCode who_am_i(const ReadContext& context, wire::Encoder& out) {
@@ -174,6 +213,8 @@ ErrorCode remove_watches(const ReadContext& context, const wire::WatchesRequest&
 struct ReadOperation {
     OpCode op;
     wire::ReadRequest request;
+    Readable found{};
+    std::size_t bytes = 0;  // of its data or names
 };
 
 /// nullopt: the bytes do not decode, or writes follow reads. Empty with `writes` set: it begins with a write.
@@ -189,30 +230,32 @@ std::optional<std::vector<ReadOperation>> decode_multi_read(std::string_view bod
             writes = operations.empty();
             return writes ? std::optional(operations) : std::nullopt;
         }
-        wire::decode(in, operations.emplace_back(header.op, wire::ReadRequest{}).request);
+        wire::decode(in, operations.emplace_back(ReadOperation{header.op, {}}).request);
     }
 }
 
 ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::Encoder& out) {
-    std::string scratch;
-    std::size_t bytes = 0;
     bool writes = false;
-    const auto operations = decode_multi_read(body, writes);
+    auto operations = decode_multi_read(body, writes);
     if (!operations) return {ErrorCode::kMarshallingError};
-    for (auto [op, request] : *operations) {
-        request.watch = false;
-        scratch.clear();
-        wire::Encoder result(scratch);
-        const auto error =
-            op == OpCode::kGetData ? get_data(context, request, result) : get_children(context, request, false, result);
-        const bool ok = error == ErrorCode::kOk;
-        wire::encode(out, wire::MultiHeader{ok ? op : OpCode::kError, false, error});
-        if (!ok) wire::encode(result, wire::ErrorReply{error});
-        out.put_raw(scratch);
-        bytes += scratch.size();
-        if (bytes <= kMultiReadBytesMax) continue;
-        context.out.items.emplace_back(context.client.hit(Limit::kMultiReadBytes, request.path));
-        return {ErrorCode::kSystemError};
+    std::size_t results = 0;
+    for (auto& [op, request, found, bytes] : *operations) {
+        found = readable(context, request.path);
+        if (found.node) bytes = result_bytes_of(op, *found.node, context.state);
+        results += bytes;
+    }
+    const auto total = results + operations->size() * kStatAndHeaderBytes;
+    if (results > kMultiReadBytesMax || !reserve_body(context, total))
+        return {.error = kConnectionLoss, .refused_bytes = total};
+    for (const auto& [op, request, found, bytes] : *operations) {
+        wire::encode(out, wire::MultiHeader{found.node ? op : OpCode::kError, false, found.error});
+        if (!found.node) {
+            wire::encode(out, wire::ErrorReply{found.error});
+        } else if (op == OpCode::kGetData) {
+            wire::encode(out, wire::DataReply{found.node->data.nullable_view(), znode::stat_of(*found.node)});
+        } else {
+            put_child_names(context.state.tree, *found.node, bytes, out);
+        }
     }
     wire::encode(out, wire::kMultiEnd);
     return writes ? ReadOutcome{ErrorCode::kMarshallingError, true} : ReadOutcome{};
@@ -221,41 +264,52 @@ ReadOutcome multi_read(const ReadContext& context, std::string_view body, wire::
 template <class Request, class Answer>
 ReadOutcome with(std::string_view body, Answer answer) {
     const auto request = wire::decoded<Request>(body);
-    return {request ? answer(*request) : ErrorCode::kMarshallingError};
+    return request ? ReadOutcome{answer(*request)} : ReadOutcome{ErrorCode::kMarshallingError};
 }
 
 }  // namespace
 
 std::size_t result_bytes(OpCode op, std::string_view path, const znode::State& state) {
-    constexpr std::size_t kAclEntryBytes = 64;
-    const bool lists = op == OpCode::kGetChildren || op == OpCode::kGetChildren2;
-    const auto* node = lists || op == OpCode::kGetData || op == OpCode::kGetAcl ? state.tree.find(path) : nullptr;
-    if (!node) return 0;
-    if (op == OpCode::kGetAcl) return state.acls.list(node->acl).size() * kAclEntryBytes;
-    return lists ? child_names_bytes(state.tree, *node) : node->data.size();
+    const auto* node = state.tree.find(path);
+    return node ? result_bytes_of(op, *node, state) : 0;
 }
 
 bool is_answered_here(OpCode op) {
     return is_read(op) || op == OpCode::kSync || op == OpCode::kSetWatches || op == OpCode::kSetWatches2;
 }
 
-std::size_t answer_bytes(const Request& request, const znode::State& state, SessionId session) {
-    constexpr std::size_t kHeaderAndStatBytes = 92;
+ReadSize size_of(const Request& request, const znode::State& state, const Client& client) {
     constexpr std::size_t kMissedEventsBytes = 1 << 20;  // they may be many more, or none
-    auto bytes = kHeaderAndStatBytes;
-    switch (request.header.op) {
+    ReadSize size{.answer = kStatAndHeaderBytes, .examined = request.frame.size()};
+    bool checks_acl = false;
+    const auto add = [&](OpCode op, std::string_view path) {
+        const auto* node = state.tree.find(path);
+        if (!node) return;
+        size.answer += result_bytes_of(op, *node, state);
+        if (node->acl == AclId::kOpen) return;
+        size.examined += state.acls.encoded_bytes(node->acl);
+        if (!std::exchange(checks_acl, true)) size.examined += identity_bytes(client);
+    };
+    switch (const auto op = request.header.op) {
         case OpCode::kMultiRead:
-            for (const auto& operation : operations_of(request.header.op, request.body))
-                bytes += kHeaderAndStatBytes + result_bytes(operation.op, operation.path, state);
-            return bytes;
-        case OpCode::kGetEphemerals:
-            return bytes + static_cast<std::size_t>(state.tree.ephemerals().usages().of(session).path_bytes);
-        case OpCode::kSetWatches: return bytes + request.body.size();
-        case OpCode::kSetWatches2: return bytes + request.body.size() + kMissedEventsBytes;
+            for (const auto& operation : operations_of(op, request.body)) {
+                size.answer += kStatAndHeaderBytes;
+                add(operation.op, operation.path);
+            }
+            break;
+        case OpCode::kGetEphemerals: {
+            const auto usage = state.tree.ephemerals().usages().of(client.session);
+            size.answer += static_cast<std::size_t>(usage.path_bytes + 4 * usage.count);
+            break;
+        }
+        case OpCode::kWhoAmI: size.answer += identity_bytes(client); break;
+        case OpCode::kSync:
+        case OpCode::kSetWatches: size.answer += request.body.size(); break;
+        case OpCode::kSetWatches2: size.answer += request.body.size() + kMissedEventsBytes; break;
         default:
-            return bytes +
-                   result_bytes(request.header.op, wire::Decoder(request.body).get_counted().value_or(""), state);
+            if (is_read(op)) add(op, wire::Decoder(request.body).get_counted().value_or(""));
     }
+    return size;
 }
 
 bool is_read(OpCode op) {
@@ -292,8 +346,7 @@ ReadOutcome read(OpCode op, std::string_view body, const ReadContext& context, w
             return with<wire::PathRequest>(body,
                                            [&](const auto& r) { return get_all_children_number(context, r, out); });
         case OpCode::kGetEphemerals:
-            return with<wire::NullablePathRequest>(body,
-                                                   [&](const auto& r) { return get_ephemerals(context, r, out); });
+            return with<wire::NullablePathRequest>(body, [&](const auto& r) { return get_ephemerals(context, r); });
         case OpCode::kWhoAmI: return {who_am_i(context, out)};
         case OpCode::kAddWatch:
             return with<wire::AddWatchRequest>(body,

@@ -2,9 +2,8 @@
 //
 // Effects   none, except that some register or remove watches.
 // Results   body and error are those of ZooKeeper, and so is the order of the checks.
-// Bounds    the watches (client_watches.hpp) and the size of a multiRead's reply
-//           (kMultiReadBytesMax), because a small request must not cause an unlimited reply. Above either bound the
-//           error is SystemError.
+// Bounds    the watches (client_watches.hpp). A listing or a multiRead is sized before it is built, and refused if it is
+//           too large, because a small request must not cause an unlimited reply.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -29,25 +28,39 @@ struct ReadContext {
     const Client& client;
     znode::Permissions& permissions;  // of that client
     Work& work;                       // for what a read costs beyond the bytes of its reply
-    Outputs& out;                     // for limits that it hits
+    Outputs& out;                     // has the reply, and the limits that it hits
+    std::size_t room_bytes = 0;       // for a listing or a multiRead
     bool check_acls = true;
 };
 
 struct ReadOutcome {
     wire::ErrorCode error = wire::ErrorCode::kOk;
-    bool keep_body = false;  // the reply has a body although `error` is set (multiRead)
+    bool keep_body = false;         // the reply has a body although `error` is set (multiRead)
+    std::size_t refused_bytes = 0;  // not 0: the body would have had so many, which is too much
 };
 
 inline constexpr std::size_t kMultiReadBytesMax = 32 << 20;
+/// The error of a multiRead that is too large. ZooKeeper sends the reply, and the client drops the connection for its
+/// size. So this is the error on which applications split their batch. Closing the connection would not do: a library
+/// that retries reads would send the same batch for ever.
+inline constexpr wire::ErrorCode kConnectionLoss{-4};
 
 /// Whether read() answers this operation.
 [[nodiscard]] bool is_read(wire::OpCode op);
 /// It, or another one that is answered from this server's state in the session's order.
 [[nodiscard]] bool is_answered_here(wire::OpCode op);
-/// The bytes of data that a read of this path would return now; of names or an ACL, by estimate.
+/// The bytes of data, names or ACL that a read of this path would return now.
 [[nodiscard]] std::size_t result_bytes(wire::OpCode op, std::string_view path, const znode::State& state);
-/// About how many bytes the request would be answered with now. Costs a look-up for each of its operations.
-[[nodiscard]] std::size_t answer_bytes(const Request& request, const znode::State& state, SessionId session);
+
+/// In bytes.
+struct ReadSize {
+    std::size_t answer = 0;    // at most, except for the events that a setWatches has missed
+    std::size_t examined = 0;  // the request, and the ACLs and identities that it compares
+
+    [[nodiscard]] std::size_t total() const { return answer + examined; }
+};
+/// If the request were answered now. Costs a look-up for each of its operations.
+[[nodiscard]] ReadSize size_of(const Request& request, const znode::State& state, const Client& client);
 
 /// Appends the reply's body to `out`.
 ReadOutcome read(wire::OpCode op, std::string_view body, const ReadContext& context, wire::Encoder& out);

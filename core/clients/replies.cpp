@@ -73,6 +73,7 @@ void Replies::send(Client& client, std::size_t begin, std::size_t size, Outputs&
     core_.status.traffic.sent += frames;
     client.status.traffic.sent += frames;
     client.unsent.bytes_ += size;
+    buffers_.add(size);
     core_.work.add(Work::of_bytes(size));
     auto* last = out.items.empty() ? nullptr : std::get_if<SendToClient>(&out.items.back());
     const bool continues = last && last->connection == client.id && last->begin + last->size == begin;
@@ -95,6 +96,13 @@ bool Replies::ask_for_room(Client& client, Outputs& out) const {
     return has_room(client);
 }
 
+/// Small answers pass even without room, but only as many as Admission may have promised.
+std::size_t Replies::answer_room(const Client& client) const {
+    const auto small = core_.options.large_answer_bytes;
+    const bool modest = client.unsent.bytes_ < std::max(room_bytes(), core_.options.send_room_bytes) + small;
+    return std::max(std::min(buffers_.room(), buffers_.answer_bytes_max()), modest ? small : 0);
+}
+
 void Replies::socket_took(Client& client, std::size_t bytes) {
     client.unsent.bytes_ -= std::min(bytes, client.unsent.bytes_);  // a predecessor may have left some
     client.unsent.awaits_socket_ = false;
@@ -115,6 +123,7 @@ void Replies::note_closed(Client& client) {
     ZABD_ASSERT(client.phase != Client::Phase::kClosing);
     client.phase = Client::Phase::kClosing;
     events_.drop(client);
+    buffers_.forget(client.id);
     closed_.push_back(client.id);
 }
 

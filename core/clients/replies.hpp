@@ -13,6 +13,7 @@
 #include "core/clients/connection_table.hpp"
 #include "core/clients/event_queues.hpp"
 #include "core/clients/frame_writer.hpp"
+#include "core/clients/send_buffers.hpp"
 #include "core/context.hpp"
 #include "core/outputs.hpp"
 #include "core/request.hpp"
@@ -60,8 +61,9 @@ public:
     /// The same. False: SentToClient comes when the socket has taken more.
     [[nodiscard]] bool ask_for_room(Client& client, Outputs& out) const;
     static void socket_took(Client& client, std::size_t bytes);
-    void set_buffers_full(bool full) { buffers_full_ = full; }
-    [[nodiscard]] bool buffers_full() const { return buffers_full_; }
+    [[nodiscard]] SendBuffers& buffers() { return buffers_; }
+    /// The largest answer that may be built for the client now.
+    [[nodiscard]] std::size_t answer_room(const Client& client) const;
     void set_handing_over(bool now) { handing_over_ = now; }
 
     /// Asks the shell to close the connection. No effect if it was asked already.
@@ -81,14 +83,14 @@ public:
 private:
     [[nodiscard]] std::size_t room_bytes() const {
         const auto usual = core_.options.send_room_bytes;
-        return buffers_full_ ? usual / 32 : handing_over_ ? usual * 64 : usual;
+        return buffers_.full() ? usual / 32 : handing_over_ ? usual * 64 : usual;
     }
     void report_slow(const Client& client, const Answered& answered, Millis took, Outputs& out);
 
     CoreContext core_;
     ConnectionTable& connections_;
     EventQueues events_;
-    bool buffers_full_ = false;
+    SendBuffers buffers_{core_.options.large_answer_bytes};
     bool handing_over_ = false;
     std::vector<ConnectionId> closed_;
     RecentMax<Instant> latency_ms_max_;

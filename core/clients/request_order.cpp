@@ -25,7 +25,8 @@ bool may_become(OpCode op, OpCode txn) { return txn == OpCode::kError || txn == 
 /// The front of the queue can be answered at once.
 bool is_turn_next(const Client& client) {
     using enum Waiting::For;
-    return !client.pending.empty() && (client.pending.front().what == kTurn || client.pending.front().what == kRefusal);
+    if (client.pending.empty() || client.phase == Client::Phase::kClosing) return false;
+    return client.pending.front().what == kTurn || client.pending.front().what == kRefusal;
 }
 
 }  // namespace
@@ -70,8 +71,7 @@ void RequestOrder::add_read(Client& client, const Request& request, Outputs& out
     if (client.pending.empty() && !barrier) return reader_.answer(client, request, out);
     Waiting waiting{.xid = header.xid, .op = header.op, .since = request.since, .frame = std::string(request.frame)};
     // The client's own writes may make a node that much larger.
-    const auto answer =
-        answer_bytes(request, core_.pipeline.state(), client.session) + client.pending.write_bytes_max();
+    const auto answer = size_of(request, core_.pipeline.state(), client).total() + client.pending.write_bytes_max();
     waiting.bytes = static_cast<std::uint32_t>(std::min(answer, core_.options.large_answer_bytes));
     if (barrier) {
         waiting.what = Waiting::For::kBarrier;
@@ -186,7 +186,7 @@ void RequestOrder::take_up(Client& client, Outputs& out) {
     if (!answer_turns(client, out) || !client.held.empty() || client.held.paused()) scheduler_.wake(client);
 }
 
-/// In an ensemble no write is submitted behind a barrier, so it may wait for work. What follows it may not.
+/// In an ensemble no write is submitted behind a barrier, so it may wait for work and room. What follows it may not.
 bool RequestOrder::answer_turns(Client& client, Outputs& out) {
     while (!client.pending.empty() && client.phase == Client::Phase::kOpen) {
         const auto& front = client.pending.front();
@@ -194,10 +194,21 @@ bool RequestOrder::answer_turns(Client& client, Outputs& out) {
         if (front.what == Waiting::For::kWrite) break;
         if (barrier && (front.lost || !member_.syncs().passed(front.group))) break;
         if (!availability_.answers(client)) return availability_.wait(client), true;
-        if (barrier && !core_.pipeline.alone() && !core_.work.may_continue(Chore::kClients)) return false;
+        if (barrier && !core_.pipeline.alone()) {
+            if (!core_.work.may_continue(Chore::kClients)) return false;
+            replies_.send_all_events(client, out);
+            if (!answer_fits(client)) break;
+        }
         answer_turn(client, out);
     }
     return true;
+}
+
+bool RequestOrder::answer_fits(const Client& client) {
+    if (!replies_.buffers().are_short()) return true;
+    const auto request = parse_request(client.pending.front().frame, {});
+    ZABD_ASSERT(request);
+    return replies_.buffers().admits(client.id, size_of(*request, core_.pipeline.state(), client).answer);
 }
 
 void RequestOrder::answer_turn(Client& client, Outputs& out) {

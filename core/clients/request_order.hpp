@@ -99,6 +99,8 @@ private:
     void submit_create_session(const Client& client, Outputs& out);
     /// False: the rest has to wait.
     [[nodiscard]] bool submit_lost(Client& client, Outputs& out);
+    /// For the front. False: the client is woken when there is room.
+    [[nodiscard]] bool answer_fits(const Client& client);
     void answer_turn(Client& client, Outputs& out);
 
     CoreContext core_;

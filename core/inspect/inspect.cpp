@@ -8,6 +8,7 @@
 #include "znode/path.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace zabd::core {
 namespace {
@@ -124,13 +125,13 @@ SessionsStatus Inspector::sessions() const {
 }
 
 std::optional<znode::Ephemerals::Key> Inspector::list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
-                                                                 SessionPaths& list) const {
+                                                                 SessionPaths& list, std::size_t bytes_max) const {
     ZABD_ASSERT(core_.is_whole());
     const auto& tree = core_.impl_->pipeline_.state().tree;
     const auto& slots = tree.ephemerals().slots();
     auto entry = slots.lower_bound(from);
-    for (; entry != slots.end() && max != 0; ++entry, --max)
-        list.emplace_back(entry->first.first, tree.path_of(tree.at(entry->second)));
+    for (std::size_t bytes = 0; entry != slots.end() && max != 0 && bytes < bytes_max; ++entry, --max)
+        bytes += list.emplace_back(entry->first.first, tree.path_of(tree.at(entry->second))).second.size();
     return entry == slots.end() ? std::nullopt : std::optional(entry->first);
 }
 
@@ -167,7 +168,7 @@ std::vector<LearnerView> Inspector::learners() const { return core_.impl_->membe
 
 // --- watches ---------------------------------------------------------------------------------------------------------
 
-WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
+WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max) const {
     const auto& clients = core_.impl_->clients_;
     const auto& watches = clients.watches();
     WatchesAnswer answer{.total = watches.count()};
@@ -178,26 +179,31 @@ WatchesAnswer Inspector::watches_page(WatchCursor from, std::size_t max) const {
     const auto wanted = std::min(watching.size(), max + 1);
     std::ranges::partial_sort(watching, watching.begin() + static_cast<std::ptrdiff_t>(wanted));
     watching.resize(wanted);
+    std::size_t bytes = 0;
     for (const auto id : watching) {
-        const auto begin = id == from.connection ? from.offset : 0;
-        const auto room = max - answer.watches.size();
-        if (room == 0) return answer.next = WatchCursor{id, begin}, answer;
         const auto session = clients.connections().session_of(id);
-        watches.for_each_of(id, begin, room, [&](std::string_view path, const auto& kinds) {
-            answer.watches.push_back({std::string(path), session, id, kinds});
-        });
-        if (begin + room < watches.count_of(id)) return answer.next = WatchCursor{id, begin + room}, answer;
+        for (auto offset = id == from.connection ? from.offset : 0; offset < watches.count_of(id); ++offset) {
+            if (answer.watches.size() == max || bytes >= bytes_max)
+                return answer.next = WatchCursor{id, offset}, answer;
+            watches.for_each_of(id, offset, 1, [&](std::string_view path, const auto& kinds) {
+                answer.watches.push_back({std::string(path), session, id, kinds});
+                bytes += path.size();
+            });
+        }
     }
     return answer;
 }
 
 std::optional<std::size_t> Inspector::list_watches_by_path(std::size_t from, std::size_t max,
-                                                           SessionPaths& list) const {
+                                                           PathSessions& list) const {
     const auto& clients = core_.impl_->clients_;
+    const char* listed = nullptr;  // the last path. Comparing its text for each watcher could take long
     const auto next =
         clients.watches().for_each_data_watch(from, max, [&](std::string_view path, ConnectionId watcher) {
-            if (const auto session = clients.connections().session_of(watcher); session != SessionId::kNone)
-                list.emplace_back(session, path);
+            const auto session = clients.connections().session_of(watcher);
+            if (session == SessionId::kNone) return;
+            if (std::exchange(listed, path.data()) != path.data()) list.emplace_back().first = path;
+            list.back().second.push_back(session);
         });
     return next == 0 ? std::nullopt : std::optional(next);
 }

@@ -103,6 +103,7 @@ struct WatchesAnswer {
 
 /// Pairs of a session and a path, for the four-letter words that list them.
 using SessionPaths = std::vector<std::pair<SessionId, std::string>>;
+using PathSessions = std::vector<std::pair<std::string, std::vector<SessionId>>>;
 
 /// A learner of this leader.
 struct LearnerView {
@@ -157,7 +158,8 @@ public:
     [[nodiscard]] std::optional<ConnectionStatus> connection(ConnectionId id) const;
     /// At most `max` connections in order of their ids, beginning with `from`.
     [[nodiscard]] std::vector<ConnectionStatus> connections_page(ConnectionId from, std::size_t max) const;
-    [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max) const;
+    /// The page ends when it has `max` paths, or these have `bytes_max`.
+    [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max = SIZE_MAX) const;
     [[nodiscard]] std::vector<LearnerView> learners() const;
     [[nodiscard]] PathLoads path_loads() const;
     /// The period before this one, and this one so far.
@@ -171,10 +173,9 @@ public:
     // For the four-letter words. The first two append about `max` entries, and return where the next slice begins.
     /// In order of sessions, and then of creation.
     std::optional<znode::Ephemerals::Key> list_ephemerals(znode::Ephemerals::Key from, std::size_t max,
-                                                          SessionPaths& list) const;
-    /// Those of the data table. All watchers of a path are in one slice, one after the other. The first slice begins at
-    /// 0.
-    std::optional<std::size_t> list_watches_by_path(std::size_t from, std::size_t max, SessionPaths& list) const;
+                                                          SessionPaths& list, std::size_t bytes_max = SIZE_MAX) const;
+    /// Those of the data table. All watchers of a path are in one slice. The first slice begins at 0.
+    std::optional<std::size_t> list_watches_by_path(std::size_t from, std::size_t max, PathSessions& list) const;
     [[nodiscard]] znode::Watches::DataCounts watch_counts() const;
     [[nodiscard]] std::vector<ConnectionStatus> connections() const;
     [[nodiscard]] SessionsStatus sessions() const;

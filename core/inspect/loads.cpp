@@ -39,7 +39,7 @@ void Loads::count(const Client& client, const Request& request, Answered answere
             count_path(path, true, bytes, times);
             continue;
         }
-        // result_bytes() only estimates a listing.
+        // A listing is its whole reply, which saves a look-up.
         const bool lists = request.header.op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2;
         const auto read = lists ? answered.reply_bytes : result_bytes(op, path, core_.pipeline.state());
         count_path(path, false, std::min(read, answered.reply_bytes), times);

@@ -170,28 +170,25 @@ std::string srvr_text(const core::Status& status, const ServerFigures& figures, 
     return text.release();
 }
 
-std::string stat_text(const core::Status& status, const ServerFigures& figures,
-                      const std::vector<core::ConnectionStatus>& connections, ConnectionId asker) {
+std::string ConnectionsText::lines(const std::vector<core::ConnectionStatus>& connections) const {
     Text text;
-    add_version(text, status);
-    text.add("Clients:\n");
     for (const auto& connection : connections) {
         add_connection(text, connection, asker);
+        if (with_sessions && connection.session != SessionId::kNone) add_session(text, connection);
         text.add(")\n");
     }
-    text.add("\n");
-    add_server(text, status, figures);
     return text.release();
 }
 
-std::string cons_text(const std::vector<core::ConnectionStatus>& connections, ConnectionId asker) {
-    Text text;
-    for (const auto& connection : connections) {
-        add_connection(text, connection, asker);
-        if (connection.session != SessionId::kNone) add_session(text, connection);
-        text.add(")\n");
-    }
-    return text.add("\n").release();
+ConnectionsText stat_text(const core::Status& status, const ServerFigures& figures, ConnectionId asker) {
+    Text begin, end;
+    add_version(begin, status);
+    add_server(end.add("\n"), status, figures);
+    return {.begin = begin.add("Clients:\n").release(), .end = end.release(), .asker = asker};
+}
+
+ConnectionsText cons_text(ConnectionId asker) {
+    return {.begin = "", .end = "\n", .asker = asker, .with_sessions = true};
 }
 
 std::string mntr_text(const core::Status& status, const ServerFigures& figures, std::size_t voters) {
@@ -278,12 +275,11 @@ std::string by_session_text(const core::SessionPaths& slice, std::string_view he
     return text.release();
 }
 
-std::string by_path_text(const core::SessionPaths& slice) {
+std::string by_path_text(const core::PathSessions& slice) {
     Text text;
-    for (std::size_t i = 0; i < slice.size(); ++i) {
-        const auto& [session, path] = slice[i];
-        if (i == 0 || path != slice[i - 1].second) text.add("{}\n", path);
-        text.add("\t{}\n", hex(session));
+    for (const auto& [path, sessions] : slice) {
+        text.add("{}\n", path);
+        for (const auto session : sessions) text.add("\t{}\n", hex(session));
     }
     return text.release();
 }

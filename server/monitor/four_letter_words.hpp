@@ -110,11 +110,22 @@ struct Environment {
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.
 [[nodiscard]] std::string srvr_text(const core::Status& status, const ServerFigures& figures,
                                     std::optional<ServerId> self = std::nullopt);
-/// `asker` is the connection that sent the word. Its line counts the word as a received packet, and shows [0]
-/// instead of [1], because the server no longer reads from it.
-[[nodiscard]] std::string stat_text(const core::Status& status, const ServerFigures& figures,
-                                    const std::vector<core::ConnectionStatus>& connections, ConnectionId asker);
-[[nodiscard]] std::string cons_text(const std::vector<core::ConnectionStatus>& connections, ConnectionId asker);
+/// An answer with a line for each connection.
+struct ConnectionsText {
+    std::string begin;
+    std::string end;
+    /// The connection that sent the word. Its line counts the word as a received packet, and shows [0] instead of [1],
+    /// because the server no longer reads from it.
+    ConnectionId asker = ConnectionId::kNone;
+    bool with_sessions = false;
+
+    [[nodiscard]] std::string lines(const std::vector<core::ConnectionStatus>& connections) const;
+    [[nodiscard]] std::string whole(const std::vector<core::ConnectionStatus>& all) const {
+        return begin + lines(all) + end;
+    }
+};
+[[nodiscard]] ConnectionsText stat_text(const core::Status& status, const ServerFigures& figures, ConnectionId asker);
+[[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
 /// `voters`: the number of voters in the ensemble.
 [[nodiscard]] std::string mntr_text(const core::Status& status, const ServerFigures& figures, std::size_t voters = 1);
 /// zabd's own word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
@@ -135,7 +146,7 @@ struct Environment {
 [[nodiscard]] std::string by_session_text(const core::SessionPaths& slice, std::string_view heading_end,
                                           SessionId& last);
 /// A slice of wchp.
-[[nodiscard]] std::string by_path_text(const core::SessionPaths& slice);
+[[nodiscard]] std::string by_path_text(const core::PathSessions& slice);
 [[nodiscard]] std::string hash_text(const std::vector<core::DigestSample>& samples);
 
 }  // namespace zabd::server

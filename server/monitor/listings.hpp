@@ -1,5 +1,5 @@
-// The answers to dump, wchc and wchp, which may have millions of lines. They are made in slices, between the core's
-// other work, and only as fast as their clients read them.
+// The answers to dump, wchc, wchp, cons and stat, which may have millions of lines. They are made in slices, between the
+// core's other work, only as fast as their clients read them, and only while the send buffers have room.
 //
 // Content   what exists while all slices are made is listed once. What comes or goes meanwhile may be listed or not.
 // Threads   the io thread only.
@@ -8,6 +8,8 @@
 #include "core/core.hpp"
 #include "net/connection.hpp"
 #include "server/config/config.hpp"
+#include "server/core_driver.hpp"
+#include "server/queries.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -22,12 +24,13 @@ namespace zabd::server {
 /// Appends the next slice of an answer. False: that was the last one.
 using Listing = std::function<bool(const core::Inspector& core, std::string& text)>;
 /// Empty: the word has a short answer.
-[[nodiscard]] Listing listing_for(std::string_view word, const Config& config);
+[[nodiscard]] Listing listing_for(std::string_view word, ConnectionId asker, const QueryContext& server,
+                                  const Config& config);
 
 class Listings {
 public:
     /// The references outlive this.
-    Listings(boost::asio::io_context& io, const core::Core& core, net::ClientServer& server)
+    Listings(boost::asio::io_context& io, CoreDriver& core, net::ClientServer& server)
         : core_(core), server_(server), timer_(io) {}
 
     /// Sends the whole answer, and then closes the connection.
@@ -37,7 +40,7 @@ private:
     void go_on_after(milliseconds pause);
     void go_on();
 
-    const core::Core& core_;
+    CoreDriver& core_;
     net::ClientServer& server_;
     boost::asio::steady_timer timer_;
     std::deque<std::pair<ConnectionId, Listing>> open_;  // they take turns

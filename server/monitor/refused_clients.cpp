@@ -60,7 +60,10 @@ std::string consequence_of(Limit limit, const std::string& detail) {
         case kConnectionWatches: return "it watches as many paths as a connection may, and is refused another";
         case kEphemeralPaths:
             return fmt::format("the paths of its ephemerals are too long together: {} is refused", detail);
-        case kMultiReadBytes: return "the answer to its multiRead would be too long, and is refused";
+        case kMultiReadBytes: return "the answer to its multiRead would be too long, and it gets ConnectionLoss";
+        case kAnswerBytes:
+            return fmt::format("the answer to its {} does not fit into the send buffers. Raise zabd.memoryMaxMiB",
+                               detail);
         case kTransactionBytes:
             return "its write is refused, because it exceeds jute.maxbuffer.extrasize, or the flag -Djute.maxbuffer "
                    "while a ZooKeeper server is a member";

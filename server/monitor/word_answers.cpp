@@ -25,9 +25,9 @@ ServerFigures with_descriptors(ServerFigures figures) {
 WordAnswers::WordAnswers(const Config& config, const QueryContext& server, ResetStatistics reset)
     : config_(config), server_(server), reset_(std::move(reset)), trace_mask_(kTraceMask) {}
 
-Listing WordAnswers::listing(std::string_view word) const {
+Listing WordAnswers::listing(ConnectionId asker, std::string_view word) const {
     const bool answered = word_enabled(word, config_.words) && word_answerable(word, server_.core().status());
-    return answered ? listing_for(word, config_) : Listing();
+    return answered ? listing_for(word, asker, server_, config_) : Listing();
 }
 
 std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::string_view argument) {
@@ -40,10 +40,10 @@ std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
     const auto voters = config_.ensemble ? config_.ensemble->membership.voters().size() : 1;
     if (word == "srvr") return srvr_text(core.status(), server_.figures(), self);
-    if (word == "stat") return stat_text(core.status(), server_.figures(), core.inspect().connections(), asker);
+    if (word == "stat") return stat_text(core.status(), server_.figures(), asker).whole(core.inspect().connections());
     if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.figures()), voters);
     if (word == "conf") return conf_text(config_, server_.figures());
-    if (word == "cons") return cons_text(core.inspect().connections(), asker);
+    if (word == "cons") return cons_text(asker).whole(core.inspect().connections());
     if (word == "envi") return envi_text(environment());
     if (word == "dirs") return dirs_text(server_.figures());
     if (word == "wchs") return wchs_text(core.inspect().watch_counts());

@@ -20,7 +20,7 @@ public:
     void set_admin_port(std::uint16_t port) { admin_port_ = port; }
 
     /// If this is not empty, it is the answer, and answer() must not be called.
-    [[nodiscard]] Listing listing(std::string_view word) const;
+    [[nodiscard]] Listing listing(ConnectionId asker, std::string_view word) const;
     /// `asker` marks its own connection in lists.
     [[nodiscard]] std::string answer(ConnectionId asker, std::string_view word, std::string_view argument);
 

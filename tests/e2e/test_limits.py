@@ -4,6 +4,7 @@ Most tests share one server. `witness` is one of the others: a session that is t
 ephemeral node and has a watch. After whatever a test did to the server it must still have all three.
 """
 
+import contextlib
 import itertools
 import os
 import pathlib
@@ -459,6 +460,38 @@ def test_deep_paths(client):
     for half in (paths[500:], paths[:500]):
         client.result(Op.MULTI, wire.multi([(Op.DELETE, wire.delete(path)) for path in reversed(half)]))
     assert [event.path for event in client.events] == paths[::-1]
+
+
+def test_a_watch_on_a_very_deep_missing_path_is_set_again_in_linear_time(server, client):
+    """A look-up for each ancestor takes half a minute of processor time, and a binary search a millisecond."""
+    path = "/a" * 500000
+    server.word("srst")
+    assert client.call(Op.SET_WATCHES2, wire.set_watches2(0, persistent=[path]), wire.XID_SET_WATCHES).err == Err.OK
+    client.result(Op.CHECK_WATCHES, wire.check_watches(path, WatcherType.PERSISTENT))
+    figures = dict(line.split("\t") for line in server.word("mntr").splitlines())
+    assert int(figures["zk_zabd_longest_turn_cpu_us"]) < 5_000_000
+
+
+def test_listings_in_slices_have_each_connection_and_each_long_path_once(make_server):
+    server = make_server(config=SETTINGS).start()
+    with contextlib.ExitStack() as stack:
+        links = []
+        for _ in range(520):
+            links.append(stack.enter_context(wire.RawConnection(server.host, server.port)))
+            links[-1].send_frame(wire.connect_request())
+        for link in links:
+            link.receive_frame()
+        ports = [link.socket.getsockname()[1] for link in links]
+        for word in ("cons", "stat"):
+            text = server.word(word)
+            assert {text.count(f":{port}[1](queued=0,recved=1,") for port in ports} == {1}
+            assert text.count("Clients:") == text.count("Node count") == (word == "stat")
+        paths = [f"/{n}" + "x" * 200000 for n in range(5)]
+        for path in paths:
+            links[-1].result(Op.CREATE, wire.create(path, flags=Mode.EPHEMERAL))
+            links[-1].result(Op.EXISTS, wire.exists(path, True))
+        for word in ("dump", "wchc", "wchp"):
+            assert sorted(part for part in server.word(word).split() if part.endswith("xx")) == paths
 
 
 def test_set_watches_with_a_hundred_thousand_paths(client):

@@ -120,6 +120,91 @@ TEST_CASE("a small request passes any number of large ones", "[core][neighbours]
     CHECK(answered() == 50);
 }
 
+TEST_CASE("a request that only the clock shows as slow ends its batch, and its client pays", "[core][neighbours]") {
+    Server server;
+    const auto slow = server.connect(), quick = server.connect();
+    server.make_slow(slow, 100us);
+    server.set_goes_on(false);
+    for (int i = 0; i < 20; ++i) ask_read(server, slow, i, OpCode::kExists, "/");
+    CHECK(server.pending(slow) == 1);
+    for (int i = 0; i < 5000; ++i) ask_read(server, quick, i, OpCode::kExists, "/");
+    CHECK(server.pending(quick) == 0);
+    while (server.pending(quick) != 5000) server.go_on();
+    CHECK(server.pending(slow) <= 3);
+    for (auto answered = server.pending(slow); answered != 20; ++answered) {
+        server.go_on();
+        REQUIRE(server.pending(slow) == answered + 1);
+    }
+}
+
+TEST_CASE("a session with few ephemerals but long paths ends without a list of them", "[core][neighbours]") {
+    Server server(small_steps());
+    const auto session = server.connect();
+    for (int i = 0; i < 5; ++i)
+        REQUIRE(server.create(session, "/" + std::string(3000, 'e'), CreateMode::kEphemeralSequential) ==
+                ErrorCode::kOk);
+    server.ask(session, 9, OpCode::kCloseSession);
+    CHECK(server.log().back().txn.size() < 100);
+    CHECK(server.core().status().ephemerals == 0);
+}
+
+TEST_CASE("a listing waits until the send buffers have room for it, and is refused if they never will",
+          "[core][neighbours]") {
+    const auto op = GENERATE(OpCode::kGetChildren, OpCode::kGetEphemerals);
+    Server server(small_steps());
+    const auto session = server.connect();
+    // The last name says nothing about the others.
+    for (const auto& path : {"/" + std::string(5000, 'x'), std::string("/y")})
+        REQUIRE(server.create(session, path, CreateMode::kEphemeral) == ErrorCode::kOk);
+    server.set_send_buffers({.bytes = 0, .bytes_max = 8000});
+    for (const Xid xid : {1, 2}) ask_read(server, session, xid, op, "/");
+    CHECK(server.next(session).body.size() > 5000);
+    server.set_send_buffers({.bytes = 3500, .bytes_max = 8000});
+    CHECK(server.pending(session) == 0);
+    server.set_send_buffers({.bytes = 2500, .bytes_max = 8000});
+    CHECK(server.next(session).body.size() > 5000);
+
+    server.set_send_buffers({.bytes = 0, .bytes_max = 6000});
+    ask_read(server, session, 3, op, "/");
+    CHECK(server.next(session).header.error == ErrorCode::kSystemError);
+    CHECK(server.hits(Limit::kAnswerBytes) == 1);
+    CHECK_FALSE(server.closed(session));
+}
+
+TEST_CASE("a linearizable read waits for room also after its confirmation", "[core][neighbours]") {
+    auto options = small_steps();
+    options.linearizable_reads = true;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto leader = ensemble.leader(), follower = ensemble.follower();
+    auto& server = ensemble[follower];
+    const auto session = server.connect();
+    REQUIRE(server.create(session, "/" + std::string(5000, 'x')) == ErrorCode::kOk);
+    ensemble.delay(leader, follower, true);
+    ask_read(server, session, 1, OpCode::kGetChildren, "/");
+    server.set_send_buffers({.bytes = 3500, .bytes_max = 8000});
+    ensemble.delay(leader, follower, false);
+    ensemble.pass(100ms);
+    CHECK(server.pending(session) == 0);
+    server.set_send_buffers({.bytes = 0, .bytes_max = 8000});
+    CHECK(server.next(session).body.size() > 5000);
+}
+
+TEST_CASE("reads that cannot wait do not overfill the send buffers when their node has grown", "[core][neighbours]") {
+    Server server(small_steps());
+    const auto reader = server.connect(), writer = server.connect();
+    REQUIRE(server.create(writer, "/n") == ErrorCode::kOk);
+    server.set_disk_syncs(false);
+    server.ask(writer, 1, OpCode::kSetData, wire::SetDataRequest{"/n", std::string(10'000, 'x'), -1});
+    server.set_send_buffers({.bytes = 0, .bytes_max = 30'000});
+    server.ask(reader, 1, OpCode::kSetData, wire::SetDataRequest{"/", "", -1});
+    for (Xid xid = 2; xid < 12; ++xid) ask_read(server, reader, xid, OpCode::kGetData, "/n");
+    server.set_disk_syncs(true);
+    CHECK(server.pending(reader) == 1 + 3);
+    CHECK(server.closed(reader));
+    server.core().check_invariants();
+}
+
 TEST_CASE("a client's reads are executed as fast as it takes their answers, also behind its writes",
           "[core][neighbours]") {
     const bool writes = GENERATE(false, true);

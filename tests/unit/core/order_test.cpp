@@ -189,7 +189,7 @@ TEST_CASE("a connection's watches and identities are bounded", "[core][bounds]")
     CHECK(authenticate("c:1") == ErrorCode::kAuthFailed);
 }
 
-TEST_CASE("a multiRead gathers only so much", "[core][bounds]") {
+TEST_CASE("a multiRead that is too large gets ConnectionLoss, and its connection stays", "[core][bounds]") {
     Server server;
     const auto session = server.connect();
     const std::string large(1'000'000, 'x');
@@ -202,8 +202,10 @@ TEST_CASE("a multiRead gathers only so much", "[core][bounds]") {
     operations += wire::encoded(wire::kMultiEnd);
     server.send(session.connection, wire::encoded(wire::RequestHeader{9, OpCode::kMultiRead}) + operations);
     const auto reply = server.next(session);
-    CHECK(reply.header.error == ErrorCode::kSystemError);
+    CHECK(static_cast<int>(reply.header.error) == -4);
     CHECK(reply.body.empty());
+    CHECK(server.hits(Limit::kMultiReadBytes) == 1);
+    CHECK(server.data_of(session, "/large") == large);
 }
 
 TEST_CASE("what waits on a connection that is closed meanwhile is dropped, and its writes still commit", "[core]") {

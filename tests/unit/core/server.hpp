@@ -9,6 +9,7 @@
 #include "wire/requests.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <deque>
 #include <functional>
@@ -40,6 +41,7 @@ inline Options default_options() {
     Options options;
     options.start = WallTime{1'700'000'000'000};
     options.prepare.extended_types = true;
+    options.work_per_lap = 100;
     return options;
 }
 
@@ -87,7 +89,7 @@ public:
     void pause(Millis by) {
         now_.monotonic += by;
         now_.wall = WallTime{static_cast<std::int64_t>(now_.wall) + by.count()};
-        step(TimeIs{now_});
+        step(TimeIs{now_, send_buffers_});
     }
     /// Everything that was asked of the disk so far is done.
     void sync_disk() {
@@ -224,7 +226,11 @@ public:
     [[nodiscard]] const CheckpointModel& checkpoint() const { return checkpoint_; }
     void step(const Input& input) {
         Outputs out;
-        core_.step(input, out);
+        std::size_t measured = 0;
+        for (auto lap = core_.step(input, out); lap != Lap::kRunning;) {
+            const auto bytes = bytes_for(slow_, out);
+            lap = core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
+        }
         for (auto& item : out.items) std::visit([&](auto& output) { carry_out(output, out.bytes); }, item);
         if (disk_syncs_ && !owed_.empty()) sync_disk();
         if (hooks_.stepped) hooks_.stepped();
@@ -234,6 +240,15 @@ public:
             if (goes_on_ && core_.has_work()) go_on(), more = true;
         }
         catching_up_ = false;
+    }
+    /// Each byte of the client's answers takes so long. Nothing else takes any time.
+    void make_slow(const Session& session, std::chrono::nanoseconds per_byte) {
+        slow_ = session.connection;
+        time_per_byte_ = per_byte;
+    }
+    void set_send_buffers(SendBufferUse use) {
+        send_buffers_ = use;
+        advance(Millis(0));
     }
     /// While off, what the core has put off waits for go_on().
     void set_goes_on(bool on) {
@@ -279,6 +294,14 @@ private:
         return recovered;
     }
 
+    static std::size_t bytes_for(ConnectionId connection, const Outputs& out) {
+        std::size_t bytes = 0;
+        if (connection == ConnectionId::kNone) return bytes;
+        for (const auto& item : out.items)
+            if (const auto* send = std::get_if<SendToClient>(&item); send && send->connection == connection)
+                bytes += send->size;
+        return bytes;
+    }
     bool report_sent() {
         const auto next = std::ranges::find_if(awaited_, [&](ConnectionId id) { return !not_reading_.contains(id); });
         if (next == awaited_.end()) return false;
@@ -353,6 +376,9 @@ private:
     bool disk_syncs_ = true;
     bool goes_on_ = true;
     bool catching_up_ = false;
+    ConnectionId slow_ = ConnectionId::kNone;
+    std::chrono::nanoseconds time_per_byte_{};
+    SendBufferUse send_buffers_;
     std::set<ConnectionId> awaited_;
     std::set<ConnectionId> not_reading_;
     std::map<ConnectionId, std::size_t> unreported_;

@@ -134,6 +134,22 @@ TEST_CASE("a tenant's watches are limited, and one that has fired makes room", "
     CHECK(try_watch(server, second, "/w/3") == ErrorCode::kNoNode);
 }
 
+TEST_CASE("a new rule of a subtree counts the watches and ephemerals that exist", "[core][tenants]") {
+    Server server(with_rule("sessions=9 for address *"));
+    const auto client = server.connect(), super = log_in(server, "super:secret");
+    REQUIRE(server.create(client, "/w") == ErrorCode::kOk);
+    const auto add = [&](int i) {
+        const auto path = "/w/" + std::to_string(i);
+        const auto created = server.create(client, path, CreateMode::kEphemeral);
+        return std::pair(created, try_watch(server, client, path));
+    };
+    for (int i = 0; i < 99; ++i) add(i);
+    REQUIRE(server.create(super, znode::kLimitsPath, {}, "w=watches=100 ephemerals=100 for subtree /w") ==
+            ErrorCode::kOk);
+    CHECK(add(99) == std::pair(ErrorCode::kOk, ErrorCode::kOk));
+    CHECK(add(100) == std::pair(ErrorCode::kSystemError, ErrorCode::kSystemError));
+}
+
 TEST_CASE("a tenant's ephemerals are limited, with those in flight and after a reconnect", "[core][tenants]") {
     Server server(with_rule(GENERATE("ephemerals=3 for address *", "ephemerals=3 for subtree /e")));
     const auto first = server.connect(), second = server.connect();

@@ -162,7 +162,7 @@ TEST_CASE("average latencies have one to four decimals", "[server][words]") {
 }
 
 TEST_CASE("stat lists the clients, the asking one among them", "[server][words]") {
-    const auto text = stat_text(busy(), {.words_received = 1}, two_connections(), ConnectionId{2});
+    const auto text = stat_text(busy(), {.words_received = 1}, ConnectionId{2}).whole(two_connections());
     CHECK(text.starts_with(kVersionLine + "Clients:\n"
                                           " /127.0.0.1:36672[1](queued=2,recved=49,sent=48)\n"
                                           " /[::1]:41934[0](queued=0,recved=1,sent=0)\n"
@@ -173,7 +173,7 @@ TEST_CASE("stat lists the clients, the asking one among them", "[server][words]"
 }
 
 TEST_CASE("cons", "[server][words]") {
-    CHECK(cons_text(two_connections(), ConnectionId{2}) ==
+    CHECK(cons_text(ConnectionId{2}).whole(two_connections()) ==
           " /127.0.0.1:36672[1](queued=2,recved=49,sent=48,sid=0x1000016a9190012,lop=CREA,est=1795329120426,to=10000,"
           "lcxid=0x30,lzxid=0xad,lresp=1605722,llat=1,minlat=0,avglat=1,maxlat=5)\n"
           " /[::1]:41934[0](queued=0,recved=1,sent=0)\n"
@@ -184,7 +184,7 @@ TEST_CASE("cons leaves out the last xid of a session that has had none", "[serve
     auto connections = two_connections();
     connections[0].last_xid = -1;
     connections[0].last_op = wire::OpCode::kCreateSession;
-    CHECK(cons_text(connections, ConnectionId{2}).find("lop=SESS,est=1795329120426,to=10000,lzxid=0xad") !=
+    CHECK(cons_text(ConnectionId{2}).whole(connections).find("lop=SESS,est=1795329120426,to=10000,lzxid=0xad") !=
           std::string::npos);
 }
 
@@ -414,7 +414,8 @@ TEST_CASE("wchs, wchc and wchp", "[server][words]") {
     const core::SessionPaths watches{{SessionId{0x11}, "/a"}, {SessionId{0x11}, "/a/b"}, {SessionId{-1}, "/a/b"}};
     auto last = SessionId::kNone;
     CHECK(by_session_text(watches, "", last) == "0x11\n\t/a\n\t/a/b\n0xffffffffffffffff\n\t/a/b\n");
-    CHECK(by_path_text(watches) == "/a\n\t0x11\n/a/b\n\t0x11\n\t0xffffffffffffffff\n");
+    const core::PathSessions by_path{{"/a", {SessionId{0x11}}}, {"/a/b", {SessionId{0x11}, SessionId{-1}}}};
+    CHECK(by_path_text(by_path) == "/a\n\t0x11\n/a/b\n\t0x11\n\t0xffffffffffffffff\n");
 }
 
 TEST_CASE("hash", "[server][words]") {
