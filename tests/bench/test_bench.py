@@ -18,6 +18,8 @@ import neighbours
 import results
 import rows
 import timings
+import worst_case_shapes
+import worst_cases
 from degraded_client import Harm
 from ensemble import TIMES
 from waiting import SECONDS
@@ -160,3 +162,10 @@ def test_a_neighbours_row_is_held_against_its_goals(ours, their_wait_ms, scale, 
 def test_a_degraded_row_fails_if_any_count_is_above_zookeepers(harms, reasons):
     outcomes = {kind: harm and degraded_stage.Outcome(harm, elections=0, figure="") for kind, harm in harms.items()}
     assert degraded.failures(outcomes) == reasons
+
+
+@pytest.mark.parametrize("dimension", worst_case_shapes.DIMENSIONS)
+def test_the_server_accepts_every_operation_of_the_worst_cases(programs, dimension, monkeypatch):
+    monkeypatch.setenv("ZABD_BINARY", str(programs.zabd))
+    costs = worst_cases.measure(dimension, 10, list(worst_case_shapes.OPERATIONS), rounds=1)
+    assert sum(cost.total_ms for cost in costs) > 0
