@@ -1,22 +1,16 @@
 #include "admin/audit/audit_log.hpp"
 
-#include "admin/reply.hpp"
 #include "base/pressure.hpp"
 #include "server/process.hpp"
 #include "storage/disk/file.hpp"
-#include "znode/acl_rules.hpp"
 
-#include <fmt/format.h>
-#include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <condition_variable>
-#include <ctime>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -25,106 +19,8 @@
 namespace zabd::admin {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-constexpr std::size_t kPathBytesMax = 4096;
-constexpr std::size_t kUserBytesMax = 1024;
-constexpr std::string_view kServer = "server";  // the user of changes that the server itself makes
-
-/// Names as in ZooKeeper's AuditConstants, and names of our own for what ZooKeeper does not audit.
-std::string operation(const core::Audited& audited) {
-    using enum wire::OpCode;
-    const bool by_server = audited.address.empty();
-    switch (audited.op) {
-        case kCreate:
-        case kCreate2:
-        case kCreateTtl:
-        case kCreateContainer: return "create";
-        case kDelete: return by_server ? "ephemeralZNodeDeletionOnSessionCloseOrExpire" : "delete";
-        case kDeleteContainer: return "delete";
-        case kSetData: return "setData";
-        case kSetAcl: return "setAcl";
-        case kMulti: return "multiOperation";
-        case kReconfig: return "reconfig";
-        case kCreateSession: return "createSession";
-        case kCloseSession: return by_server ? "expireSession" : "closeSession";
-        case kAuth: return "authenticate";
-        default: return fmt::format("operation{}", static_cast<int>(audited.op));
-    }
-}
-
-/// ZooKeeper's names. "invoked": the client did not wait for the result.
-std::string_view result(const core::Audited& audited) {
-    if (audited.unknown) return "invoked";
-    return audited.result == wire::ErrorCode::kOk ? "success" : "failure";
-}
-
-std::string error_name(wire::ErrorCode code) {
-    using enum wire::ErrorCode;
-    switch (code) {
-        case kOk: return "";
-        case kSystemError: return "SystemError";
-        case kRuntimeInconsistency: return "RuntimeInconsistency";
-        case kMarshallingError: return "MarshallingError";
-        case kUnimplemented: return "Unimplemented";
-        case kBadArguments: return "BadArguments";
-        case kUnknownSession: return "UnknownSession";
-        case kNewConfigNoQuorum: return "NewConfigNoQuorum";
-        case kReconfigInProgress: return "ReconfigInProgress";
-        case kNoNode: return "NoNode";
-        case kNoAuth: return "NoAuth";
-        case kBadVersion: return "BadVersion";
-        case kNoChildrenForEphemerals: return "NoChildrenForEphemerals";
-        case kNodeExists: return "NodeExists";
-        case kNotEmpty: return "NotEmpty";
-        case kSessionExpired: return "SessionExpired";
-        case kInvalidAcl: return "InvalidACL";
-        case kAuthFailed: return "AuthFailed";
-        case kSessionMoved: return "SessionMoved";
-        case kNotReadOnly: return "NotReadOnly";
-        case kEphemeralOnLocalSession: return "EphemeralOnLocalSession";
-        case kNoWatcher: return "NoWatcher";
-        case kReconfigDisabled: return "ReconfigDisabled";
-        case kSessionClosedRequireAuth: return "SessionClosedRequireAuth";
-        case kQuotaExceeded: return "QuotaExceeded";
-        case kThrottledOp: return "ThrottledOp";
-    }
-    return fmt::format("{}", static_cast<int>(code));
-}
-
-/// For example "digest:ben".
-std::string identity_name(const wire::Id& identity) {
-    const std::string name(znode::public_id(identity));
-    return name.empty() ? identity.scheme : identity.scheme + ":" + name;
-}
-
-/// Authenticated identities come first; "ip" and "world" matter only if there are no others.
-std::string user_of(const core::Audited& audited) {
-    if (audited.address.empty()) return std::string(kServer);
-    const auto rank = [](const wire::Id& identity) {
-        return identity.scheme == "world" ? 2 : identity.scheme == "ip" ? 1 : 0;
-    };
-    auto identities = audited.identities;
-    std::ranges::stable_sort(identities, {}, rank);
-    std::string names;
-    for (const auto& identity : identities) {
-        if (names.size() > kUserBytesMax) break;
-        names += (names.empty() ? "" : ",") + identity_name(identity);
-    }
-    return names;
-}
-
-Json null_if_empty(std::string text) { return text.empty() ? Json() : Json(std::move(text)); }
-
-/// ASCII only: some readers take U+2028 as the end of a line, and C1 control characters act on terminals.
-std::string line_of(const Json& record) { return record.dump(-1, ' ', true, Json::error_handler_t::replace) + "\n"; }
-
-std::size_t bytes_of(const core::Audited& audited) {
-    std::size_t bytes = sizeof audited + audited.path.size() + audited.address.size();
-    for (const auto& identity : audited.identities)
-        bytes += sizeof identity + identity.scheme.size() + identity.id.size();
-    return bytes;
-}
+constexpr QueueLevels kAuditLagRecords{.usual = 16 << 10, .full = 128 << 10};  // a crash would lose them
+constexpr QueueLevels kAuditLagBytes{.usual = AuditLog::kWaitingBytesMax / 16, .full = AuditLog::kWaitingBytesMax / 4};
 
 /// True if the last line is incomplete, after a crash or on a full disk.
 bool ends_in_partial_line(const std::filesystem::path& file) {
@@ -149,48 +45,6 @@ wire::Id identity_of(std::string_view user) {
     return {std::string(user.substr(0, colon)), std::string(user.substr(std::min(colon + 1, user.size())))};
 }
 
-std::string audit_time(WallTime time) {
-    const auto ms = std::max<std::int64_t>(static_cast<std::int64_t>(time), 0);
-    const auto seconds = static_cast<std::time_t>(ms / 1000);
-    std::tm parts{};
-    ::gmtime_r(&seconds, &parts);
-    return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", parts.tm_year + 1900, parts.tm_mon + 1,
-                       parts.tm_mday, parts.tm_hour, parts.tm_min, parts.tm_sec, ms % 1000);
-}
-
-std::string audit_line(const core::Audited& audited) {
-    auto user = user_of(audited);
-    auto path = audited.path;
-    const bool cut = user.size() > kUserBytesMax || path.size() > kPathBytesMax;
-    user.resize(std::min(user.size(), kUserBytesMax));
-    path.resize(std::min(path.size(), kPathBytesMax));
-    Json record;
-    record["time"] = audit_time(audited.time);
-    record["session"] = null_if_empty(audited.session == SessionId::kNone ? "" : hex(audited.session));
-    record["user"] = std::move(user);
-    record["address"] = null_if_empty(audited.address);
-    record["operation"] = operation(audited);
-    record["path"] = null_if_empty(std::move(path));
-    record["result"] = result(audited);
-    record["error"] = null_if_empty(error_name(audited.result));
-    record["zxid"] = null_if_empty(audited.zxid == Zxid{} ? "" : hex(audited.zxid));
-    if (cut) record["cut"] = true;
-    return line_of(record);
-}
-
-std::string dropped_line(std::uint64_t count, WallTime time) {
-    Json record;
-    record["time"] = audit_time(time);
-    for (const auto* name : {"session", "user", "address"}) record[name] = nullptr;
-    record["user"] = kServer;
-    record["operation"] = "recordsDropped";
-    record["path"] = nullptr;
-    record["result"] = "failure";
-    record["error"] = record["zxid"] = nullptr;
-    record["dropped"] = count;
-    return line_of(record);
-}
-
 // --- the thread ------------------------------------------------------------------------------------------------------
 
 class AuditLog::Worker {
@@ -198,18 +52,20 @@ public:
     explicit Worker(const server::AuditConfig& config);
     ~Worker();
 
-    void push(core::Audited audited);
+    void push(AuditGroup record);
     void reopen();
 
     std::atomic<std::uint64_t> written = 0;
     std::atomic<std::uint64_t> dropped = 0;
-    std::atomic<int> pressure = 0;
+    // Of the queue, and of what the thread has taken from it but not written yet.
+    std::atomic<std::size_t> unwritten = 0;
+    std::atomic<std::size_t> unwritten_bytes = 0;
 
 private:
     void run();
     void open_anew();
-    void write(const std::vector<core::Audited>& records);
-    void write_line(const std::string& line);
+    void write(std::deque<AuditGroup>& groups);
+    void write_line(std::string_view line);
     void on_write_failure(const std::string& why, std::uint64_t lost);
 
     using Sink = spdlog::sinks::rotating_file_sink_st;
@@ -224,8 +80,7 @@ private:
 
     std::mutex mutex_;
     std::condition_variable wake_;
-    std::vector<core::Audited> waiting_;
-    std::size_t waiting_bytes_ = 0;
+    std::deque<AuditGroup> waiting_;
     bool reopening_ = false;
     bool ending_ = false;
     std::thread thread_;
@@ -256,18 +111,22 @@ AuditLog::Worker::~Worker() {
     thread_.join();
 }
 
-void AuditLog::Worker::push(core::Audited audited) {
-    const auto bytes = bytes_of(audited);
+void AuditLog::Worker::push(AuditGroup record) {
     {
         const std::lock_guard lock(mutex_);
-        if (waiting_.size() >= kWaitingMax || waiting_bytes_ + bytes > kWaitingBytesMax) {
+        if (unwritten_bytes >= kWaitingBytesMax) {
             ++dropped;
             return;
         }
-        waiting_bytes_ += bytes;
-        waiting_.push_back(std::move(audited));
-        pressure = std::max(zabd::pressure_percent(waiting_.size(), {kWaitingMax / 8, kWaitingMax / 2}),
-                            zabd::pressure_percent(waiting_bytes_, {kWaitingBytesMax / 8, kWaitingBytesMax / 2}));
+        ++unwritten;
+        if (!waiting_.empty()) {
+            auto& last = waiting_.back();
+            if (const auto before = last.bytes(); last.append(record)) {
+                unwritten_bytes += last.bytes() - before;
+                return;
+            }
+        }
+        unwritten_bytes += waiting_.emplace_back(std::move(record)).bytes();
         if (waiting_.size() > 1) return;  // the thread was already notified
     }
     wake_.notify_one();
@@ -282,20 +141,17 @@ void AuditLog::Worker::reopen() {
 }
 
 void AuditLog::Worker::run() {
-    std::vector<core::Audited> records;
+    std::deque<AuditGroup> groups;
     for (bool ending = false; !ending;) {
         bool reopening = false;
         {
             std::unique_lock lock(mutex_);
             wake_.wait(lock, [this] { return ending_ || reopening_ || !waiting_.empty(); });
-            std::swap(records, waiting_);
-            waiting_bytes_ = 0;
-            pressure = 0;
+            std::swap(groups, waiting_);
             reopening = std::exchange(reopening_, false);
             ending = ending_;
         }
-        write(records);
-        records.clear();
+        write(groups);
         if (reopening) open_anew();
     }
 }
@@ -309,26 +165,35 @@ void AuditLog::Worker::open_anew() {
     }
 }
 
-void AuditLog::Worker::write(const std::vector<core::Audited>& records) {
+void AuditLog::Worker::write(std::deque<AuditGroup>& groups) {
+    std::uint64_t count = 0;
+    const auto release_first = [&] {
+        count += groups.front().count();
+        unwritten -= groups.front().count();
+        unwritten_bytes -= groups.front().bytes();
+        groups.pop_front();
+    };
     try {
         if (!sink_) open();
-        for (const auto& record : records) write_line(audit_line(record));
+        for (; !groups.empty(); release_first())
+            groups.front().for_each_line([this](std::string_view line) { write_line(line); });
         const auto lost = dropped.load();
         if (lost != dropped_reported_) write_line(dropped_line(lost - dropped_reported_, server::wall_now()));
         sink_->flush();
         if (lost != dropped_reported_)
             spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
         dropped_reported_ = lost;
-        written += records.size();
+        written += count;
         if (std::exchange(failing_, false)) spdlog::info("audit log: can be written again");
     } catch (const spdlog::spdlog_ex& error) {
-        on_write_failure(error.what(), records.size());
+        while (!groups.empty()) release_first();
+        on_write_failure(error.what(), count);
     }
 }
 
-void AuditLog::Worker::write_line(const std::string& line) {
-    const auto text = (std::exchange(partial_line_, false) ? "\n" : "") + line;
-    sink_->log({spdlog::string_view_t{}, spdlog::level::info, text});
+void AuditLog::Worker::write_line(std::string_view line) {
+    if (std::exchange(partial_line_, false)) return write_line("\n" + std::string(line));
+    sink_->log({spdlog::log_clock::time_point(), {}, {}, spdlog::level::info, line});
 }
 
 /// Some of the `lost` records may have reached the file.
@@ -365,10 +230,14 @@ void AuditLog::write(core::Audited audited) {
         if (named != named_.end() && !audited.address.empty())
             audited.identities.insert(audited.identities.begin(), named->second);
     }
-    worker_->push(std::move(audited));
+    worker_->push(AuditGroup(audited));
 }
 
-int AuditLog::pressure_percent() const { return worker_ ? worker_->pressure.load() : 0; }
+int AuditLog::pressure_percent() const {
+    if (!worker_) return 0;
+    return std::max(zabd::pressure_percent(worker_->unwritten, kAuditLagRecords),
+                    zabd::pressure_percent(worker_->unwritten_bytes, kAuditLagBytes));
+}
 
 void AuditLog::reopen() {
     if (worker_) worker_->reopen();

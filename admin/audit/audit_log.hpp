@@ -5,17 +5,16 @@
 //           results have ZooKeeper's names: docs/monitoring.md.
 // Threads   write() may be called from any thread and does not block: another thread formats and writes the lines.
 //           search() reads files, so call it from a thread that may wait for a disk.
-// Bounds    At most kWaitingMax records with kWaitingBytesMax bytes are queued. Long paths and users are truncated,
-//           which sets "cut":true. Further records are dropped and counted; the count appears in the audit log
-//           ("operation":"recordsDropped", "dropped":n) and in the server's log. AuditConfig sets the size and number
-//           of the files.
+// Bounds    Records wait in kWaitingBytesMax bytes, and ask for backpressure long before these are full. Further records
+//           are dropped and counted; the count appears in the audit log ("operation":"recordsDropped", "dropped":n) and
+//           in the server's log. AuditConfig sets the size and number of the files.
 // Order     Records are in the order of write(). A record reaches the file shortly after the client got its reply, not
 //           before, so a crash can lose the last records.
 // Errors    If the file cannot be written, records are dropped and counted in the same way. Each further record tries
 //           again. open() fails if the file cannot be opened, unless its disk is full.
-// Injection Text from clients is always written as a JSON string in ASCII, so it cannot forge a line.
 #pragma once
 
+#include "admin/audit/audit_records.hpp"
 #include "core/core.hpp"
 #include "server/config/config.hpp"
 
@@ -35,14 +34,8 @@
 
 namespace zabd::admin {
 
-/// "2026-11-23T08:15:00.123Z". Sorting these texts sorts by time, up to the year 9999.
-[[nodiscard]] std::string audit_time(WallTime time);
 /// Splits a Caller::user such as "token:operator" into scheme and id.
 [[nodiscard]] wire::Id identity_of(std::string_view user);
-/// The record as a line of the file, with the newline.
-[[nodiscard]] std::string audit_line(const core::Audited& audited);
-/// The record that reports how many records were dropped.
-[[nodiscard]] std::string dropped_line(std::uint64_t count, WallTime time);
 
 /// Conditions of a search; a record must meet all that are set.
 struct AuditQuery {
@@ -81,7 +74,6 @@ struct AuditFound {
 
 class AuditLog {
 public:
-    static constexpr std::size_t kWaitingMax = 65'536;
     static constexpr std::size_t kWaitingBytesMax = 32 << 20;
     static constexpr std::size_t kSessionsNamedMax = 256;
 

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <limits>
+#include <functional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -48,6 +48,12 @@ core::Audited set_data(const std::string& path, std::int64_t at_ms = 1'700'000'0
     audited.path = path;
     audited.zxid = Zxid{0x10000002a};
     return audited;
+}
+
+std::string audit_line(const core::Audited& audited) {
+    std::string lines;
+    AuditGroup(audited).for_each_line([&](std::string_view line) { lines += line; });
+    return lines;
 }
 
 json parsed(const core::Audited& audited) { return json::parse(audit_line(audited)); }
@@ -292,40 +298,73 @@ TEST_CASE("lines that are not ours are passed over", "[admin][audit]") {
     CHECK(paths((*log)->search({})) == std::vector<std::string>{"/2", "/1"});
 }
 
-TEST_CASE("a file that blocks asks for backpressure before any record is dropped", "[admin][audit]") {
+/// The file takes next to nothing until `write` has returned. Returns its lines.
+std::vector<std::string> lines_after_stall(const std::function<void(AuditLog&)>& write) {
     const Directory directory;
     auto config = config_in(directory.path());
     config.audit.file = directory.path() / "audit.fifo";
     REQUIRE(::mkfifo(config.audit.file.c_str(), 0600) == 0);
     std::fstream pipe(config.audit.file);  // keeps it open, and reads nothing
     auto log = AuditLog::open(config).value();
-    CHECK(log->pressure_percent() == 0);
-    while (log->pressure_percent() < 100 && log->dropped_count() == 0) log->write(set_data("/a"));
-    CHECK(log->dropped_count() == 0);
+    write(*log);
 
     std::ifstream in(config.audit.file);
-    const std::jthread reader([&] { in.ignore(std::numeric_limits<std::streamsize>::max()); });
+    std::vector<std::string> lines;
+    std::thread reader([&] {
+        for (std::string line; std::getline(in, line);) lines.push_back(line + "\n");
+    });
     pipe.close();
     log.reset();
+    reader.join();
+    return lines;
 }
 
-TEST_CASE("what there is no room for is counted and told", "[admin][audit]") {
-    const Directory directory;
-    const auto config = config_in(directory.path());
-    std::uint64_t dropped = 0;
-    {
-        auto log = AuditLog::open(config);
-        REQUIRE(log);
-        (*log)->write(set_data("/1"));
-        (*log)->write(set_data("/" + std::string(AuditLog::kWaitingBytesMax, 'x')));
-        dropped = (*log)->dropped_count();
-        REQUIRE(dropped == 1);
+TEST_CASE("a burst of records outlasts a file that blocks, and asks for backpressure", "[admin][audit]") {
+    constexpr std::size_t kBurst = 150'000;
+    const auto lines = lines_after_stall([](AuditLog& log) {
+        CHECK(log.pressure_percent() == 0);
+        for (std::size_t n = 0; n < kBurst; ++n) log.write({.op = OpCode::kDelete, .path = "/ephemeral"});
+        CHECK(log.pressure_percent() == 100);
+        CHECK(log.dropped_count() == 0);
+    });
+    CHECK(lines.size() == kBurst);
+}
+
+TEST_CASE("records that wait together keep their own fields", "[admin][audit]") {
+    std::vector records(20, set_data("/a"));
+    records[1].path = "/b";
+    records[3].op = OpCode::kCreate;
+    records[5].result = ErrorCode::kNoAuth;
+    records[7].zxid = {};
+    records[9].time = {};
+    records[11].session = SessionId{7};
+    records[13].unknown = true;
+    records[15].address = "10.0.0.8";
+    records[17].identities.pop_back();
+    std::vector<AuditGroup> groups;
+    std::string expected, lines;
+    for (const auto& record : records) {
+        if (groups.empty() || !groups.back().append(AuditGroup(record))) groups.emplace_back(record);
+        expected += audit_line(record);
     }
-    const auto log = AuditLog::open(config);
-    REQUIRE(log);
-    const auto found = (*log)->search({.operation = "recordsDropped"});
-    REQUIRE(found.records.size() == 1);
-    CHECK(nlohmann::json::parse(found.records[0].line)["dropped"] == dropped);
+    CHECK(groups.front().count() == 7);
+    for (const auto& group : groups) group.for_each_line([&](std::string_view line) { lines += line; });
+    CHECK(lines == expected);
+}
+
+TEST_CASE("what there is no room for is counted and told, long after backpressure began", "[admin][audit]") {
+    std::size_t records = 0, unhindered = 0;
+    const auto lines = lines_after_stall([&](AuditLog& log) {
+        for (; log.dropped_count() == 0; ++records) {
+            if (log.pressure_percent() < 100) ++unhindered;
+            log.write(set_data("/" + std::string(4000, 'x')));
+        }
+    });
+    CHECK(unhindered < records / 2);
+    CHECK(lines.size() == records);
+    const auto told = std::ranges::find_if(lines, [](const auto& line) { return line.contains("recordsDropped"); });
+    REQUIRE(told != lines.end());
+    CHECK(json::parse(*told)["dropped"] == 1);
 }
 
 }  // namespace
