@@ -159,7 +159,7 @@ endfunction()
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
 set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http ops/past wire
-    simple ops/scaling ops sasl base session testing)
+    simple ops/scaling ops sasl dns base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -169,7 +169,7 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client http net ops past program recipes sasl scaling server simple testing tls zabctl)
+    foreach(target admin asio client dns http net ops past program recipes sasl scaling server simple testing tls zabctl)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
@@ -213,7 +213,7 @@ if(NOT ZABD_FUZZ AND NOT ZABD_SANITIZE)
     install(FILES README.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
     install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})       # where README links to them
 
-    set(libraries base wire asio tls sasl client contenders recipes testing)
+    set(libraries base wire asio dns tls sasl client contenders recipes testing)
     set(include_dir ${CMAKE_INSTALL_INCLUDEDIR}/zabd)
     foreach(library ${libraries})
         set_target_properties(zabd_${library} PROPERTIES EXPORT_NAME ${library})

@@ -53,6 +53,8 @@ bool is_ip_address(std::string_view text) {
     return ::inet_pton(AF_INET, whole.c_str(), &any) == 1 || ::inet_pton(AF_INET6, whole.c_str(), &any) == 1;
 }
 
+bool is_host_name(std::string_view host) { return !host.empty() && !is_ip_address(host); }
+
 bool is_loopback(std::string_view host) {
     if (equal_but_for_case("localhost", host)) return true;
     const std::string text{host};

@@ -2,8 +2,8 @@
 
 #include "client/as_value.hpp"
 #include "client/process.hpp"
+#include "dns/lookup.hpp"
 
-#include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
 
@@ -34,9 +34,15 @@ std::future<void> start_detached(std::function<void()> work) {
     return done;
 }
 
+Resolved resolved_from(const dns::Answer& answer, std::uint16_t port) {
+    if (answer.addresses.empty() || answer.withdrawn) return {.error = answer.error, .cause = answer.message()};
+    Resolved found;
+    for (const auto& address : answer.addresses) found.endpoints.emplace_back(address, port);
+    return found;
+}
+
 }  // namespace
 
-/// Polls, because the thread may outlive the executor and so cannot post to it.
 asio::awaitable<bool> run_in_background(std::function<void()> work, std::function<bool()> abandoned) {
     asio::steady_timer timer(co_await asio::this_coro::executor);
     ProcessOwner owner;
@@ -52,22 +58,19 @@ asio::awaitable<bool> run_in_background(std::function<void()> work, std::functio
     co_return true;
 }
 
-asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned) {
-    const auto found = std::make_shared<Resolved>();
-    if (const auto address = asio::ip::make_address(host.name, found->error); !found->error) {
-        found->endpoints.emplace_back(address, host.port);
-        co_return *found;
+asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned, std::chrono::milliseconds timeout) {
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    ProcessOwner owner;
+    owner.claim();
+    dns::Lookup lookup(host.name, timeout);
+    auto answer = lookup.poll();
+    while (!answer) {
+        timer.expires_after(lookup.pause());
+        co_await timer.async_wait(kAsValue);
+        if (abandoned() || owner.inherited()) co_return Resolved{.error = asio::error::operation_aborted};
+        answer = lookup.poll();
     }
-    const auto look_up = [found, host] {
-        asio::io_context unused;
-        const auto entries =
-            asio::ip::tcp::resolver(unused).resolve(host.name, std::to_string(host.port), found->error);
-        found->endpoints.assign(entries.begin(), entries.end());
-    };
-    auto lookup = run_in_background(look_up, std::move(abandoned));
-    const bool finished = co_await std::move(lookup);
-    if (!finished) co_return Resolved{.error = asio::error::operation_aborted};
-    co_return *found;
+    co_return resolved_from(*answer, host.port);
 }
 
 }  // namespace zabd::client

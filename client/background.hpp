@@ -1,7 +1,6 @@
 // Calls that may block for long and cannot be cancelled: name resolution, and Kerberos.
 //
-// Each gets a thread of its own, which nobody joins. Asio's resolver is not used asynchronously: its thread takes the
-// program's signals, and the destructor of the program's io_context waits for it, in a forked child for ever.
+// They run on threads that nobody joins. The coroutines poll, because such a thread may outlive their executor.
 #pragma once
 
 #include "client/hosts.hpp"
@@ -9,7 +8,9 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
+#include <chrono>
 #include <functional>
+#include <string>
 #include <vector>
 
 namespace zabd::client {
@@ -20,9 +21,12 @@ boost::asio::awaitable<bool> run_in_background(std::function<void()> work, std::
 struct Resolved {
     boost::system::error_code error{};  // operation_aborted if abandoned
     std::vector<boost::asio::ip::tcp::endpoint> endpoints{};
+    std::string cause{};  // of the error, for people
 };
 
-/// Needs no thread for a numeric address.
-boost::asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned);
+/// If the resolver is slow or fails, gives its last good answer, unless it has said that the name no longer exists: the
+/// address may belong to another ensemble by now. Needs no thread for a numeric address.
+boost::asio::awaitable<Resolved> resolve(Host host, std::function<bool()> abandoned,
+                                         std::chrono::milliseconds timeout = std::chrono::seconds(30));
 
 }  // namespace zabd::client

@@ -55,17 +55,16 @@ asio::awaitable<std::optional<Login>> Dialer::prepare_login(const Host& host) {
 }
 
 asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const std::shared_ptr<void>& owner) {
-    auto lookup = resolve(host, [this] { return protocol_.over(); });
+    auto lookup = resolve(host, [this] { return protocol_.over(); }, options_.connect_timeout);
     auto found = co_await std::move(lookup);
-    if (found.error) report_failure(host, found.error.message());
+    if (found.error) report_failure(host, found.cause);
     if (found.error || protocol_.over()) co_return false;
     // If the first of several addresses does not reply, the attempt times out there. So each round starts with another
     // address.
     auto& endpoints = found.endpoints;
-    if (endpoints.empty()) co_return false;
     const auto first = round % endpoints.size();
     std::ranges::rotate(endpoints, endpoints.begin() + static_cast<std::ptrdiff_t>(first));
-    start_timeout(owner);  // not earlier: name resolution cannot be cancelled, and may take longer
+    start_timeout(owner);
     const auto error = co_await channel_.connect(std::move(endpoints));
     if (error) {
         report_failure(host, error == asio::error::operation_aborted ? "timed out" : error.message());

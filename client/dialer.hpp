@@ -1,6 +1,6 @@
 // Opens the client's connections, one at a time: the first step of the login, the server's name, TCP, and TLS.
 //
-// Deadline  Options::connect_timeout for TCP and TLS together. The login's step and the name have none.
+// Deadline  Options::connect_timeout for the name, and again for TCP and TLS together. The login's step has none.
 // End       hang_up() ends a pause or an attempt early. Once the protocol is over, no attempt succeeds and no failure
 //           is reported.
 // Threads   the client's strand only. One coroutine at a time may use dial() and pause(), which share a timer.

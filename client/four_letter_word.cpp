@@ -24,7 +24,7 @@ using asio::ip::tcp;
 /// Outlives a caller that has given up.
 struct Conversation {
     Conversation(const asio::any_io_executor& executor, Millis timeout)
-        : channel(executor), deadline(executor, timeout) {}
+        : channel(executor), deadline(executor, timeout), lookup_timeout(timeout) {}
 
     void stop() {
         stopped = true;
@@ -34,6 +34,7 @@ struct Conversation {
     Channel channel;
     std::optional<Tls> tls;
     asio::steady_timer deadline;  // cancelled at the end
+    Millis lookup_timeout;
     bool stopped = false;
     bool finished = false;
     WordAnswer answer;
@@ -41,7 +42,7 @@ struct Conversation {
 
 asio::awaitable<boost::system::error_code> converse(Conversation& with, const Host& host, const std::string& word,
                                                     std::size_t bytes_max) {
-    auto lookup = resolve(host, [&with] { return with.stopped; });
+    auto lookup = resolve(host, [&with] { return with.stopped; }, with.lookup_timeout);
     const auto found = co_await std::move(lookup);
     if (found.error) co_return found.error;
     auto error = co_await with.channel.connect(found.endpoints);

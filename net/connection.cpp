@@ -335,15 +335,15 @@ void ClientServer::stop_accepting() {
     connections_->secure_listener.reset();
 }
 
-Descriptor ClientServer::pause() {
+ListeningSockets ClientServer::pause() {
     auto listening = connections_->listener->duplicate();
-    if (listening.valid()) stop_accepting();
+    if (!listening.empty()) stop_accepting();
     return listening;
 }
 
 void ClientServer::hold() { connections_->accepting = connections_->writing = false; }
 
-void ClientServer::resume(Descriptor listening) {
+void ClientServer::resume(ListeningSockets listening) {
     connections_->accepting = connections_->writing = true;
     connections_->listener =
         Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));

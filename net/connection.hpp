@@ -174,13 +174,13 @@ public:
     /// Accepts no more connections, and reads no more input from the existing ones.
     void stop_accepting();
     /// The same, but new connections wait until resume(), here or in another process, with what this returns. The
-    /// secure port is closed: the keys of its connections stay in this process. Not valid: no descriptor is left, and
+    /// secure port is closed: the keys of its connections stay in this process. Empty: no descriptor is left, and
     /// nothing has changed.
-    [[nodiscard]] Descriptor pause();
+    [[nodiscard]] ListeningSockets pause();
     /// Until resume(), neither reads nor writes: another process may still go on with the same connections. A
     /// connection that is closed meanwhile loses its queued bytes.
     void hold();
-    void resume(Descriptor listening);
+    void resume(ListeningSockets listening);
     [[nodiscard]] std::vector<ConnectionId> connections() const;
     /// While paused. nullopt: it speaks TLS, is being closed, or is answered a four-letter word. The image gets the
     /// socket itself, so no further descriptor is needed. After this, the object must only be destroyed.

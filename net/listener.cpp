@@ -1,12 +1,12 @@
 #include "net/listener.hpp"
 
 #include "base/host_port.hpp"
-#include "net/listen_check.hpp"
-#include "wire/server_lines.hpp"
+#include "net/async_lookup.hpp"
+#include "net/peer_timer.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ip/v6_only.hpp>
+#include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -15,8 +15,8 @@
 
 #include <cerrno>
 #include <chrono>
+#include <list>
 #include <utility>
-#include <vector>
 
 namespace zabd::net {
 namespace {
@@ -27,49 +27,8 @@ using boost::system::error_code;
 
 constexpr std::chrono::milliseconds kExhaustedPause{100};  // pause after running out of file descriptors
 constexpr std::chrono::seconds kNamePause{1};              // between two look-ups of our own name
+constexpr std::chrono::seconds kNameSilence{4};            // of the name server, until that is the obstacle
 constexpr int kAcceptsPerTurnMax = 64;                     // so that other sockets are served in between
-
-/// Whether a host name may lead to an address of this machine later.
-bool is_name_error(const std::string& address, const error_code& error) {
-    if (address.empty() || is_ip_address(address)) return false;
-    return error == boost::system::errc::address_not_available ||
-           error.category() == asio::error::get_netdb_category() ||
-           error.category() == asio::error::get_addrinfo_category();
-}
-
-std::string cannot_listen(const std::string& address, std::uint16_t port, const std::string& reason) {
-    return "cannot listen on " + (address.empty() ? "*" : address) + ":" + std::to_string(port) + ": " + reason;
-}
-
-std::vector<tcp::endpoint> endpoints_of(asio::io_context& io, const std::string& address, std::uint16_t port,
-                                        error_code& error) {
-    if (wire::is_wildcard(address)) return {{asio::ip::address_v6::any(), port}, {asio::ip::address_v4::any(), port}};
-    std::vector<tcp::endpoint> endpoints;
-    tcp::resolver resolver{io};
-    for (const auto& entry : resolver.resolve(address, std::to_string(port), error)) {
-        endpoints.push_back(entry.endpoint());
-    }
-    return endpoints;
-}
-
-void bind(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, error_code& error) {
-    if (acceptor.is_open()) acceptor.close(error);
-    // Not by Asio: every program that this process begins would inherit the socket, and keep the port.
-    const int descriptor = ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (descriptor < 0) return error.assign(errno, boost::system::system_category());
-    acceptor.assign(endpoint.protocol(), descriptor, error);
-    if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-    if (!error && endpoint.address().is_v6()) acceptor.set_option(asio::ip::v6_only(false), error);
-    if (!error) acceptor.bind(endpoint, error);
-}
-
-int backlog_or_most(int backlog) { return backlog < 0 ? int{tcp::acceptor::max_listen_connections} : backlog; }
-
-void bind_and_listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint, int backlog, error_code& error) {
-    bind(acceptor, endpoint, error);
-    if (!error) acceptor.listen(backlog_or_most(backlog), error);
-    if (!error) acceptor.non_blocking(true, error);
-}
 
 int open_spare() { return ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
 
@@ -98,64 +57,51 @@ LocalEnd local_end_of(const Descriptor& socket) {
 }
 
 struct Listener::Impl : std::enable_shared_from_this<Impl> {
-    Impl(asio::io_context& io, OnAccept handler)
-        : acceptor(io), pause_timer(io), resolver(io), on_accept(std::move(handler)) {}
+    struct Socket {
+        Socket(asio::io_context& io, Descriptor listening) : acceptor(io, listening.release()), pause_timer(io) {}
+
+        asio::posix::stream_descriptor acceptor;
+        asio::steady_timer pause_timer;
+    };
+
+    Impl(asio::io_context& io_context, OnAccept handler)
+        : io(io_context), lookup(io), retry(io), on_accept(std::move(handler)) {}
     ~Impl() {
         if (spare >= 0) ::close(spare);
     }
 
-    error_code listen_on(const std::vector<tcp::endpoint>& endpoints) {
-        error_code error;
-        for (const auto& endpoint : endpoints) {
-            bind_and_listen(acceptor, endpoint, backlog, error);
-            if (!error || error == asio::error::address_in_use) break;
-        }
-        if (!error) listens = true, wait();
-        return error;
+    void accept_from(ListeningSockets listening) {
+        port = local_end_of(listening.front()).port;
+        for (auto& socket : listening) wait(sockets.emplace_back(io, std::move(socket)));
     }
 
     void look_up() {
-        looking_up = true;
-        pause_timer.expires_after(kNamePause);
-        pause_timer.async_wait([self = shared_from_this()](const error_code& answered) {
-            if (!answered && self->looking_up)
-                self->obstacle = cannot_listen(self->address, self->port, "the name server does not answer");
-        });
-        resolver.async_resolve(address, std::to_string(port),
-                               [self = shared_from_this()](const error_code& error, const auto& entries) {
-                                   self->pause_timer.cancel();
-                                   if (!self->stopped) self->on_resolved(error, entries);
-                               });
-    }
-
-    void on_resolved(error_code error, const tcp::resolver::results_type& entries) {
-        looking_up = false;
-        if (!error) error = listen_on({entries.begin(), entries.end()});
-        obstacle = error ? cannot_listen(address, port, error.message()) : std::string();
-        if (!error) return;
-        pause_timer.expires_after(kNamePause);
-        pause_timer.async_wait([self = shared_from_this()](const error_code& cancelled) {
-            if (!cancelled && !self->stopped) self->look_up();
+        lookup.start({address, kNameSilence}, [this](const dns::Answer& answer) {
+            auto listening = listen_on(address, answer, port, backlog);
+            obstacle = listening ? std::string() : listening.error().where;
+            if (listening) return accept_from(std::move(*listening));
+            retry.start(kNamePause, [this] { look_up(); });
         });
     }
 
-    void wait() {
-        acceptor.async_wait(tcp::acceptor::wait_read, [self = shared_from_this()](const error_code& error) {
-            if (!error) self->accept_waiting();
-        });
+    void wait(Socket& socket) {
+        socket.acceptor.async_wait(asio::posix::descriptor_base::wait_read,
+                                   [self = shared_from_this(), &socket](const error_code& error) {
+                                       if (!error) self->accept_waiting(socket);
+                                   });
     }
 
-    void accept_waiting() {
+    void accept_waiting(Socket& socket) {
         for (int i = 0; i < kAcceptsPerTurnMax; ++i) {
-            const auto outcome = accept_one();
+            const auto outcome = accept_one(socket.acceptor);
             if (outcome == Outcome::kNoneWaiting) break;
-            if (outcome == Outcome::kExhausted) return close_one_and_pause();
+            if (outcome == Outcome::kExhausted) return close_one_and_pause(socket);
         }
-        if (acceptor.is_open()) wait();
+        if (socket.acceptor.is_open()) wait(socket);
     }
 
     enum class Outcome { kAccepted, kNoneWaiting, kExhausted };
-    Outcome accept_one() {
+    Outcome accept_one(asio::posix::stream_descriptor& acceptor) {
         if (!acceptor.is_open()) return Outcome::kNoneWaiting;  // closed by on_accept
         tcp::endpoint peer;
         auto size = static_cast<socklen_t>(peer.capacity());
@@ -169,30 +115,28 @@ struct Listener::Impl : std::enable_shared_from_this<Impl> {
         return exhausted ? Outcome::kExhausted : Outcome::kNoneWaiting;
     }
 
-    void close_one_and_pause() {
+    void close_one_and_pause(Socket& socket) {
         if (spare >= 0) {
             ::close(spare);
-            const int descriptor = ::accept4(acceptor.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
+            const int descriptor = ::accept4(socket.acceptor.native_handle(), nullptr, nullptr, SOCK_CLOEXEC);
             if (descriptor >= 0) ::close(descriptor);
         }
         spare = open_spare();
-        pause_timer.expires_after(kExhaustedPause);
-        pause_timer.async_wait([self = shared_from_this()](const error_code& error) {
-            if (!error && self->acceptor.is_open()) self->wait();
+        socket.pause_timer.expires_after(kExhaustedPause);
+        socket.pause_timer.async_wait([self = shared_from_this(), &socket](const error_code& error) {
+            if (!error && socket.acceptor.is_open()) self->wait(socket);
         });
     }
 
-    tcp::acceptor acceptor;
-    asio::steady_timer pause_timer;
-    tcp::resolver resolver;
+    asio::io_context& io;
+    std::list<Socket> sockets;
+    AsyncLookup lookup;
+    PeerTimer retry;
     OnAccept on_accept;
     std::string address;
     std::uint16_t port = 0;
     int backlog = -1;
     std::string obstacle;
-    bool looking_up = false;
-    bool listens = false;
-    bool stopped = false;
     int spare = open_spare();
 };
 
@@ -200,26 +144,24 @@ Listener::Listener(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Listener::~Listener() {
     error_code ignored;
-    impl_->stopped = true;
-    impl_->acceptor.close(ignored);
-    impl_->pause_timer.cancel();
-    impl_->resolver.cancel();
+    impl_->lookup.stop();
+    impl_->retry.stop();
+    for (auto& socket : impl_->sockets) {
+        socket.acceptor.close(ignored);
+        socket.pause_timer.cancel();
+    }
 }
 
 Result<std::unique_ptr<Listener>> Listener::open(asio::io_context& io, const std::string& address, std::uint16_t port,
                                                  int backlog, OnAccept on_accept) {
-    auto impl = std::make_shared<Impl>(io, std::move(on_accept));
-    impl->backlog = backlog;
-    error_code error;
-    const auto endpoints = endpoints_of(io, address, port, error);
-    if (!error) error = impl->listen_on(endpoints);
-    if (error) return failure(ErrorKind::kIo, cannot_listen(address, port, error.message()));
-    return std::unique_ptr<Listener>(new Listener(std::move(impl)));
+    auto listening = listen_on(address, port, backlog);
+    if (!listening) return std::unexpected(listening.error());
+    return go_on(io, std::move(*listening), backlog, std::move(on_accept));
 }
 
 Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io, const std::string& address,
                                                            std::uint16_t port, int backlog, OnAccept on_accept) {
-    if (address.empty() || is_ip_address(address)) return open(io, address, port, backlog, std::move(on_accept));
+    if (!is_host_name(address)) return open(io, address, port, backlog, std::move(on_accept));
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
     impl->address = address;
     impl->port = port;
@@ -228,42 +170,25 @@ Result<std::unique_ptr<Listener>> Listener::open_patiently(asio::io_context& io,
     return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
 
-std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, Descriptor listening, int backlog, OnAccept on_accept) {
+std::unique_ptr<Listener> Listener::go_on(asio::io_context& io, ListeningSockets listening, int backlog,
+                                          OnAccept on_accept) {
     auto impl = std::make_shared<Impl>(io, std::move(on_accept));
-    ::listen(listening.get(), backlog_or_most(backlog));
-    sockaddr_storage address{};
-    socklen_t size = sizeof address;
-    ::getsockname(listening.get(), reinterpret_cast<sockaddr*>(&address), &size);
-    error_code ignored;
-    impl->acceptor.assign(address.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(), listening.release(), ignored);
-    impl->listens = true;
-    impl->wait();
+    for (const auto& socket : listening) start_listening(socket, backlog);
+    impl->accept_from(std::move(listening));
     return std::unique_ptr<Listener>(new Listener(std::move(impl)));
 }
 
-Descriptor Listener::duplicate() const { return Descriptor::duplicate_of(impl_->acceptor.native_handle()); }
-
-ListenCheck check_listening(asio::io_context& io, const std::string& address, std::uint16_t port) {
-    tcp::acceptor acceptor(io);
-    error_code error;
-    for (const auto& endpoint : endpoints_of(io, address, port, error)) {
-        bind(acceptor, endpoint, error);
-        if (!error || error == asio::error::address_in_use) break;
-    }
-    if (!error) return {};
-    return {.in_use = error == asio::error::address_in_use,
-            .name_fails = is_name_error(address, error),
-            .error = cannot_listen(address, port, error.message())};
+ListeningSockets Listener::duplicate() const {
+    ListeningSockets copies;
+    for (auto& socket : impl_->sockets)
+        if (!copies.emplace_back(Descriptor::duplicate_of(socket.acceptor.native_handle())).valid()) return {};
+    return copies;
 }
 
-bool Listener::listens() const { return impl_->listens; }
+bool Listener::listens() const { return !impl_->sockets.empty(); }
 
 const std::string& Listener::obstacle() const { return impl_->obstacle; }
 
-std::uint16_t Listener::port() const {
-    if (!listens()) return impl_->port;
-    error_code error;
-    return impl_->acceptor.local_endpoint(error).port();
-}
+std::uint16_t Listener::port() const { return impl_->port; }
 
 }  // namespace zabd::net

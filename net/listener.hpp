@@ -1,4 +1,4 @@
-// A listening TCP socket. Accepted connections are passed on as file descriptors.
+// A listening TCP port, with a socket for each address. Accepted connections are passed on as file descriptors.
 //
 // Threads   Everything runs on the thread of the io_context.
 // Names     A host name may begin to resolve, or to lead to this machine, after the process has started, as the names of
@@ -10,6 +10,7 @@
 
 #include "base/result.hpp"
 #include "net/descriptor.hpp"
+#include "net/listening_sockets.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -47,16 +48,14 @@ class Listener {
 public:
     using OnAccept = std::function<void(Accepted)>;
 
-    /// Binds and listens. An empty `address`, 0.0.0.0 and :: all mean every interface, IPv4 and IPv6, as in Java; a
-    /// host name is resolved. `port` 0 selects a free port. `backlog` below 0 means the system's maximum.
+    /// Binds and listens: see listen_on().
     static Result<std::unique_ptr<Listener>> open(boost::asio::io_context& io, const std::string& address,
                                                   std::uint16_t port, int backlog, OnAccept on_accept);
-    /// The same, but a host name is looked up while the loop runs, again and again, until the listener listens on one of
-    /// its addresses.
+    /// The same, but a host name is looked up while the loop runs, again and again, until it leads to this machine.
     static Result<std::unique_ptr<Listener>> open_patiently(boost::asio::io_context& io, const std::string& address,
                                                             std::uint16_t port, int backlog, OnAccept on_accept);
-    /// With a socket that listens already, or did until somebody shut it down.
-    static std::unique_ptr<Listener> go_on(boost::asio::io_context& io, Descriptor listening, int backlog,
+    /// With sockets that listen already, or did until somebody shut them down.
+    static std::unique_ptr<Listener> go_on(boost::asio::io_context& io, ListeningSockets listening, int backlog,
                                            OnAccept on_accept);
     ~Listener();
 
@@ -64,8 +63,9 @@ public:
     /// Why it does not listen yet, with address and port; empty: it does, or begins to just now.
     [[nodiscard]] const std::string& obstacle() const;
     [[nodiscard]] std::uint16_t port() const;
-    /// The socket listens as long as anybody has a descriptor of it, and connections wait until somebody accepts them.
-    [[nodiscard]] Descriptor duplicate() const;
+    /// A socket listens as long as anybody has a descriptor of it, and connections wait until somebody accepts them.
+    /// Empty: no descriptor is left.
+    [[nodiscard]] ListeningSockets duplicate() const;
 
 private:
     struct Impl;

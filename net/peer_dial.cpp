@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "net/async_lookup.hpp"
 #include "net/peer_login.hpp"
 #include "net/peer_timer.hpp"
 #include "tls/endpoint.hpp"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <list>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -23,7 +25,7 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
-constexpr int kResolveShare = 4;  // 1/n of the timeout is for the name lookup if addresses of an earlier one are known
+constexpr int kResolveShare = 4;  // 1/n of the timeout is for the name lookup if there is another way to the server
 constexpr std::chrono::milliseconds kHeadStart{100};   // of each address over the next one
 constexpr std::chrono::milliseconds kLookAgain{1000};  // without an answer from any address, the name may have changed
 
@@ -57,10 +59,8 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     Impl(asio::io_context& io_context, KnownAddresses& known_addresses, std::vector<wire::Endpoint> dialled,
          std::chrono::milliseconds timeout_of_all, const PeerTls& peer_tls, OnDone on_done)
         : io(io_context),
-          resolver(io),
           deadline(io),
           timer(io),
-          patience(io),
           known(known_addresses),
           targets(std::move(dialled)),
           timeout(timeout_of_all),
@@ -71,69 +71,45 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
 
     void start() {
         deadline.start(timeout, [this] { give_up(); });
+        for (const auto& target : targets)
+            if (is_ip_address(target.host)) add_way(target, asio::ip::make_address(target.host));
         look_up();
-        for (const auto& target : targets) {
-            const bool numeric = is_ip_address(target.host);
-            if (numeric) add_ways(target);
-            if (awaited != 0 && (numeric || known.resolved.contains(target.host)))
-                patience.start(timeout / kResolveShare, [this] { do_without_names(); });
-        }
         if (!ways.empty()) asio::post(io, [self = shared_from_this()] { self->try_next(); });
     }
 
     void look_up() {
+        const bool has_way = !ways.empty() || std::ranges::any_of(targets, [this](const wire::Endpoint& target) {
+            return known.dialled_from.contains(target.host) || !dns::last_good_answer(target.host).empty();
+        });
         for (const auto& target : targets) {
-            if (is_ip_address(target.host)) continue;
-            ++awaited;
-            resolver.async_resolve(target.host, std::to_string(target.port),
-                                   [self = shared_from_this(), &target](const error_code& error, const auto& entries) {
-                                       self->on_resolved(target, error, entries);
-                                   });
+            if (is_ip_address(target.host) || !lookups.try_emplace(target, io).second) continue;
+            lookups.at(target).start({target.host, has_way ? timeout / kResolveShare : timeout},
+                                     [this, &target](const dns::Answer& answer) { on_resolved(target, answer); });
         }
     }
 
-    void on_resolved(const wire::Endpoint& target, const error_code& error,
-                     const tcp::resolver::results_type& entries) {
-        if (!done) return;
-        --awaited;
-        if (error) name_error = "the name " + target.host + " does not resolve: " + error.message();
-        if (!error && !entries.empty()) {
-            auto& addresses = known.resolved[target.host];
-            addresses.clear();
-            for (const auto& entry : entries) addresses.push_back(entry.endpoint().address().to_string());
-        }
-        add_ways(target);
+    void on_resolved(const wire::Endpoint& target, const dns::Answer& answer) {
+        lookups.erase(target);
+        if (answer.error) name_error = "the name " + target.host + " does not resolve: " + answer.message();
+        for (const auto& address : answer.addresses) add_way(target, address);
+        if (known.dialled_from.contains(target.host))
+            add_way(target, asio::ip::make_address(known.dialled_from.at(target.host)));
         try_next();
     }
 
-    void do_without_names() {
-        patient = false;
-        for (const auto& target : targets) add_ways(target);
-        try_next();
-    }
-
-    void add_ways(const wire::Endpoint& target) {
-        std::vector<std::string> addresses;
-        if (is_ip_address(target.host)) {
-            addresses.push_back(target.host);
-        } else {
-            if (known.resolved.contains(target.host)) addresses = known.resolved.at(target.host);
-            if (known.dialled_from.contains(target.host)) addresses.push_back(known.dialled_from.at(target.host));
-        }
-        for (const auto& address : addresses) {
-            const tcp::endpoint endpoint{asio::ip::make_address(address), target.port};
-            if (std::ranges::count(ways, endpoint, &Way::endpoint) == 0) ways.push_back({endpoint, target.host});
-        }
+    void add_way(const wire::Endpoint& target, const asio::ip::address& address) {
+        const tcp::endpoint endpoint{address, target.port};
+        if (std::ranges::count(ways, endpoint, &Way::endpoint) == 0) ways.push_back({endpoint, target.host});
     }
 
     /// The attempts that run go on.
     void try_next() {
         if (!done || connected) return;
-        if (failed == ways.size() && (awaited == 0 || !patient)) return give_up();
+        if (failed == ways.size() && lookups.empty()) return give_up();
         if (tried == ways.size()) return timer.start(kLookAgain, [this] { look_up(); });
         const auto way = ways[tried++];
         timer.start(kHeadStart, [this] { try_next(); });
-        auto& socket = sockets.emplace_back(resolver.get_executor());
+        auto& socket = sockets.emplace_back(io);
         socket.async_connect(way.endpoint, [self = shared_from_this(), way, &socket](error_code error) {
             if (!self->done || self->connected) return;
             if (!error && connected_to_itself(socket)) error = asio::error::connection_refused;
@@ -164,11 +140,10 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     }
 
     void shake_hands(const Accepted& made) {
-        tls.endpoint->connect(made.descriptor, host, timeout,
-                              [self = shared_from_this(), made](const tls::Handshake& handshake) {
-                                  asio::post(self->resolver.get_executor(),
-                                             [self, made, handshake] { self->on_handshake(made, handshake); });
-                              });
+        tls.endpoint->connect(
+            made.descriptor, host, timeout, [self = shared_from_this(), made](const tls::Handshake& handshake) {
+                asio::post(self->io, [self, made, handshake] { self->on_handshake(made, handshake); });
+            });
     }
 
     void on_handshake(Accepted made, const tls::Handshake& handshake) {
@@ -207,16 +182,13 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
         login.reset();
         deadline.stop();
         timer.stop();
-        patience.stop();
-        resolver.cancel();
+        lookups.clear();
         for (auto& socket : sockets) socket.close(ignored);
     }
 
     asio::io_context& io;
-    tcp::resolver resolver;
     PeerTimer deadline;
     PeerTimer timer;        // for each head start, then for the next lookup
-    PeerTimer patience;     // with the first lookups
     KnownAddresses& known;  // not to be used after `done`: its owner may be gone
     const std::vector<wire::Endpoint> targets;
     const std::chrono::milliseconds timeout;
@@ -226,9 +198,8 @@ struct PeerDial::Impl : std::enable_shared_from_this<Impl> {
     std::string hello;
     std::unique_ptr<PeerLogin> login;
     std::vector<Way> ways;
-    std::list<tcp::socket> sockets;  // one for each way that was tried
-    std::size_t awaited = 0;         // lookups
-    bool patient = true;             // they may still bring a way
+    std::list<tcp::socket> sockets;                 // one for each way that was tried
+    std::map<wire::Endpoint, AsyncLookup> lookups;  // that run
     std::size_t tried = 0;
     std::size_t failed = 0;
     bool refused = false;

@@ -2,11 +2,10 @@
 // before the next one is tried as well.
 //
 // Names     are resolved for every attempt, and again every second while no address answers, because a server may have
-//           moved. If that fails, or takes more than a quarter of the timeout, the addresses of the last successful
-//           lookup are used, so an ensemble does not depend on a working DNS server. DNS may name the old address for
-//           half a minute after a server has moved, so the address from which the server has dialled us is tried too,
-//           as the last one.
-// Threads   Everything runs on the io_context's thread, except the name lookup, which has a thread of its own.
+//           moved. If that fails in any way, the last good answer is used (dns/lookup.hpp), so an ensemble does not
+//           depend on a working DNS server. DNS may name the old address for half a minute after a server has moved, so
+//           the address from which the server has dialled us is tried too, as the last one.
+// Threads   Everything runs on the io_context's thread.
 // Bounds    The whole attempt ends within the timeout.
 #pragma once
 
@@ -33,8 +32,7 @@ struct DialOutcome {
 
 /// Addresses (as text) by host name.
 struct KnownAddresses {
-    std::map<std::string, std::vector<std::string>> resolved{};  // by the last successful lookup
-    std::map<std::string, std::string> dialled_from{};           // where the server on this host dialled us from
+    std::map<std::string, std::string> dialled_from{};  // where the server on this host dialled us from
 };
 
 class PeerDial {

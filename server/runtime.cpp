@@ -4,6 +4,7 @@
 #include "net/connection.hpp"
 #include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/config/host_names.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/core_driver.hpp"
 #include "server/core_feed.hpp"
@@ -40,6 +41,7 @@
 #include <csignal>
 #include <optional>
 #include <random>
+#include <set>
 #include <utility>
 
 namespace zabd::server {
@@ -156,6 +158,7 @@ private:
     RuntimeObserver* observer_ = nullptr;
     MemoryWatch memory_{config_};
     RecurringLog recurring_;
+    std::set<std::string> name_warnings_;  // that were logged
     EventLog event_log_{recurring_, config_.ensemble.has_value()};
     SecurityShell security_{io_, config_, *this, recurring_};
     ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
@@ -193,8 +196,8 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     auto& server = clients_.server();
     take_over_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_.restore(input); };
-    if (auto opened = taken.handover.listening.valid() ? take_over_->inherit(std::move(taken), step)
-                                                       : server.listen(config_.client_address, config_.client_port);
+    if (auto opened = !taken.handover.listening.empty() ? take_over_->inherit(std::move(taken), step)
+                                                        : server.listen(config_.client_address, config_.client_port);
         !opened)
         return opened;
     if (config_.secure_port)
@@ -302,6 +305,8 @@ void Runtime::Impl::join_ensemble() {
 
 /// A member's name may begin to lead to its machine after the member has started, as that of a container does.
 void Runtime::Impl::warn_of_own_name() {
+    for (const auto& warning : loopback_name_warnings(config_))
+        if (name_warnings_.insert(warning).second) spdlog::warn("{}", warning);
     for (const auto& obstacle : {clients_.server().obstacle(), peers_ ? peers_->obstacle() : std::string()}) {
         if (obstacle.empty()) continue;
         recurring_.warn(Recurring::kOwnName, "",

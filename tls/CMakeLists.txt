@@ -1,1 +1,1 @@
-zabd_folder(zabd_tls LINK zabd_base zabd_asio OpenSSL::SSL)
+zabd_folder(zabd_tls LINK zabd_base zabd_asio zabd_dns OpenSSL::SSL)

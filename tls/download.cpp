@@ -1,13 +1,23 @@
 #include "tls/download.hpp"
 
+#include "base/host_port.hpp"
+#include "dns/lookup.hpp"
 #include "tls/openssl.hpp"
 
+#include <boost/asio/ip/tcp.hpp>
 #include <openssl/http.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <ctime>
+#include <system_error>
 #include <utility>
 
 namespace zabd::tls {
@@ -40,18 +50,52 @@ std::string body_in(BIO* connection, std::time_t deadline) {
     return body;
 }
 
+std::chrono::seconds time_until(std::time_t deadline) {
+    return std::chrono::seconds(std::max<std::time_t>(deadline - std::time(nullptr), 1));
+}
+
+/// Returns an errno, or 0.
+int connect_within(int socket, const boost::asio::ip::tcp::endpoint& to, std::chrono::milliseconds timeout) {
+    if (::connect(socket, to.data(), static_cast<socklen_t>(to.size())) != 0 && errno != EINPROGRESS) return errno;
+    pollfd writable{socket, POLLOUT, 0};
+    int error = ETIMEDOUT;
+    socklen_t size = sizeof error;
+    if (TEMP_FAILURE_RETRY(::poll(&writable, 1, static_cast<int>(timeout.count()))) == 1)
+        ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
+    return error;
+}
+
+/// OpenSSL would look the name up without a deadline. Null if the environment names a proxy, which OpenSSL must dial.
+Result<Bio> connect_directly(const char* host, std::uint16_t port, std::time_t deadline) {
+    if (::OSSL_HTTP_adapt_proxy(nullptr, nullptr, host, 0) != nullptr) return Bio();
+    const auto answer = dns::Lookup(parse_host(host).value_or(host), time_until(deadline)).wait();
+    auto why = answer.message();
+    for (const auto& address : answer.addresses) {
+        const int socket =
+            ::socket(address.is_v6() ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        Bio owner(socket < 0 ? nullptr : ::BIO_new_socket(socket, BIO_CLOSE));
+        const int error = owner ? connect_within(socket, {address, port}, time_until(deadline)) : errno;
+        if (error == 0) return owner;
+        why = std::system_category().message(error);
+        if (error == ETIMEDOUT) break;
+    }
+    return failure(ErrorKind::kIo, why);
+}
+
 Result<WebAnswer> ask_once(const std::string& url, const std::string& ocsp_request, std::time_t deadline) {
     char *host = nullptr, *port = nullptr, *path = nullptr, *redirect = nullptr;
-    int https = 0;
+    int https = 0, number = 0;
     const int parsed =
-        ::OSSL_HTTP_parse_url(url.c_str(), &https, nullptr, &host, &port, nullptr, &path, nullptr, nullptr);
+        ::OSSL_HTTP_parse_url(url.c_str(), &https, nullptr, &host, &port, &number, &path, nullptr, nullptr);
     const Owned<char, free_text> owned_host(host), owned_port(port), owned_path(path);
     if (parsed != 1 || https != 0) return failure(ErrorKind::kIo, url + " is not an address for plain HTTP");
 
-    const auto seconds = static_cast<int>(std::max<std::time_t>(deadline - std::time(nullptr), 1));
+    const auto socket = connect_directly(host, static_cast<std::uint16_t>(number), deadline);
+    if (!socket) return failure(ErrorKind::kIo, url + " does not answer: " + socket.error().where);
+    const auto seconds = static_cast<int>(time_until(deadline).count());
     const auto request = ocsp_request.empty() ? Bio() : memory_bio(ocsp_request);
     const Owned<OSSL_HTTP_REQ_CTX, close_http> connection(
-        ::OSSL_HTTP_open(host, port, nullptr, nullptr, 0, nullptr, nullptr, nullptr, nullptr, 0, seconds));
+        ::OSSL_HTTP_open(host, port, nullptr, nullptr, 0, socket->get(), socket->get(), nullptr, nullptr, 0, seconds));
     const bool asked = connection && ::OSSL_HTTP_set1_request(connection.get(), path, nullptr,
                                                               request ? "application/ocsp-request" : nullptr,
                                                               request.get(), nullptr, 0, kBodyBytesMax, -1, 0) == 1;

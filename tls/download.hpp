@@ -1,6 +1,6 @@
 // Asks a web server for a CRL or an OCSP answer, by plain HTTP: both are signed.
 //
-// Waiting   Blocks for the lookups of names, and for two seconds in all.
+// Waiting   Blocks for about two seconds in all. Only the lookup of a proxy's name has no deadline.
 // Redirects 301 and 302 are followed, five times at most. OpenSSL's client tells of no others.
 #pragma once
 

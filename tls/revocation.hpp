@@ -3,7 +3,7 @@
 // Sources   With `ocsp`, the responder that the certificate names. With `crl`, if that gives no answer: a list of its
 //           issuer in the trust store, or else one at the certificate's distribution points. Both by plain HTTP, as
 //           usual: answers are signed. A certificate about which nothing can be learned is refused.
-// Waiting   A question blocks its thread for the name's lookup and two seconds. A verdict is kept for five minutes. What
+// Waiting   A question blocks its thread for about two seconds. A verdict is kept for five minutes. What
 //           a server has sent, or that it is silent, is kept for ten seconds, so that a crowd of clients asks it once.
 // Threads   any.
 #pragma once

@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "base/host_port.hpp"
 #include "client/as_value.hpp"
+#include "client/background.hpp"
 #include "client/security.hpp"
 #include "zabctl/command_failure.hpp"
 
@@ -59,12 +60,11 @@ public:
         : endpoint_(endpoint), channel_(std::make_shared<client::Channel>(executor)), deadline_(executor) {}
 
     asio::awaitable<void> send(std::string request) {
-        asio::ip::tcp::resolver resolver(deadline_.get_executor());
-        const auto port = std::to_string(endpoint_.host.port);
-        const auto [unknown, found] = co_await resolver.async_resolve(endpoint_.host.name, port, kAsValue);
-        check(unknown);
+        auto lookup = client::resolve(endpoint_.host, [] { return false; }, endpoint_.timeout);
+        const auto found = co_await std::move(lookup);
+        check(found.error);
         renew_deadline();
-        auto [error, address] = co_await asio::async_connect(channel_->socket(), found, kAsValue);
+        auto [error, address] = co_await asio::async_connect(channel_->socket(), found.endpoints, kAsValue);
         check(error);
         channel_->socket().non_blocking(true);
         if (endpoint_.tls) {

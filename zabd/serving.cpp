@@ -118,7 +118,7 @@ Life::End Life::serve_once() {
     Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] {
         using enum server::Runtime::Start;
-        runtime = server::Runtime::open(config_, repairs_, inheritance_.handover.listening.valid() ? kHot : kCold);
+        runtime = server::Runtime::open(config_, repairs_, inheritance_.handover.listening.empty() ? kCold : kHot);
         return runtime ? Result<void>() : std::unexpected(runtime.error());
     };
     server::SpaceWait wait(config_, options_.service_manager);

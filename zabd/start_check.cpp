@@ -1,6 +1,7 @@
 #include "zabd/start_check.hpp"
 
-#include "net/listen_check.hpp"
+#include "net/listening_sockets.hpp"
+#include "server/config/host_names.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/adoption.hpp"
 #include "server/security_shell.hpp"
@@ -8,8 +9,6 @@
 #include "storage/data_dir_check.hpp"
 #include "storage/hard_state.hpp"
 #include "tls/endpoint.hpp"
-
-#include <boost/asio/io_context.hpp>
 
 #include <cstdint>
 #include <filesystem>
@@ -52,15 +51,15 @@ std::vector<Listener> listeners_of(const server::Config& config) {
 }
 
 Result<void> check_listening(const server::Config& config, std::vector<std::string>& obstacles) {
-    boost::asio::io_context io;
     for (const auto& listener : listeners_of(config)) {
-        const auto possible = net::check_listening(io, listener.address, listener.port);
+        const auto possible = net::check_listening(listener.address, listener.port);
         if (possible.error.empty()) continue;
         const auto text = listener.prefix + possible.error;
         const bool starts = possible.in_use || (possible.name_fails && listener.waits_for_name);
         if (listener.required && !starts) return failure(ErrorKind::kIo, text);
         obstacles.push_back(text);
     }
+    for (auto& warning : server::loopback_name_warnings(config)) obstacles.push_back(std::move(warning));
     return check_key_files(config);
 }
 
@@ -101,8 +100,7 @@ Result<void> check_mounts(const server::Config& config) {
 }
 
 bool client_port_is_used(const server::Config& config) {
-    boost::asio::io_context io;
-    return net::check_listening(io, config.client_address, config.client_port).in_use;
+    return net::check_listening(config.client_address, config.client_port).in_use;
 }
 
 StartCheck check_start(const server::Config& config) {

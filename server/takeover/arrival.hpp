@@ -21,7 +21,7 @@ namespace zabd::server::takeover {
 
 class Arrival {
 public:
-    /// The references must outlive the object. Takes the listening socket out of `handover`, and those clients that
+    /// The references must outlive the object. Takes the listening sockets out of `handover`, and those clients that
     /// `config` does not admit: they are disconnected when the predecessor ends.
     static Result<Arrival> begin(Predecessor predecessor, Handover& handover, const Config& config,
                                  net::ClientServer& server);

@@ -24,10 +24,10 @@ Departure::Departure(Successor successor, const Config& config, const core::Core
 Departure::State Departure::advance(Zxid checkpointed, const std::string& objection) {
     if (successor_.has_ended()) return refuse("the new process has ended");
     if (!objection.empty()) return refuse(objection);
-    if (!listening_.valid()) {
+    if (listening_.empty()) {
         if (checkpointed < zxid_asked_)
             return steady_clock::now() < deadline_ ? State::kWaiting : refuse("its checkpoint is not written in time");
-        if (listening_ = server_.pause(); !listening_.valid()) return refuse("it has no descriptor left");
+        if (listening_ = server_.pause(); listening_.empty()) return refuse("it has no descriptor left");
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsPatience;
     }
@@ -41,8 +41,8 @@ Departure::State Departure::advance(Zxid checkpointed, const std::string& object
 Departure::State Departure::refuse(const std::string& why) {
     spdlog::warn("this process goes on: {}", why);
     successor_.refuse(why);
-    if (!listening_.valid()) return State::kDeclined;
-    server_.resume(std::move(listening_));
+    if (listening_.empty()) return State::kDeclined;
+    server_.resume(std::exchange(listening_, {}));
     if (config_.secure_port)
         if (auto opened = server_.listen_secure(config_.secure_address, *config_.secure_port); !opened)
             spdlog::error("{}", opened.error().where);
@@ -50,7 +50,7 @@ Departure::State Departure::refuse(const std::string& why) {
 }
 
 Succession Departure::collect() && {
-    ZABD_ASSERT(listening_.valid());
+    ZABD_ASSERT(!listening_.empty());
     Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
     const auto connections = server_.connections();
     for (const auto id : connections) {

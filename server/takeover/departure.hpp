@@ -34,7 +34,7 @@ public:
     /// has come. `objection`: why the server cannot be replaced now; empty: it can.
     State advance(Zxid checkpointed, const std::string& objection);
     /// The second step has begun.
-    [[nodiscard]] bool has_paused() const { return listening_.valid(); }
+    [[nodiscard]] bool has_paused() const { return !listening_.empty(); }
     /// In place of all further calls: the server stops.
     void cancel() { successor_.refuse("it was told to stop"); }
     /// After kQuiet, when the log is closed. The ClientServer must then only be destroyed.
@@ -48,7 +48,7 @@ private:
     const core::Core& core_;
     net::ClientServer& server_;
     Zxid zxid_asked_;                                 // applied when the successor asked
-    net::Descriptor listening_;                       // valid in the second step
+    net::ListeningSockets listening_;                 // empty before the second step
     std::chrono::steady_clock::time_point deadline_;  // of the step
     std::chrono::steady_clock::time_point slow_clients_until_;
 };

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "wire/jute.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -11,6 +12,7 @@ namespace zabd::server::takeover {
 namespace {
 
 constexpr std::int32_t kFormat = 1;
+constexpr std::int32_t kMoreSocketsMax = 4096;  // more addresses than a DNS answer can hold
 
 struct ClientRecord {
     bool ipv6 = false;
@@ -30,7 +32,9 @@ std::string encoded_handover(const Handover& handover) {
     encoder.put_int(static_cast<std::int32_t>(handover.clients.size()));
     for (const auto& [connection, client] : handover.clients)
         wire::encode(encoder, ClientRecord{connection.ipv6, connection.received, connection.unsent, client});
-    if (handover.recorded.first != 0) wire::encode(out, handover.recorded);
+    const auto more_sockets = static_cast<std::int32_t>(handover.listening.size()) - 1;
+    if (handover.recorded.first != 0 || more_sockets > 0) wire::encode(out, handover.recorded);
+    if (more_sockets > 0) encoder.put_int(more_sockets);
     return out;
 }
 
@@ -55,7 +59,7 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descri
     const auto count = in.get_int();
     if (in.failed() || count < 0 || static_cast<std::size_t>(count) + 1 != descriptors.size())
         return failure(ErrorKind::kIo, "the running server has handed over something incomplete");
-    handover.listening = std::move(descriptors.front());
+    handover.listening.push_back(std::move(descriptors.front()));
     for (std::size_t i = 1; i < descriptors.size(); ++i) {
         ClientRecord record;
         wire::decode(in, record);
@@ -68,11 +72,13 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descri
     }
     if (in.failed()) return failure(ErrorKind::kIo, "the running server has handed over something malformed");
     handover.recorded = wire::decode_recorded_epochs(in.rest());
+    (void)in.get_long();  // those epochs
+    handover.listening.resize(1 + std::clamp(in.get_int(), 0, kMoreSocketsMax));
     return handover;
 }
 
 std::vector<int> descriptors_of(const Handover& handover) {
-    std::vector<int> descriptors{handover.listening.get()};
+    std::vector<int> descriptors{handover.listening.front().get()};
     for (const auto& client : handover.clients) descriptors.push_back(client.connection.socket.get());
     return descriptors;
 }

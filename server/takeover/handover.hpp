@@ -1,10 +1,12 @@
-// What a server gives to the process that takes its place: the listening socket and its clients, each with its
+// What a server gives to the process that takes its place: the listening sockets and its clients, each with its
 // connection, session and watches. The clients notice nothing.
 //
-// Format    the descriptors go beside the bytes, in this order: the listening socket, then each client's. The bytes are
-//           records in ZooKeeper's encoding behind a version. Every later version of zabd must read format 1
+// Format    the descriptors go beside the bytes, in this order: the first listening socket, then each client's. The bytes
+//           are records in ZooKeeper's encoding behind a version. Every later version of zabd must read format 1
 //           (tests/unit/server/handover_test.cpp). In later formats a text with the first release that reads it follows
 //           the version, for the messages of earlier ones.
+// Sockets   If there are more listening sockets, their number ends the bytes, where 0.3.0 does not look. They are sent
+//           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
 #pragma once
 
 #include "base/ids.hpp"
@@ -26,10 +28,10 @@ struct HandedClient {
 };
 
 struct Handover {
-    net::Descriptor listening;
+    net::ListeningSockets listening;
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
-    wire::RecordedEpochs recorded{};  // at the end of the bytes. 0.2.0 neither writes nor reads them
+    wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

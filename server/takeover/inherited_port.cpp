@@ -3,57 +3,60 @@
 #include "net/listener.hpp"
 #include "wire/server_lines.hpp"
 
-#include <boost/asio/io_context.hpp>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::server::takeover {
-namespace {
 
-/// Connections wait until somebody accepts them.
-Result<net::Descriptor> listening_socket(const Config& config, std::uint16_t port) {
-    boost::asio::io_context never_run;
-    const auto listener = net::Listener::open(never_run, config.client_address, port, config.client_backlog, {});
-    if (!listener) return std::unexpected(listener.error());
-    auto socket = (*listener)->duplicate();
-    if (!socket.valid()) return failure(ErrorKind::kIo, "no descriptor is left for the client port");
-    return socket;
-}
-
-}  // namespace
-
-Result<InheritedPort> InheritedPort::open(const Config& config, net::Descriptor inherited) {
-    auto trial = listening_socket(config, 0);  // shows which address a start would take
+Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSockets inherited) {
+    auto trial = net::listen_on(config.client_address, 0, config.client_backlog);  // on the addresses of a start
     if (!trial) return std::unexpected(trial.error());
-    const auto had = net::local_end_of(inherited), free = net::local_end_of(*trial);
+    const auto had = net::local_end_of(inherited.front()).port, free = net::local_end_of(trial->front()).port;
 
     InheritedPort port(config);
-    port.address_ = free.address;
-    port.number_ = config.client_port != 0 ? config.client_port : config.serves_only_tls() ? free.port : had.port;
-    if (port.number_ == had.port) {
-        port.listening_ = std::move(inherited);
-        port.in_the_way_ = had.address != free.address;
-        return port;
+    port.number_ = config.client_port != 0 ? config.client_port : config.serves_only_tls() ? free : had;
+    port.listening_ = std::move(*trial);
+    for (const auto& socket : port.listening_) port.addresses_.push_back(net::local_end_of(socket).address);
+    if (port.number_ != had) inherited.clear();
+    for (auto& socket : inherited) {
+        const auto same = std::ranges::find(port.addresses_, net::local_end_of(socket).address);
+        if (same == port.addresses_.end()) {
+            port.in_the_way_.push_back(std::move(socket));
+        } else {
+            port.listening_[same - port.addresses_.begin()] = std::move(socket);
+        }
     }
-    auto opened = port.number_ == free.port ? std::move(trial) : listening_socket(config, port.number_);
-    if (!opened) return std::unexpected(opened.error());
-    port.listening_ = std::move(*opened);
+    if (port.in_the_way_.empty())
+        if (auto opened = port.open_missing(); !opened) return std::unexpected(opened.error());
     return port;
+}
+
+Result<void> InheritedPort::open_missing() {
+    for (auto& socket : listening_) {
+        if (net::local_end_of(socket).port == number_) continue;
+        auto opened = net::listen_like(socket, number_, config_->client_backlog);
+        if (!opened) return std::unexpected(opened.error());
+        socket = std::move(*opened);
+    }
+    return {};
 }
 
 bool InheritedPort::admits(const net::Descriptor& connection) const {
     if (config_->serves_only_tls()) return false;
-    return wire::is_wildcard(address_) || net::local_end_of(connection).address == address_;
+    return wire::is_wildcard(addresses_.front()) ||
+           std::ranges::count(addresses_, net::local_end_of(connection).address) != 0;
 }
 
-Result<net::Descriptor> InheritedPort::claim() {
-    if (!in_the_way_) return std::move(listening_);
-    ::shutdown(listening_.get(), SHUT_RD);  // for the predecessor too, which closing it would not reach
-    auto opened = listening_socket(*config_, number_);
-    if (!opened) ::listen(listening_.get(), SOMAXCONN);
-    listening_ = {};
-    return opened;
+Result<net::ListeningSockets> InheritedPort::claim() {
+    // For the predecessor too, which closing them would not reach.
+    for (const auto& socket : in_the_way_) ::shutdown(socket.get(), SHUT_RD);
+    const auto opened = open_missing();
+    if (opened) return std::move(listening_);
+    listening_.clear();
+    for (const auto& socket : in_the_way_) net::start_listening(socket, -1);
+    return std::unexpected(opened.error());
 }
 
 }  // namespace zabd::server::takeover

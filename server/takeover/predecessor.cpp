@@ -46,6 +46,15 @@ std::expected<Message, LocalLink::Failure> receive_message(LocalLink& link) {
     return message;
 }
 
+LocalLink::Outcome fetch_more_sockets(LocalLink& link, net::ListeningSockets& listening) {
+    if (listening.size() == 1) return {};
+    if (auto asked = link.send({&kMoreSockets, 1}); !asked) return asked;
+    auto more = link.receive_descriptors(listening.size() - 1);
+    if (!more) return std::unexpected(more.error());
+    for (std::size_t i = 1; i < listening.size(); ++i) listening[i] = std::move((*more)[i - 1]);
+    return {};
+}
+
 }  // namespace
 
 Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const std::function<bool()>& stops) {
@@ -67,7 +76,9 @@ Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const 
     if (message) {
         auto handover = decode_handover(message->text, std::move(message->descriptors));
         if (!handover) return std::unexpected(handover.error());
-        return Inheritance{std::move(*handover), Predecessor(std::move(*link))};
+        const auto fetched = fetch_more_sockets(*link, handover->listening);
+        if (fetched) return Inheritance{std::move(*handover), Predecessor(std::move(*link))};
+        message = std::unexpected(fetched.error());
     }
     switch (message.error()) {
         case LocalLink::Failure::kOutOfDescriptors:

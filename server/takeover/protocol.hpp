@@ -10,7 +10,8 @@
 // Deadlines Each process kills the other one when that takes too long, because it may hold the data directory. That
 //           loses nothing which was acknowledged.
 // Formats   The old process may have to open what the new one has written, until the confirmation.
-// Versions  All this is the same since 0.2.0, which confirms as soon as it has opened its data.
+// Versions  All this is the same since 0.2.0, which confirms as soon as it has opened its data. Only
+//           kMoreSockets is new in 0.4.0.
 #pragma once
 
 #include "server/config/config.hpp"
@@ -27,6 +28,8 @@ inline constexpr std::string_view kSocket = "zabd";  // see local_socket.hpp
 inline constexpr char kRefused = 'n';    // a text: why
 inline constexpr char kHandover = 'h';   // a text and descriptors (handover.hpp)
 inline constexpr char kConfirmed = 'y';  // nothing
+/// From the new process, if the handover announces more listening sockets. The answer is their descriptors.
+inline constexpr char kMoreSockets = 'l';
 
 /// For each step of the running server: writing its checkpoint, answering its requests, closing its data.
 [[nodiscard]] inline milliseconds step_timeout(const Config& config) {

@@ -16,7 +16,7 @@ namespace zabd::server::takeover {
 
 Result<void> TakeoverShell::inherit(Inheritance taken, const std::function<void(const core::Input&)>& step) {
     auto& [handover, predecessor] = taken;
-    ZABD_ASSERT(handover.listening.valid());
+    ZABD_ASSERT(!handover.listening.empty());
     const auto handed = handover.clients.size();
     if (predecessor) {
         auto arrival = Arrival::begin(std::move(*predecessor), handover, parts_.config, parts_.server);

@@ -6,7 +6,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <span>
 #include <utility>
+#include <vector>
 
 namespace zabd::server::takeover {
 
@@ -26,14 +28,14 @@ Result<void> Successor::hand_over(Handover& handover, std::chrono::milliseconds 
     constexpr std::chrono::seconds kEndMax{5};
     link_.limit_waiting(timeout, std::move(stops));
     auto outcome = send(handover);
-    if (outcome) outcome = await_confirmation();
+    if (outcome) outcome = await_confirmation(handover);
     if (outcome) return {};
     if (outcome.error() == kClosed) return failure(ErrorKind::kIo, "the new process has ended before it served");
 
     signal(SIGKILL);
     // If it has confirmed at the last moment, nobody knows what it has read from the clients or sent to them.
     link_.limit_waiting(kEndMax);
-    if (await_confirmation()) handover.clients.clear();
+    if (await_confirmation(handover)) handover.clients.clear();
     if (outcome.error() == kStopped) return failure(ErrorKind::kIo, "told to stop: killed the new process");
     if (outcome.error() == kOutOfDescriptors)
         return failure(ErrorKind::kIo, "the limit of open files is too low to send the clients' connections");
@@ -48,10 +50,15 @@ LocalLink::Outcome Successor::send(const Handover& handover) {
     return sent ? link_.send_descriptors(descriptors_of(handover)) : sent;
 }
 
-LocalLink::Outcome Successor::await_confirmation() {
+LocalLink::Outcome Successor::await_confirmation(const Handover& handover) {
     char answer = 0;
-    while (answer != kConfirmed)
+    while (answer != kConfirmed) {
         if (auto received = link_.receive({&answer, 1}); !received) return received;
+        if (answer != kMoreSockets) continue;
+        std::vector<int> more;
+        for (const auto& socket : std::span(handover.listening).subspan(1)) more.push_back(socket.get());
+        if (auto sent = link_.send_descriptors(more); !sent) return sent;
+    }
     return {};
 }
 

@@ -30,7 +30,7 @@ public:
 
 private:
     LocalLink::Outcome send(const Handover& handover);
-    LocalLink::Outcome await_confirmation();
+    LocalLink::Outcome await_confirmation(const Handover& handover);
     void signal(int number) const;
 
     LocalLink link_;

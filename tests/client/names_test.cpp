@@ -1,17 +1,17 @@
 // Names of servers that are slow to resolve, and have more than one address. The program's own getaddrinfo() makes
 // them.
+#include "client/background.hpp"
 #include "tests/client/support.hpp"
+#include "tests/mock_resolver.hpp"
 #include "wire/connect.hpp"
 
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/read.hpp>
 #include <boost/asio/write.hpp>
-#include <dlfcn.h>
-#include <netdb.h>
 
+#include <atomic>
 #include <chrono>
-#include <cstring>
 #include <optional>
 #include <thread>
 #include <vector>
@@ -28,6 +28,8 @@ namespace {
 constexpr auto kSlowName = "slow.test";  // 127.0.0.2 and 127.0.0.1, after a while
 constexpr auto kSlow = 1100ms;           // longer than a connection may take, and a question for the quorum
 constexpr Millis kConnectTimeout{300};
+constexpr auto kChangingName = "changing.test";
+std::atomic<const char*> changing_meaning = "127.0.0.1";
 
 /// Takes no connection: its queue is full, so that the system does not answer.
 class Deaf {
@@ -99,14 +101,36 @@ tcp::endpoint dead_address() { return {asio::ip::make_address("127.0.0.2"), serv
 }  // namespace
 
 extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo* hints, addrinfo** result) {
-    static const auto system = reinterpret_cast<decltype(&::getaddrinfo)>(::dlsym(RTLD_NEXT, "getaddrinfo"));
-    if (name == nullptr || std::strcmp(name, kSlowName) != 0) return system(name, service, hints, result);
-    std::this_thread::sleep_for(kSlow);
-    const int failed = system("127.0.0.2", service, hints, result);
-    if (failed != 0) return failed;
-    auto* last = *result;
-    while (last->ai_next != nullptr) last = last->ai_next;
-    return system("127.0.0.1", service, hints, &last->ai_next);
+    const auto meaning = [](std::string_view asked) -> std::string {
+        if (asked == kChangingName) return changing_meaning.load();
+        if (asked != kSlowName) return *changing_meaning == '\0' ? "" : "silent";  // no thread stays for later forks
+        std::this_thread::sleep_for(kSlow);
+        return "127.0.0.2 127.0.0.1";
+    };
+    return zabd::mock_getaddrinfo(meaning, name, service, hints, result);
+}
+
+TEST_CASE("a client goes past a silent name, and keeps an address until its name is withdrawn", "[client]") {
+    run([]() -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        const Host host{kChangingName, server_port()};
+        const auto servers = "silent.test:1," + host.name + ":" + std::to_string(host.port);
+        const Options options{.connect_timeout = 100ms, .shuffle_hosts = false};
+        for (int round = 0; round < 2; ++round) {
+            Client client(executor, servers, options);
+            const auto [error] = co_await client.connected(kTimeMax, as_value);
+            CHECK(!error);
+            co_await client.close();
+            changing_meaning = "silent";
+        }
+        changing_meaning = "";
+        Resolved found;
+        for (const auto end = timings::Clock::now() + kTimeMax; !found.error && timings::Clock::now() < end;) {
+            auto lookup = resolve(host, [] { return false; });
+            found = co_await std::move(lookup);
+        }
+        CHECK(found.endpoints.empty());
+    });
 }
 
 TEST_CASE("a server's dead address is given up in time, however long its name took to resolve", "[client]") {

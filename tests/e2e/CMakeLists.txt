@@ -26,7 +26,7 @@ if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, whi
 endif()
 
 # LD_PRELOAD cannot hold a path with a blank, so the shims go by their names, and LD_LIBRARY_PATH has their folder.
-foreach(shim slow_disk_shim full_disk_shim interrupting_shim stalling_shim)
+foreach(shim machine_shim slow_disk_shim full_disk_shim interrupting_shim stalling_shim)
     add_library(zabd_${shim} MODULE ${shim}.cpp)
     target_link_libraries(zabd_${shim} PRIVATE zabd_options ${CMAKE_DL_LIBS})
     string(TOUPPER zabd_${shim} variable)

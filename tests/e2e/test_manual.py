@@ -12,7 +12,7 @@ from sources import ROOT, grep
 
 PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
 PROGRAM_FOLDERS = ("admin", "base", "core", "net", "tls", "sasl", "server", "storage", "wire", "zab", "zabd",
-                   "znode", "backup")
+                   "znode", "backup", "dns")
 FRAGMENT_MIN = 6
 
 each_page = pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)

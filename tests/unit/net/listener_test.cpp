@@ -1,6 +1,7 @@
 #include "net/listener.hpp"
 
 #include "tests/catch.hpp"
+#include "tests/unit/net/mock_name.hpp"
 #include "tests/waiting.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -73,6 +74,27 @@ TEST_CASE("a name that does not resolve is an error, or is waited for", "[net][l
     REQUIRE(run_until(io, [&] { return (*listens)->listens(); }));
     CHECK((*listens)->obstacle().empty());
     CHECK((*listens)->port() != 0);
+}
+
+TEST_CASE("a listener has all addresses of its name that are this machine's", "[net][listener]") {
+    asio::io_context io{1};
+    const MockName name("fe80::1 127.0.0.2 127.0.0.3");  // the first cannot be bound without an interface
+    std::vector<std::string> reached;
+    const auto open = GENERATE(&Listener::open, &Listener::open_patiently);
+    const auto listener = open(io, name.text, 0, 16, [&](const Accepted& one) {
+        reached.push_back(local_end_of(Descriptor(one.descriptor)).address);
+    });
+    REQUIRE(listener);
+    REQUIRE(run_until(io, [&] { return (*listener)->listens(); }));
+    for (const auto* address : {"127.0.0.2", "127.0.0.3"}) {
+        tcp::socket client{io};
+        client.connect({asio::ip::make_address(address), (*listener)->port()});
+        CHECK(run_until(io, [&] { return !reached.empty() && reached.back() == address; }));
+    }
+
+    const MockName overlapping("127.0.0.4 127.0.0.3");
+    CHECK(check_listening(overlapping.text, (*listener)->port()).in_use);
+    CHECK_FALSE(listen_on(overlapping.text, (*listener)->port(), 16));
 }
 
 TEST_CASE("without descriptors waiting connections are closed, and accepting goes on later", "[net][listener]") {

@@ -1,6 +1,8 @@
 #include "net/peer_dial.hpp"
 
+#include "dns/lookup.hpp"
 #include "tests/catch.hpp"
+#include "tests/unit/net/mock_name.hpp"
 #include "tests/unit/net/peer_mesh.hpp"
 
 using namespace zabd;
@@ -51,10 +53,14 @@ TEST_CASE("what a name means is looked up anew, and remembered", "[net][peers]")
     PeerMesh mesh;
     const auto port = free_port();
     auto acceptor = mesh.listen(port);
-    Dial dial(mesh, "localhost", port, kOutOfReach, {.resolved = {{"localhost", {"127.0.0.9"}}}});
-    auto accepted = mesh.accept(acceptor);
-    CHECK(std::ranges::count(dial.known.resolved["localhost"], "127.0.0.1") > 0);
-    CHECK(std::ranges::count(dial.known.resolved["localhost"], "127.0.0.9") == 0);
+    const MockName name("127.0.0.9");
+    name.resolve_then_set("127.0.0.1");
+    const Dial first(mesh, name.text, port);  // falls back on the old address if the machine stalls
+    REQUIRE(mesh.until(
+        [&] { return dns::last_good_answer(name.text) == dns::Addresses{asio::ip::address_v4::loopback()}; }));
+    const Dial dial(mesh, name.text, port);
+    REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
+    CHECK(dial.outcome->socket.address == "127.0.0.1");
 }
 
 TEST_CASE("a name that cannot be resolved means what it meant before, if anything", "[net][peers]") {
@@ -67,7 +73,9 @@ TEST_CASE("a name that cannot be resolved means what it meant before, if anythin
     CHECK(without.outcome->socket.descriptor < 0);
     CHECK_FALSE(without.outcome->refused);
     CHECK_THAT(without.outcome->error, Catch::Matchers::StartsWith("the name " + name + " does not resolve: "));
-    Dial dial(mesh, name, port, kOutOfReach, {.resolved = {{name, {"127.0.0.9", "127.0.0.1"}}}});
+    const MockName known("127.0.0.9 127.0.0.1");
+    known.resolve_then_set(GENERATE("", "failing", "silent"));
+    Dial dial(mesh, known.text, port);
     auto accepted = mesh.accept(acceptor);
     REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
     CHECK(dial.outcome->socket.descriptor >= 0);
@@ -79,7 +87,7 @@ TEST_CASE("a server that has moved is found where it dialled us from", "[net][pe
     const auto port = free_port();
     auto acceptor = mesh.listen(port);
     SECTION("its name is not there yet") {
-        Dial dial(mesh, name, port, kOutOfReach, {.resolved = {}, .dialled_from = {{name, "127.0.0.1"}}});
+        Dial dial(mesh, name, port, kOutOfReach, {.dialled_from = {{name, "127.0.0.1"}}});
         auto accepted = mesh.accept(acceptor);
         REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
         CHECK(dial.outcome->socket.address == "127.0.0.1");
@@ -91,8 +99,8 @@ TEST_CASE("a server that has moved is found where it dialled us from", "[net][pe
         tcp::socket first{mesh.io}, second{mesh.io};
         first.connect(old.local_endpoint());
         second.async_connect(old.local_endpoint(), [](const auto&) {});
-        Dial dial(mesh, name, port, kOutOfReach,
-                  {.resolved = {{name, {"127.0.0.9"}}}, .dialled_from = {{name, "127.0.0.1"}}});
+        const MockName stale("127.0.0.9");
+        Dial dial(mesh, stale.text, port, kOutOfReach, {.dialled_from = {{stale.text, "127.0.0.1"}}});
         auto accepted = mesh.accept(acceptor);
         REQUIRE(mesh.until([&] { return dial.outcome.has_value(); }));
         CHECK(dial.outcome->socket.address == "127.0.0.1");

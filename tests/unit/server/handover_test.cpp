@@ -20,7 +20,7 @@ std::vector<net::Descriptor> files(std::size_t count) {
 }
 
 Handover example() {
-    Handover handover{.listening = any_file(), .zxid = Zxid::of(2, 7), .clients = {}};
+    Handover handover{.listening = files(1), .zxid = Zxid::of(2, 7), .clients = {}};
     HandedClient client;
     client.connection = {.socket = any_file(), .ipv6 = true, .received = "abc", .unsent = "defg"};
     client.client = {.address = "10.0.0.1",
@@ -54,7 +54,8 @@ TEST_CASE("format 1 of a handover is written and read as ever", "[server][takeov
     REQUIRE(handed_descriptors(format_1()) == 2);
     const auto read = decode_handover(format_1(), files(2));
     REQUIRE(read);
-    CHECK(read->listening.valid());
+    REQUIRE(read->listening.size() == 1);
+    CHECK(read->listening.front().valid());
     CHECK(read->zxid == Zxid::of(2, 7));
     REQUIRE(read->clients.size() == 1);
     CHECK(encoded_handover(*read) == format_1());
@@ -67,6 +68,19 @@ TEST_CASE("the recorded epochs follow format 1, where 0.2.0 does not look", "[se
     CHECK(bytes.starts_with(format_1()));
     CHECK(decode_handover(bytes, files(2))->recorded == handover.recorded);
     CHECK(decode_handover(format_1(), files(2))->recorded == wire::RecordedEpochs{});
+}
+
+TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[server][takeover]") {
+    auto handover = example();
+    handover.recorded = GENERATE(wire::RecordedEpochs{}, wire::RecordedEpochs{3, 5});
+    const auto with_one = encoded_handover(handover);
+    handover.listening = files(3);
+    const auto bytes = encoded_handover(handover);
+    CHECK(bytes.starts_with(with_one));
+    CHECK(descriptors_of(handover).size() == 2);
+    const auto read = decode_handover(bytes, files(2)).value();
+    CHECK(read.listening.size() == 3);
+    CHECK(read.recorded == handover.recorded);
 }
 
 TEST_CASE("a handover that is cut off, or of a later format, is an error", "[server][takeover]") {

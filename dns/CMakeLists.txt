@@ -1,0 +1,1 @@
+zabd_folder(zabd_dns LINK zabd_asio)

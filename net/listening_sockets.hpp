@@ -1,0 +1,42 @@
+// Opens the listening sockets of one port: one for each address of a host, in the resolver's order.
+//
+// Hosts     An empty host, 0.0.0.0 and :: all mean every interface, IPv4 and IPv6, as in Java. Of a name's addresses,
+//           those that this machine does not have are left out. If the port is in use on any other, nothing is opened.
+// Ports     0 selects one that is free on all addresses.
+// Backlog   below 0 means the system's maximum.
+#pragma once
+
+#include "base/result.hpp"
+#include "net/descriptor.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace zabd::dns {
+struct Answer;
+}
+
+namespace zabd::net {
+
+using ListeningSockets = std::vector<Descriptor>;
+
+/// Blocks for the lookup of a name, 30 s at most.
+Result<ListeningSockets> listen_on(const std::string& host, std::uint16_t port, int backlog);
+/// For a name that has been looked up.
+Result<ListeningSockets> listen_on(const std::string& host, const dns::Answer& answer, std::uint16_t port, int backlog);
+/// On the address of the socket `model`.
+Result<Descriptor> listen_like(const Descriptor& model, std::uint16_t port, int backlog);
+/// Also for a socket that listens already, or did until somebody shut it down. False: see errno.
+bool start_listening(const Descriptor& socket, int backlog);
+
+struct ListenCheck {
+    bool in_use = false;      // another process listens there
+    bool name_fails = false;  // the host name does not lead to an address of this machine
+    std::string error{};      // the text of listen_on(); empty: it would succeed
+};
+
+/// Binds the port and releases it again, without listening.
+ListenCheck check_listening(const std::string& host, std::uint16_t port);
+
+}  // namespace zabd::net

@@ -1,0 +1,139 @@
+"""Host names that are silent, have several addresses, or lead only to loopback. machine_shim.cpp resolves them."""
+
+import contextlib
+import os
+import shutil
+import subprocess
+
+import pytest
+
+import harness
+import releases
+import wire
+from admin import admin_server
+from ensemble import Ensemble
+from http_sessions import Owner
+from successions import PATIENT, Stall, begin_by_command, listening
+from waiting import SECONDS
+from wire import Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+BOTH = ("127.0.0.2", "127.0.0.1")
+
+
+@pytest.fixture
+def name(tmp_path, monkeypatch):
+    """Sets what a name means for the programs that the test starts, and returns the name."""
+    monkeypatch.setenv("LD_PRELOAD", os.environ["ZABD_MACHINE_SHIM"])
+    monkeypatch.setenv("ZABD_NAMES", str(tmp_path))
+
+    def define(host, *meaning):
+        (tmp_path / "next").write_text(" ".join(meaning))
+        (tmp_path / "next").replace(tmp_path / host)
+        return host
+    return define
+
+
+class NamedEnsemble(Ensemble):
+    def _server_line(self, number, *ports):
+        return super()._server_line(number, *ports).replace(harness.HOST, f"zoo{number}.test", 1)
+
+
+def session_at(address, server):
+    link = wire.RawConnection(address, server.port)
+    assert link.connect().timeout_ms > 0
+    return link
+
+
+def addresses_of(server):
+    return {place.removesuffix(f":{server.port}") for place in listening(server.pid)}
+
+
+def test_members_form_a_quorum_beside_a_silent_name_and_again_when_one_more_falls_silent(name, tmp_path):
+    for number in (1, 2, 3):
+        name(f"zoo{number}.test", harness.HOST)
+    with NamedEnsemble(tmp_path) as ensemble:
+        ensemble.kill_all()
+        name("zoo1.test", "silent")
+        ensemble.launch(2, 3)
+        ensemble.await_all_in()
+
+        assert ensemble.stop(2) == 0
+        for file in tmp_path.glob("*.test"):
+            shutil.copy(file, ensemble[2].directory)
+        ensemble[2].add_environment(ZABD_NAMES=str(ensemble[2].directory))
+        name("zoo2.test", "silent")     # for member 3, which has to call 2 back
+        ensemble.launch(2)
+        ensemble.await_all_in()
+
+
+@pytest.mark.parametrize("trouble", ["silent", "failing"])
+def test_an_http_session_outlasts_the_name_server(trouble, name, tmp_path):
+    with admin_server(tmp_path, clientPortAddress=name("zoo.test", harness.HOST)) as server:
+        owner = Owner(server)
+        name("zoo.test", trouble)
+        assert owner.done(server, "POST", "sessions/renew")["id"] == owner.id
+
+
+def test_debians_line_for_the_own_name_is_named_as_the_cause(name, tmp_path):
+    name("zoo1.test", "127.0.1.1")
+    member = NamedEnsemble(tmp_path)[1]
+    cause = "the name zoo1.test resolves to the loopback address 127.0.1.1"
+
+    def check():
+        return subprocess.run([harness.zabd_binary(), "--check", member.config_file], capture_output=True, text=True,
+                              check=True).stderr
+
+    assert cause in check()
+    member.launch()
+    with member:
+        member.await_in_log(f"{cause}.*/etc/hosts.*quorumListenOnAllIPs")
+    member.write_config(quorumListenOnAllIPs="true")
+    assert cause not in check()
+
+
+def test_a_hot_restart_keeps_the_socket_of_each_address(name, tmp_path):
+    server = harness.zabd(tmp_path, PATIENT, clientPortAddress=name("zoo.test", *BOTH))
+    with server, contextlib.ExitStack() as stack:
+        links = [stack.enter_context(session_at(address, server)) for address in BOTH]
+        for succeeds in (False, True):
+            stall = Stall(server, f"succeeds-{succeeds}")
+            server.add_environment(LD_PRELOAD=f"{os.environ['LD_PRELOAD']} {os.environ['ZABD_STALLING_SHIM']}")
+            stall.at("send")        # the request for the second socket
+            successor = begin_by_command(server)
+            stack.callback(successor.wait)
+            stack.callback(successor.kill)
+            stall.await_reached()
+            late = [stack.enter_context(wire.RawConnection(address, server.port)) for address in BOTH]
+            if succeeds:
+                stall.end()
+                assert server.process.wait(SECONDS) == 0
+                server.process = successor
+            else:
+                successor.kill()
+            assert all(link.connect().timeout_ms > 0 for link in late)
+            for link in links:
+                link.result(Op.EXISTS, wire.exists("/"))
+
+
+def test_a_hot_restart_follows_the_addresses_of_the_name(name, tmp_path):
+    server = harness.zabd(tmp_path, PATIENT, clientPortAddress=name("zoo.test", harness.HOST))
+    with server, session_at(harness.HOST, server) as link:
+        for addresses in (BOTH, (harness.HOST, "127.0.0.3"), (harness.HOST,)):
+            name("zoo.test", *addresses)
+            server.replace()
+            link.result(Op.EXISTS, wire.exists("/"))
+            assert addresses_of(server) == set(addresses)
+
+
+@pytest.mark.full
+def test_hot_restarts_to_and_from_a_release_with_one_socket(name, tmp_path):
+    earlier = releases.program_of("0.3.0", tmp_path)
+    server = harness.zabd(tmp_path, PATIENT, clientPortAddress=name("zoo.test", *BOTH))
+    with server, session_at(BOTH[0], server) as link:
+        for program, addresses in ((earlier, BOTH[:1]), (harness.zabd_binary(), BOTH)):
+            server.use_program(program)
+            server.replace()
+            link.result(Op.EXISTS, wire.exists("/"))
+            assert addresses_of(server) == set(addresses)
