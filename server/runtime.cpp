@@ -1,6 +1,7 @@
 #include "server/runtime.hpp"
 
 #include "base/text.hpp"
+#include "dns/lookup.hpp"
 #include "net/connection.hpp"
 #include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
@@ -187,8 +188,15 @@ private:
 // --- start -----------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
+    const auto descriptors = descriptor_budget(config_, descriptor_limit());
+    if (descriptors.overcommitted)
+        spdlog::warn(
+            "the limit of {} open files is too low for this configuration: connections can take the descriptors of the "
+            "log. Raise ulimit -n",
+            descriptor_limit());
+    dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
     auto options = net_options(config_);
-    options.descriptors_max = descriptor_budget(config_, descriptor_limit()).clients;
+    options.descriptors_max = descriptors.clients;
     options.read_bytes_total_max = memory_.budget().in_flight;
     options.write_bytes_total_max = memory_.budget().send_buffers;
     options.tls = security_.client_tls();

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "sasl/principal.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/process.hpp"
 
 #include <utility>
 
@@ -36,8 +37,9 @@ SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, 
     : config_(config), feed_(feed), log_(log), client_checks_(io), member_checks_(io), own_logins_(io) {}
 
 Result<void> SecurityShell::open() {
+    const auto budget = descriptor_budget(config_, descriptor_limit());
     if (config_.serves_tls())
-        if (auto opened = open_endpoint(client_tls_, client_tls_options(config_)); !opened) return opened;
+        if (auto opened = open_endpoint(client_tls_, client_tls_options(config_, budget)); !opened) return opened;
     if (config_.has_quorum_tls())
         if (auto opened = open_endpoint(quorum_tls_, endpoint_options(config_.quorum_tls)); !opened) return opened;
     return check_sasl(config_.sasl);

@@ -1,5 +1,7 @@
 #include "server/config/budgets.hpp"
 
+#include "server/config/host_names.hpp"
+
 #include <algorithm>
 
 namespace zabd::server {
@@ -35,6 +37,33 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
     return budget;
 }
 
+namespace {
+
+/// A TLS thread has three for its event loop, and a file or a download. A SASL thread has a keytab, two caches and a KDC.
+constexpr std::size_t kDescriptorsPerThread = 4;
+constexpr std::size_t kDescriptorsPerLookup = 3;     // the resolver keeps a socket for each name server
+constexpr std::size_t kDescriptorsPerNamedPort = 3;  // for further addresses
+
+/// Sets the numbers of the threads that depend on the configuration, and returns their descriptors.
+std::size_t budget_threads(const Config& config, std::size_t limit, DescriptorBudget& budget) {
+    budget.handshake_threads = static_cast<unsigned>(std::clamp<std::size_t>(limit / 128, 1, 64));
+    // The spare ones are for members that join later.
+    budget.lookups = all_host_names(config).size() + (config.ensemble ? budget.strangers / 2 : 0);
+    const auto& sasl = config.sasl;
+    std::size_t threads = (sasl.clients ? 1 : 0) + (sasl.members ? 1 : 0) + (sasl.own_login ? 1 : 0);
+    const auto add_tls = [&](const tls::Options& tls, std::size_t count) {
+        threads += count;
+        if (tls.crl || tls.ocsp) budget.lookups += 2;  // a responder and a distribution point
+    };
+    if (config.serves_tls()) add_tls(config.client_tls, budget.handshake_threads);
+    if (config.has_quorum_tls()) add_tls(config.quorum_tls, 1);
+    if (config.admin.enabled && config.admin.tls) add_tls(*config.admin.tls, 1);
+    if (config.metrics.enabled && config.metrics.https_port) add_tls(config.metrics.tls, 1);
+    return threads * kDescriptorsPerThread + budget.lookups * kDescriptorsPerLookup;
+}
+
+}  // namespace
+
 DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
     const auto own = std::min<std::size_t>(64, limit / 2);
     // Half of it is for the admin port, and a quarter for what its handlers open: sessions, files, calls of members.
@@ -48,7 +77,9 @@ DescriptorBudget descriptor_budget(const Config& config, std::size_t limit) {
         others += stages * budget.strangers + 3 * config.ensemble->servers.size();
         if (config.observer_master_port != 0) others += 2 * (budget.strangers + config.ensemble->servers.size());
     }
+    others += budget_threads(config, limit, budget) + listening_names(config).size() * kDescriptorsPerNamedPort;
     budget.clients = std::max(limit - std::min(others, limit), limit / 8);
+    budget.overcommitted = others + budget.clients > limit;
     return budget;
 }
 

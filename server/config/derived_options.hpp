@@ -13,7 +13,7 @@ namespace zabd::server {
 [[nodiscard]] core::Options core_options(const Config& config, WallTime start);
 void share_memory(const MemoryBudget& budget, core::Options& options);
 [[nodiscard]] net::ServerOptions net_options(const Config& config);
-[[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config);
+[[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget);
 [[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls);
 
 }  // namespace zabd::server

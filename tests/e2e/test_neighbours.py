@@ -4,6 +4,7 @@ How long the others wait is measured by scripts/bench neighbours.
 """
 
 import contextlib
+import os
 import pathlib
 import socket
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ import pytest
 import harness
 import mixed
 import releases
+import secured
 import wire
 from admin import admin_server
 from bulk import call_all, create_ephemerals, figure
@@ -150,10 +152,17 @@ def test_a_large_session_ends_beside_zookeeper(tmp_path: pathlib.Path) -> None:
         assert set(ensemble.digest_mismatches().values()) == {0}
 
 
-def test_clients_and_http_together_leave_storage_its_descriptors(tmp_path: pathlib.Path) -> None:
-    server = admin_server(tmp_path, {**SETTINGS, "preAllocSize": 1024})
+@pytest.mark.parametrize("secure", [False, True])
+def test_clients_and_http_together_leave_storage_its_descriptors(secure: bool, certificates: secured.Certificates,
+                                                                 tmp_path: pathlib.Path) -> None:
+    jaas = secured.written(tmp_path / "jaas", secured.digest_section("Server", user_ben="secret"))
+    security = {**secured.secure_settings(certificates), secured.JAAS: jaas} if secure else {}
+    server = admin_server(tmp_path, {**SETTINGS, **security, "preAllocSize": 1024})
+    server.add_environment(LD_PRELOAD=os.environ["ZABD_MACHINE_SHIM"])      # 128 processors
     server.use_limits("--nofile=256")
     with server, session(server) as writer, contextlib.ExitStack() as idle:
+        for _ in range(64 if secure else 0):        # a thread opens its event loop for its first handshake
+            secured.secure_session(server, secured.context(certificates, certificates.app)).close()
         for port in (server.admin_port, server.port):
             for _ in range(300):
                 with contextlib.suppress(ConnectionError):

@@ -33,6 +33,22 @@ TEST_CASE("clients, HTTP and strangers together leave descriptors for the storag
     config.ensemble.emplace(
         Ensemble{.self = ServerId{1}, .servers = {}, .membership = zab::Membership({ServerId{1}}), .config_text = ""});
     const auto budget = descriptor_budget(config, limit);
-    CHECK(budget.clients + budget.admin_port + 2 * budget.metrics_port + 4 * budget.strangers + 64 <= limit);
-    CHECK(budget.clients >= limit / 2);
+    const auto threads = 4 + 3 * budget.lookups;
+    CHECK(budget.clients + threads + budget.admin_port + 2 * budget.metrics_port + 4 * budget.strangers + 64 <= limit);
+    CHECK(budget.clients + threads >= limit / 2);
+    CHECK(threads <= limit / 16);
+    CHECK_FALSE(budget.overcommitted);
+    CHECK(descriptor_budget(config, 100).overcommitted);
+}
+
+TEST_CASE("the threads of TLS, SASL and lookups come out of the clients' descriptors", "[server][budgets]") {
+    Config config;
+    const auto plain = descriptor_budget(config, 1024);
+    config.secure_port = 2281;
+    config.secure_address = "zoo1";
+    config.sasl.clients = sasl::ServerOptions{};
+    const auto budget = descriptor_budget(config, 1024);
+    CHECK(budget.handshake_threads == 8);
+    CHECK(budget.lookups == 1);
+    CHECK(plain.clients - budget.clients == (8 + 1) * 4 + 3 + 3);
 }
