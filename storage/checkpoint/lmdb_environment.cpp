@@ -32,7 +32,6 @@ constexpr off_t kLockFileBytes = 4096;
 constexpr off_t kNewFilePages = 8;  // more than the empty databases need
 constexpr mode_t kMode = 0640;
 constexpr std::uint64_t kSyncSlice = 512 << 10;
-constexpr unsigned kWriteAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
 /// LMDB's own databases. kNames holds the names of the others. The keys of kFreePages are the ids of the transactions
 /// that freed pages, its values the number of pages and then the page numbers.
 constexpr MDB_dbi kNames = 1;
@@ -298,8 +297,7 @@ Result<void> LmdbEnvironment::sync(const std::function<void()>& between_slices) 
     const int descriptor = descriptor_of(env_);
     // Writing in slices first leaves little for the one fdatasync at the end.
     for (std::uint64_t at = 0; at < file_bytes(); at += kSyncSlice) {
-        if (::sync_file_range(descriptor, static_cast<off64_t>(at), kSyncSlice, kWriteAndWait) != 0)
-            return std::unexpected(sync_error());
+        if (!write_back_range(descriptor, at, kSyncSlice)) return std::unexpected(sync_error());
         between_slices();
     }
     if (::fdatasync(descriptor) != 0) return std::unexpected(sync_error());
@@ -307,7 +305,7 @@ Result<void> LmdbEnvironment::sync(const std::function<void()>& between_slices) 
 }
 
 Result<void> LmdbEnvironment::write_back() {
-    if (::sync_file_range(descriptor_of(env_), 0, 0, kWriteAndWait) != 0) return std::unexpected(sync_error());
+    if (!write_back_range(descriptor_of(env_), 0, 0)) return std::unexpected(sync_error());
     return {};
 }
 

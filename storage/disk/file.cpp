@@ -66,9 +66,7 @@ public:
 
     Result<void> write_back(std::uint64_t offset, std::uint64_t bytes) override {
         if (aligned_) return {};  // nothing is cached
-        constexpr unsigned kWritten = SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-        if (::sync_file_range(descriptor_, static_cast<off64_t>(offset), static_cast<off64_t>(bytes), kWritten) != 0)
-            return failed(path_, "write");
+        if (!write_back_range(descriptor_, offset, bytes)) return failed(path_, "write");
         return {};
     }
 
@@ -172,6 +170,15 @@ Result<std::string> read_whole(File& file, std::string buffer) {
     if (!read) return std::unexpected(read.error());
     buffer.resize(*read);
     return buffer;
+}
+
+bool write_back_range(int descriptor, std::uint64_t offset, std::uint64_t bytes) {
+    constexpr unsigned kWriteAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    if (::sync_file_range(descriptor, static_cast<off64_t>(offset), static_cast<off64_t>(bytes), kWriteAndWait) == 0)
+        return true;
+    // Other errors come from the disk. Linux reports them only once, so a second call would hide them.
+    const bool unavailable = errno == ENOSYS || errno == EOPNOTSUPP || errno == EINVAL || errno == EPERM;
+    return unavailable && ::fdatasync(descriptor) == 0;
 }
 
 Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end) {

@@ -68,6 +68,10 @@ FileSystem& real_file_system();
 /// Uses the memory of `buffer`.
 Result<std::string> read_whole(File& file, std::string buffer = {});
 
+/// As File::write_back(); 0 bytes means up to the end. Uses fdatasync where the kernel, the file system or a seccomp
+/// filter does not offer sync_file_range. False: errno has the cause.
+[[nodiscard]] bool write_back_range(int descriptor, std::uint64_t offset, std::uint64_t bytes);
+
 /// Overwrites the bytes from `begin` up to `end` with zeros. They go to the disk in slices, as the syncs of other files
 /// would wait behind one large write.
 Result<void> write_zeros(File& file, std::uint64_t begin, std::uint64_t end);

@@ -137,6 +137,11 @@ int fdatasync(int descriptor) {
     return result;
 }
 
+int sync_file_range(int descriptor, off64_t offset, off64_t size, unsigned flags) {
+    static auto* const next = next_of<int(int, off64_t, off64_t, unsigned)>("sync_file_range");
+    return fails(DiskCalls::instance().failures().write_back) ? -1 : next(descriptor, offset, size, flags);
+}
+
 int fsync(int descriptor) {
     static auto* const next = next_of<int(int)>("fsync");
     DiskCalls::instance().count_down();

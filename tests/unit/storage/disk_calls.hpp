@@ -44,6 +44,7 @@ public:
         int rename = 0;
         int make_directory = 0;
         int exchange = 0;  // of two names
+        int write_back = 0;
     };
     void fail(const Failures& failures);
 

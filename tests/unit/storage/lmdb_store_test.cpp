@@ -3,6 +3,7 @@
 #include "storage/checkpoint/lmdb_environment.hpp"
 #include "storage/checkpoint/lmdb_scan.hpp"
 #include "storage/checkpoint/pending_images.hpp"
+#include "storage/disk/file.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/checkpoint_model.hpp"
 #include "tests/unit/storage/disk_calls.hpp"
@@ -261,6 +262,7 @@ TEST_CASE("S-25: any other failure of a commit itself is final", "[storage][lmdb
     const auto c = GENERATE(values<Case>({
         {"a write fails", {.write = EIO}},
         {"a sync fails", {.sync = EIO}},
+        {"the write-back fails", {.write_back = EIO}},
     }));
     CAPTURE(c.name);
     const TemporaryDirectory directory;
@@ -273,6 +275,16 @@ TEST_CASE("S-25: any other failure of a commit itself is final", "[storage][lmdb
         CHECK(committed.error().code == ErrorKind::kIo);
     }
     // The process stops here. What the next one finds is the batch before.
+    tried.store.reset();
+    CHECK(state_in(directory.path()) == tried.expected);
+}
+
+TEST_CASE("checkpoint and log work without sync_file_range", "[storage][lmdb]") {
+    const Failing failing({.write_back = GENERATE(ENOSYS, EOPNOTSUPP, EINVAL, EPERM)});
+    const TemporaryDirectory directory;
+    CHECK(write_zeros(*real_file_system().create(directory.path() / "segment").value(), 0, 4096));
+    Tried tried(directory.path());
+    REQUIRE(tried.set(1, 10, 100));
     tried.store.reset();
     CHECK(state_in(directory.path()) == tried.expected);
 }
