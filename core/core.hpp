@@ -76,6 +76,8 @@ public:
     [[nodiscard]] Zxid zxid_applied() const;
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;
+    /// The log must allocate its next segment now, because writes may wait for it. Ask after each batch.
+    [[nodiscard]] bool wants_log_segment() const;
     [[nodiscard]] const zab::Members& members() const;
     /// For the process that takes this one's place.
     [[nodiscard]] Inherited bequest() const;

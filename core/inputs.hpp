@@ -109,6 +109,9 @@ inline constexpr std::uint64_t kUnlimitedRoom = std::numeric_limits<std::uint64_
 struct LogRoom {
     std::uint64_t bytes = kUnlimitedRoom;
     std::uint64_t segment_bytes = kUnlimitedRoom;  // of the file that this room is in
+    /// While the disk is not full: the room in files that exist already. Writes beyond it wait (log_space.hpp).
+    std::uint64_t allocated_bytes = kUnlimitedRoom;
+    bool has_next_segment = false;  // so the log cannot allocate more
 };
 
 /// The checkpoint or the audit log falls behind, and writes shall slow down (write_window.hpp).

@@ -1,5 +1,9 @@
-// What the room that is left in the log of a full disk may be used for.
+// What the room in the log may be used for.
 //
+// Admission A write waits until the log has allocated space for it, for those in flight and for the reserve. If the
+//           disk turns out to be full, the write is refused. So it never blocks the log.
+// Large     All writes need space for the largest one so far, so that small ones cannot starve it. Once the next segment
+//           exists, a write counts as half of it at most, because no more space would come.
 // Reserve   Options::log_reserve_bytes, or a quarter of the log's segment if that is less. Writes leave all of it,
 //           refusals of forwarded writes a half, and sessions that open or move a quarter. Those that close may use it up.
 // Short     a quarter of the reserve is gone. A leader then stops spending it on reconnects (zab::LogShort). A disk
@@ -27,6 +31,18 @@ public:
         return !limited() || bytes + left_by(use) <= room_.bytes;
     }
 
+    void expect_write(std::uint64_t bytes) { write_bytes_max_ = std::max(write_bytes_max_, bytes); }
+    /// The next write must wait, if records of so many bytes are in flight.
+    [[nodiscard]] bool lacks_allocation(std::uint64_t in_flight_bytes) const {
+        const auto write_bytes =
+            room_.has_next_segment ? std::min(write_bytes_max_, room_.allocated_bytes / 2) : write_bytes_max_;
+        return !limited() && in_flight_bytes + write_bytes + reserve() > room_.allocated_bytes;
+    }
+    /// It looks ahead, so that writes seldom wait.
+    [[nodiscard]] bool wants_next_segment(std::uint64_t in_flight_bytes) const {
+        return !room_.has_next_segment && lacks_allocation(2 * in_flight_bytes);
+    }
+
 private:
     [[nodiscard]] std::uint64_t reserve() const { return std::min(reserve_bytes_max_, room_.segment_bytes / 4); }
     [[nodiscard]] std::uint64_t left_by(LogUse use) const {
@@ -35,6 +51,7 @@ private:
     }
 
     std::uint64_t reserve_bytes_max_;
+    std::uint64_t write_bytes_max_ = 0;
     LogRoom room_;
 };
 

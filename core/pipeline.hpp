@@ -103,6 +103,7 @@ public:
     [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes = 0) const {
         return proposer_.has_room(use, txn_bytes);
     }
+    [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) { return proposer_.ask_for_log_space(bytes); }
     [[nodiscard]] bool is_whole() const { return machine_.is_whole(); }
     [[nodiscard]] Zxid zxid_applied() const { return machine_.zxid_applied(); }
     [[nodiscard]] const znode::State& state() const { return machine_.state(); }

@@ -93,6 +93,13 @@ public:
     [[nodiscard]] const LogSpace& log_space() const { return log_space_; }
     /// Whether the log has room for all proposals in flight and one more transaction of `txn_bytes`.
     [[nodiscard]] bool has_room(LogUse use, std::uint64_t txn_bytes) const;
+    /// False: a write of so many bytes must wait until awaits_log_space() is false.
+    [[nodiscard]] bool ask_for_log_space(std::uint64_t bytes) {
+        log_space_.expect_write(bytes + options_.log_overhead_bytes_max);
+        return !awaits_log_space();
+    }
+    [[nodiscard]] bool awaits_log_space() const { return log_space_.lacks_allocation(batched_log_bytes()); }
+    [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
     /// Follows the memory of the voters, and warns if the state comes close to it.
     void follow_memory(const zab::Participant& zab, Outputs& out);
     [[nodiscard]] const StateRoom& state_room() const { return state_room_; }
@@ -100,6 +107,12 @@ public:
     void check_invariants() const;
 
 private:
+    /// What the proposals in flight take in the log if they share a batch, as records that wait do.
+    [[nodiscard]] std::uint64_t batched_log_bytes() const {
+        constexpr std::uint64_t kRecordHeaderBytes = 16;
+        const auto count = in_flight_.size();
+        return in_flight_.log_bytes() - count * options_.log_overhead_bytes_max + count * kRecordHeaderBytes;
+    }
     /// Returns by how many bytes the state may grow.
     [[nodiscard]] std::uint64_t prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out);
     /// False: the transaction does not list the session's ephemerals.

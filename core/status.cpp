@@ -82,6 +82,7 @@ std::size_t Core::outstanding() const { return impl_->clients_.outstanding(); }
 std::size_t Core::write_bytes() const { return impl_->clients_.write_bytes(); }
 Zxid Core::zxid_applied() const { return impl_->pipeline_.zxid_applied(); }
 Zxid Core::log_needed() const { return impl_->pipeline_.zab().log_needed(); }
+bool Core::wants_log_segment() const { return impl_->pipeline_.proposer().wants_log_segment(); }
 const zab::Members& Core::members() const { return impl_->pipeline_.zab().members(); }
 Inherited Core::bequest() const { return {impl_->pipeline_.zab().recorded()}; }
 bool Core::is_connected(ConnectionId connection) const {

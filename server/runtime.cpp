@@ -351,6 +351,7 @@ void Runtime::Impl::report_pressure() {
 void Runtime::Impl::settle() {
     report_pressure();
     carry_out_batch();
+    if (core_->wants_log_segment()) storage_.request_log_segment();
     const bool idle = core_->outstanding() <= 1;  // apart from a single request
     // A member of an ensemble never waits for its disk, because its peers expect messages meanwhile (hazard S-29).
     if (const auto records = storage_.unflushed()) storage_.flush(core_->outstanding() <= records && !peers_);

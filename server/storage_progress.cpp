@@ -14,7 +14,8 @@ void StorageProgress::update(const storage::LogProgress& log) {
 std::optional<StorageProgress::Report> StorageProgress::report() const {
     const bool stuck = checkpoint_.behind && checkpoint_.out_of_space;
     if (checkpoint_.behind && !stuck) return std::nullopt;
-    return Report{{stuck ? 0 : log_.room_bytes, log_.segment_bytes}, {log_.zxid_durable}};
+    return Report{{stuck ? 0 : log_.room_bytes, log_.segment_bytes, log_.allocated_bytes, log_.has_next_segment},
+                  {log_.zxid_durable}};
 }
 
 bool StorageProgress::out_of_space() const {

@@ -124,7 +124,9 @@ void StorageShell::start_log_and_checkpoint() {
         release_free_memory();  // of the checkpoint's thread, which has just freed a batch
         report(progress);
     });
-    storage_.log->start(log_signal_.begin_source());
+    const auto report = log_signal_.begin_source();
+    report(storage_.log->progress());  // the first write needs allocated space too
+    storage_.log->start(report);
 }
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
@@ -204,6 +206,10 @@ void StorageShell::flush_now(bool may_wait) {
     if (const auto progress = storage_.log->flush(may_wait)) on_log_progress(*progress);
 }
 
+void StorageShell::request_log_segment() {
+    if (!log_stopped_ && !installing_ && !std::exchange(segment_requested_, true)) storage_.log->request_next_segment();
+}
+
 void StorageShell::open_snapshot(OnSnapshot ready) {
     if (installing_) return asio::post(io_, [ready = std::move(ready)] { ready(nullptr); });
     storage_.checkpoint->open_snapshot([this, ready = std::move(ready)](auto source) {
@@ -254,6 +260,7 @@ void StorageShell::on_installed(storage::Installed installed) {
 
 void StorageShell::on_log_progress(const storage::LogProgress& progress) {
     progress_.update(progress);
+    segment_requested_ = false;
     report_truncations(progress.truncations);
     report_log_begin(progress.zxid_begin);
     report_progress();

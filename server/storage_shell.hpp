@@ -67,6 +67,8 @@ public:
     /// Hands them to the log, at once or after a storage::CommitDelay. `may_wait`: if the last sync was fast, this
     /// thread may write and sync them itself (see Log::flush).
     void flush(bool may_wait);
+    /// See core::Core::wants_log_segment().
+    void request_log_segment();
 
     /// Receives a view of the newest checkpoint, on the io thread. nullptr: none can be opened now.
     using OnSnapshot = std::function<void(std::unique_ptr<storage::SnapshotSource>)>;
@@ -136,6 +138,7 @@ private:
     Zxid zxid_flushed_;
     storage::CommitDelay commit_delay_;
     boost::asio::steady_timer commit_timer_;
+    bool segment_requested_ = false;  // since the log's last progress
     bool log_stopped_ = false;
     bool installing_ = false;  // a snapshot
     using Deferred = std::variant<core::AppendToLog, core::PutCheckpoint, core::TruncateLog, core::SaveHardState>;

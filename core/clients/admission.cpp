@@ -94,7 +94,8 @@ bool Admission::may_write(Client& client, wire::OpCode op, std::size_t bytes) {
     const bool priority = WriteWindow::has_priority(op);
     const auto cost = priority ? 0 : WriteWindow::cost_of(bytes);
     const bool is_next = priority || credit_line_.empty() || (grant_ && grant_->spent <= grant_->share);
-    if (!is_next || !member_.window().admits(op)) return await_credit(client, cost), false;
+    const bool has_space = priority || !member_.leads() || core_.pipeline.ask_for_log_space(bytes);
+    if (!is_next || !has_space || !member_.window().admits(op)) return await_credit(client, cost), false;
     if (grant_) grant_->spent += cost;
     return true;
 }

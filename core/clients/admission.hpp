@@ -57,7 +57,10 @@ public:
     void release(Client& client);
 
     /// A client waits for credit, and there is some.
-    [[nodiscard]] bool has_credit_to_give() const { return !credit_line_.empty() && member_.window().has_credit(); }
+    [[nodiscard]] bool has_credit_to_give() const {
+        return !credit_line_.empty() && member_.window().has_credit() &&
+               !(member_.leads() && core_.pipeline.proposer().awaits_log_space());
+    }
     /// The next of those clients. Between the other two calls, its writes are admitted up to its share.
     [[nodiscard]] Turns::Turn next_for_credit() { return credit_line_.next(); }
     void begin_grant(Client& client);

@@ -107,7 +107,8 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
     if (from.packet.type == PacketType::kPing) return handle_touches(from);
     if (!learners_.contains(from.link)) return;
-    if (queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.may_continue(Chore::kLearners))
+    const bool has_space = core_.pipeline.ask_for_log_space(from.packet.data.size());
+    if (has_space && queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.may_continue(Chore::kLearners))
         return handle_question(from, out);
     if (from.packet.type == PacketType::kRevalidate) {  // its client is alive, however long the question waits
         const auto question = wire::decode_revalidation(from.packet.data.view());

@@ -62,7 +62,9 @@ public:
     void time_passed(int pressure_percent) { queues_.time_passed(core_.now.monotonic, pressure_percent); }
     void applied(Zxid zxid) { queues_.applied(zxid); }
     void handle_deferred(Outputs& out);
-    [[nodiscard]] bool has_deferred() const { return queues_.has_next() && role_.takes_writes(); }
+    [[nodiscard]] bool has_deferred() const {
+        return queues_.has_next() && role_.takes_writes() && !core_.pipeline.proposer().awaits_log_space();
+    }
     void answer_learners(Outputs& out);
     void note_requests_handled() { reconfigs_.note_requests_handled(); }
     /// The end of a session was applied, in any role.

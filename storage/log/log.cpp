@@ -63,6 +63,11 @@ public:
     ThreadedLog(const ThreadedLog&) = delete;
     ThreadedLog& operator=(const ThreadedLog&) = delete;
 
+    [[nodiscard]] LogProgress progress() const override {
+        ZABD_ASSERT(!thread_.joinable());
+        return writer_.progress();
+    }
+
     void start(std::function<void(const LogProgress&)> on_progress) override {
         ZABD_ASSERT(!thread_.joinable());
         on_progress_ = std::move(on_progress);
@@ -113,6 +118,10 @@ public:
             released_ = zxid;
             return true;
         });
+    }
+
+    void request_next_segment() override {
+        hand_over([&] { return next_requested_ = true; });
     }
 
     void stop() override {
@@ -177,6 +186,7 @@ private:
         if (!writer_.has_batch()) sleep_until_woken(lock);
         move_queue_to_writer();
         if (const auto zxid = std::exchange(released_, std::nullopt)) writer_.release_through(*zxid);
+        if (std::exchange(next_requested_, false)) writer_.request_next_segment();
         return !stopping_;
     }
 
@@ -189,7 +199,7 @@ private:
     }
 
     void sleep_until_woken(std::unique_lock<std::mutex>& lock) {
-        thread_waits_ = queue_.empty() && !released_ && !stopping_ && !segment_job_done_;
+        thread_waits_ = queue_.empty() && !released_ && !next_requested_ && !stopping_ && !segment_job_done_;
         const auto woken = [this] { return !thread_waits_; };
         if (const auto retry_at = writer_.retry_at(); retry_at && !segment_job_.valid()) {
             wake_.wait_for(lock, *retry_at - instant_of(steady_clock::now()), woken);
@@ -292,6 +302,7 @@ private:
     std::condition_variable wake_;
     std::vector<Task> queue_;
     std::optional<Zxid> released_;  // set by the core, not yet seen by the writer thread
+    bool next_requested_ = false;   // likewise
     bool segment_job_done_ = false;
     bool thread_waits_ = false;
     bool stopping_ = false;

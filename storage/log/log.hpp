@@ -61,7 +61,10 @@ struct LogProgress {
     std::uint64_t room_bytes = kUnlimitedRoom;
     Zxid zxid_begin{};              // records after this one can be read
     std::uint64_t truncations = 0;  // made durable since the start; zxid_durable is the value after the last of them
-    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the segment that room_bytes is in
+    std::uint64_t segment_bytes = kUnlimitedRoom;  // of the segment that room_bytes or allocated_bytes is in
+    /// Bytes of batches that have room after zxid_durable without a new file, whatever their sizes.
+    std::uint64_t allocated_bytes = kUnlimitedRoom;
+    bool has_next_segment = false;
     friend bool operator==(const LogProgress&, const LogProgress&) = default;
 };
 
@@ -78,6 +81,8 @@ public:
     static Result<std::unique_ptr<Log>> create(const LogOptions& options, Zxid zxid);
     virtual ~Log() = default;
 
+    /// Call it before start().
+    [[nodiscard]] virtual LogProgress progress() const = 0;
     /// Starts the writer thread. `on_progress` is called after every change of the progress.
     virtual void start(std::function<void(const LogProgress&)> on_progress) = 0;
     virtual void append(Zxid zxid, Bytes txn) = 0;
@@ -98,6 +103,8 @@ public:
     virtual void read(Zxid after, std::size_t bytes_max, std::function<void(Records)> done) = 0;
     /// The checkpoint holds everything up to `zxid`: segments without later records may be removed.
     virtual void discard_through(Zxid zxid) = 0;
+    /// Builds the next segment now, if it is missing. Otherwise that begins when the current one is half full.
+    virtual void request_next_segment() = 0;
     /// Flushes, writes and syncs what is queued (on a full disk: what has room), removes the segments that wait to be
     /// recycled, then ends the thread.
     virtual void stop() = 0;

@@ -103,6 +103,7 @@ public:
         return !next_.empty() && !(must_replace_current() && next_.front().number != current_.number);
     }
     [[nodiscard]] std::uint64_t current_bytes() const { return current_.bytes; }
+    [[nodiscard]] std::uint64_t next_bytes() const { return has_next() ? next_.front().bytes : 0; }
     /// Bytes that batches may still use in the current segment.
     [[nodiscard]] std::uint64_t room_bytes() const {
         return interrupted_ ? 0 : current_.bytes - std::min(current_.bytes, offset_);

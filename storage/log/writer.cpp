@@ -122,7 +122,7 @@ std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
     if (const auto zxid = std::exchange(released_, std::nullopt))
         job.drop = followed_by(std::move(job.drop), segments_->release_through(*zxid));
     // On a full disk a segment is built also to find out whether there is space again.
-    const bool wanted = retry_at_ || segments_->wants_next() || (!empty() && !has_batch());
+    const bool wanted = retry_at_ || next_requested_ || segments_->wants_next() || (!empty() && !has_batch());
     if (wanted && (!retry_at_ || now >= *retry_at_)) job.build = segments_->next_plan();
     if (job.build && retry_at_) job.build->zeros = true;  // on some disks, allocating alone shows nothing
     if (job.drop.empty() && !job.build) return std::nullopt;
@@ -132,6 +132,7 @@ std::optional<SegmentJob> LogWriter::next_segment_job(Instant now) {
 void LogWriter::finish_segment_job(SegmentJobResult result, Instant now) {
     if (result.built) {
         segments_->adopt(std::move(*result.built));
+        next_requested_ = false;
         retry_at_.reset();
     }
     if (result.out_of_space) retry_at_ = now + kRetrySpace;
@@ -145,11 +146,18 @@ SegmentJob LogWriter::last_segment_job() {
 LogProgress LogWriter::progress() const {
     LogProgress progress{.zxid_durable = segments_->zxid_last(),
                          .zxid_begin = segments_->zxid_begin(),
-                         .truncations = truncations_done_};
+                         .truncations = truncations_done_,
+                         .segment_bytes = segments_->current_bytes(),
+                         .allocated_bytes = segments_->room_bytes(),
+                         .has_next_segment = segments_->has_next()};
     const bool waits = segments_->interrupted() || (space_unproven_ && !empty());
     if (waits) progress.room_bytes = 0;
     if (retry_at_ && !waits) progress.room_bytes = truncations_waiting_.empty() ? segments_->room_bytes() : 0;
-    if (progress.room_bytes != kUnlimitedRoom) progress.segment_bytes = segments_->current_bytes();
+    // The two rooms do not add up: a batch that does not fit leaves the rest of the current segment unused.
+    if (progress.room_bytes == kUnlimitedRoom && progress.has_next_segment) {
+        progress.segment_bytes = segments_->next_bytes();
+        progress.allocated_bytes = progress.segment_bytes - kBlockBytes;
+    }
     return progress;
 }
 

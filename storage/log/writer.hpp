@@ -51,6 +51,8 @@ public:
     void truncate(Zxid up_to);
     /// The checkpoint holds everything up to `zxid`: segments without later records may be released.
     void release_through(Zxid zxid) { released_ = zxid; }
+    /// As Log::request_next_segment().
+    void request_next_segment() { next_requested_ = !segments_->has_next(); }
     /// The job of an orderly stop. It removes the files kept for recycling, which the next start would read and check.
     [[nodiscard]] SegmentJob last_segment_job();
 
@@ -101,6 +103,7 @@ private:
     std::optional<Zxid> released_;
     std::vector<std::filesystem::path> undropped_;  // to be removed by the next job, oldest first
     std::optional<Instant> retry_at_;               // while the disk is full
+    bool next_requested_ = false;
     bool found_no_space_ = false;  // a write failed for want of space, and retry_at_ is not set for it yet
     bool space_unproven_ = false;  // a write found no space, and no waiting record has been written since
 };

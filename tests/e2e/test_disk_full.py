@@ -13,7 +13,7 @@ from waiting import eventually, throughout
 from wire import Err, Mode, Op
 
 DISK_MEBIBYTES = 32
-SEGMENT_KIB = 4096      # half of it must last until the log's other thread has found the disk full
+SEGMENT_KIB = 4096
 DATA = b"x" * 1000
 
 
@@ -123,6 +123,17 @@ def test_a_clean_stop_on_a_full_disk_loses_nothing(disk, server):
     server.start()
     writer.link = wire.open_session(server)
     writer.check()
+
+
+@pytest.mark.parametrize("size", [300_000, 1_000_000])
+def test_a_burst_of_large_writes_does_not_block_the_log(disk, server, size):
+    writer = Writer(server, "/w")
+    disk.fill()
+    writer.link.send_many(Op.SET_DATA, wire.set_data("/w", bytes(size)), 4)
+    errors = [writer.link.receive_reply().err for _ in range(4)]
+    assert errors[-2:] == [Err.SYSTEM_ERROR] * 2
+    with wire.open_session(server) as newcomer:
+        assert newcomer.result(Op.EXISTS, wire.exists("/w")).version == errors.count(Err.OK)
 
 
 def test_memory_is_no_disk(server):

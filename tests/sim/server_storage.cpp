@@ -91,6 +91,7 @@ void Server::begin_jobs() {
     }
     if (install_) return;  // what the old ones say does not count any more
     if (store_.log().empty()) fill_batch(options_.sync_bytes_max);
+    if (core_->wants_log_segment()) store_.log().request_next_segment();
     if (!busy(Job::kSegmentJob)) {
         segment_job_ = store_.log().next_segment_job(now().monotonic);
         if (segment_job_) begin(Job::kSegmentJob);

@@ -50,6 +50,17 @@ TEST_CASE("only the member where a session has last reconnected may write for it
     CHECK(wire::decoded<wire::SessionValidity>(leader.sent().at(0).data.view()).value().valid);
 }
 
+TEST_CASE("a forwarded request waits for allocated log space", "[core][leader_requests]") {
+    LeaderWithLearners leader;
+    leader.pipeline.on(LogRoom{.allocated_bytes = 0}, leader.out);
+    leader.receive_create_session(MemberParts::kLink);
+    leader.requests.handle_deferred(leader.out);
+    CHECK_FALSE(leader.pipeline.knows(LeaderWithLearners::kSession));
+    leader.pipeline.on(LogRoom{.allocated_bytes = 16 << 20}, leader.out);
+    leader.requests.handle_deferred(leader.out);
+    CHECK(leader.pipeline.knows(LeaderWithLearners::kSession));
+}
+
 TEST_CASE("a question waits while the step has no work left, and goes with its learner", "[core][leader_requests]") {
     LeaderWithLearners leader;
     leader.work.grant(0);

@@ -34,6 +34,26 @@ TEST_CASE("S-14: the reserve of a small segment is small, so sessions still open
     CHECK(server.create(session, "/a") == ErrorCode::kSystemError);
 }
 
+TEST_CASE("S-14: a write waits for allocated log space, and is refused if there is none", "[core][space]") {
+    Server server;
+    const auto session = server.connect();
+    LogRoom room{.segment_bytes = 1 << 20, .allocated_bytes = 256 << 10};
+    server.step(room);
+    const auto logged = server.log().size();
+    ask_create(server, session, 1, "/a");
+    CHECK(server.log().size() == logged);
+    CHECK(server.pending(session) == 0);
+    CHECK(server.core().wants_log_segment());
+    CHECK(server.connect().id != SessionId::kNone);
+
+    const bool full = GENERATE(false, true);
+    if (full) room.bytes = room.allocated_bytes;
+    if (!full) room = {.segment_bytes = 1 << 20, .allocated_bytes = 1 << 20, .has_next_segment = true};
+    server.step(room);
+    CHECK(server.next(session).header.error == (full ? ErrorCode::kSystemError : ErrorCode::kOk));
+    CHECK_FALSE(server.core().wants_log_segment());
+}
+
 TEST_CASE("S-14: on a full disk writes are refused, in their turn, and nothing of them is logged", "[core][space]") {
     Server server(options_with_reserve());
     const auto session = server.connect();

@@ -60,10 +60,12 @@ TEST_CASE("what waits goes in one batch, and is durable when it is written", "[s
     Written log;
     for (int n = 0; n < 50; ++n) log.add();
     CHECK(log.writer->next_batch().size() == 50);
-    CHECK(log.writer->progress() == LogProgress{Zxid{}, kUnlimitedRoom});
+    CHECK(log.writer->progress().zxid_durable == Zxid{});
+    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
     log.work();
     CHECK(log.writer->empty());
-    CHECK(log.writer->progress() == LogProgress{log.last_added(), kUnlimitedRoom});
+    CHECK(log.writer->progress().zxid_durable == log.last_added());
+    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
 }
 
 TEST_CASE("S-02: what is added while a batch is written is not in it", "[storage][log]") {
@@ -83,6 +85,21 @@ TEST_CASE("S-14: the next segment is there before it is needed", "[storage][log]
     CHECK(log.writer->segments().room_bytes() > 0);
     log.work();
     CHECK(log.writer->segments().has_next());
+}
+
+TEST_CASE("S-14: the log says what it has allocated, and builds one segment ahead on request", "[storage][log]") {
+    Written log;
+    log.add();
+    log.work();
+    CHECK(log.writer->progress().allocated_bytes == kWriterSegmentBytes - 2 * kBlockBytes);
+    CHECK_FALSE(log.writer->progress().has_next_segment);
+    for (int n = 0; n < 2; ++n) {
+        log.writer->request_next_segment();
+        log.work();
+        CHECK(log.writer->progress().allocated_bytes == kWriterSegmentBytes - kBlockBytes);
+        CHECK(log.writer->progress().has_next_segment);
+        CHECK(log.files.paths().size() == 2);
+    }
 }
 
 TEST_CASE("S-14: on a full disk the log says what has room, writes that, and goes on when there is space",
@@ -116,7 +133,8 @@ TEST_CASE("S-14: on a full disk the log says what has room, writes that, and goe
     log.now = *log.writer->retry_at();
     log.work();
     CHECK(log.writer->empty());
-    CHECK(log.writer->progress() == LogProgress{log.last_added(), kUnlimitedRoom});
+    CHECK(log.writer->progress().zxid_durable == log.last_added());
+    CHECK(log.writer->progress().room_bytes == kUnlimitedRoom);
 }
 
 TEST_CASE("S-14 S-17: a segment that found no space leaves nothing behind", "[storage][log]") {
