@@ -4,9 +4,11 @@
 #include "storage/checkpoint/lmdb_value.hpp"
 
 #include <lmdb.h>
+#include <unistd.h>
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,26 +17,34 @@ namespace zabd::storage {
 
 namespace {
 
-constexpr unsigned kPutsPerSlice = 512;
+constexpr std::uint64_t kSliceDirtyBytes = 1536 << 10;
+constexpr std::size_t kImagesAhead = 8;
 
 std::uint64_t unsigned_id(SessionId session) { return static_cast<std::uint64_t>(session); }
 
 /// Keeps the first error code; after it, all functions do nothing.
-class Batch {
+class BatchSlice {
 public:
-    Batch(const LmdbEnvironment& environment, MDB_txn* transaction, const std::function<void()>& between_slices,
-          CheckpointMeta& meta)
-        : environment_(environment), transaction_(transaction), between_slices_(between_slices), meta_(meta) {
+    BatchSlice(const LmdbEnvironment& environment, MDB_txn* transaction, CheckpointMeta& meta)
+        : environment_(environment), transaction_(transaction), meta_(meta) {
         for (std::size_t n = 0; n < tables_.size(); ++n) open(tables_[n], static_cast<Database>(n));
     }
 
-    /// Writes table by table in the order of the keys, so that a cursor mostly stays on its page.
-    int write(const CheckpointBatch& batch) {
-        for (const auto* image : batch.nodes) write_node(*image);
-        for (const auto* image : batch.nodes) write_data(*image);
-        for (const auto& image : batch.sessions) write_session(image);
-        for (const auto& image : batch.acls) write_acl(image);
-        write_meta(batch);
+    /// Writes in the order of the keys, so that a page changes in one slice only, and a cursor mostly stays on its page.
+    int write(const CheckpointBatch& batch, std::size_t& written) {
+        const auto nodes = batch.nodes.size();
+        for (; written < batch.size() && dirty_bytes_ < kSliceDirtyBytes && code_ == MDB_SUCCESS; ++written) {
+            if (written + kImagesAhead < nodes) batch.nodes[written + kImagesAhead].prefetch();
+            if (written < nodes) {
+                write_node(batch.nodes[written]);
+                write_data(batch.nodes[written]);
+            } else if (written < nodes + batch.sessions.size()) {
+                write_session(batch.sessions[written - nodes]);
+            } else {
+                write_acl(batch.acls[written - nodes - batch.sessions.size()]);
+            }
+        }
+        if (written == batch.size()) write_meta(batch);
         return code_;
     }
 
@@ -60,17 +70,17 @@ private:
         if (code != MDB_NOTFOUND) fail(code);
     }
 
-    void write_node(const NodeImage& image) {
-        const auto id = std::to_underlying(image.record.id);
-        if (image.deleted) return erase(table(Database::kNodes), id);
-        encode_node(image.record, content_);
+    void write_node(const PackedNode& image) {
+        const auto id = std::to_underlying(image.id());
+        if (image.deleted()) return erase(table(Database::kNodes), id);
+        encode_node(image.record(), content_);
         put(table(Database::kNodes), id, content_);
     }
 
-    void write_data(const NodeImage& image) {
-        const auto id = std::to_underlying(image.record.id);
-        if (image.deleted || (image.data_changed && image.data.null())) return erase(table(Database::kData), id);
-        if (image.data_changed) put(table(Database::kData), id, image.data.view());
+    void write_data(const PackedNode& image) {
+        const auto id = std::to_underlying(image.id());
+        if (image.deleted() || (image.data_changed() && image.data().null())) return erase(table(Database::kData), id);
+        if (image.data_changed()) put(table(Database::kData), id, image.data().view());
     }
 
     void write_session(const SessionImage& image) {
@@ -110,7 +120,7 @@ private:
         // A record after all others can be appended without a search, and then fills its page completely.
         store(table, key, beyond ? MDB_APPEND : exists ? MDB_CURRENT : 0);
         if (beyond) table.last_id = id;
-        if (++puts_ % kPutsPerSlice == 0) between_slices_();
+        dirty_bytes_ += dense_bytes_of(value_.size()) + (beyond || exists ? 0 : page_bytes_);
     }
 
     void store(Table& table, std::string_view key, unsigned flags) {
@@ -124,7 +134,6 @@ private:
         // A record created and deleted between two batches was never stored.
         if (id > table.last_id || !subtract_stored(table, id, encode_key(id))) return;
         fail(guarded([&] { return mdb_cursor_del(table.cursor.get(), 0); }));
-        if (++puts_ % kPutsPerSlice == 0) between_slices_();
     }
 
     /// Subtracts the record stored under this key from the sums. The cursor then stands on it. False if there is
@@ -142,7 +151,14 @@ private:
         });
         if (code == MDB_NOTFOUND) return false;
         fail(code);
+        if (is_mapped(value.mv_data)) dirty_bytes_ += page_bytes_;
         return code == MDB_SUCCESS;
+    }
+
+    /// False for a page that this transaction has changed already.
+    [[nodiscard]] bool is_mapped(const void* at) const {
+        const auto map = environment_.map();
+        return !std::less<>()(at, map.data()) && std::less<>()(at, map.data() + map.size());
     }
 
     std::uint64_t count(Database database) {
@@ -159,20 +175,20 @@ private:
 
     const LmdbEnvironment& environment_;
     MDB_txn* transaction_;
-    const std::function<void()>& between_slices_;
     CheckpointMeta& meta_;
     std::array<Table, kDatabaseNames.size()> tables_;
     int code_ = MDB_SUCCESS;
-    std::uint64_t puts_ = 0;
+    const std::uint64_t page_bytes_ = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    std::uint64_t dirty_bytes_ = 0;  // without branch pages, splits and merges, which may double it
     std::string content_;
     std::string value_;
 };
 
 }  // namespace
 
-int write_batch(const LmdbEnvironment& environment, MDB_txn* transaction, const CheckpointBatch& batch,
-                const std::function<void()>& between_slices, CheckpointMeta& meta) {
-    return Batch(environment, transaction, between_slices, meta).write(batch);
+int write_slice(const LmdbEnvironment& environment, MDB_txn* transaction, const CheckpointBatch& batch,
+                std::size_t& written, CheckpointMeta& meta) {
+    return BatchSlice(environment, transaction, meta).write(batch, written);
 }
 
 }  // namespace zabd::storage

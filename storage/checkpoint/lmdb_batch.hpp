@@ -1,6 +1,7 @@
-// Writes one batch into an LMDB transaction: the after-images, and the meta record with the zxid up to which they are
-// complete.
+// Writes a slice of a batch into an LMDB transaction. The last slice has the meta record, with the zxid up to which the
+// after-images are complete.
 //
+// Memory    LMDB keeps each changed page in memory until the commit. So a slice ends at about 1.5 MiB of them.
 // Errors    LMDB's code. After an error the transaction must be aborted.
 #pragma once
 
@@ -8,12 +9,12 @@
 #include "storage/checkpoint/lmdb_environment.hpp"
 #include "storage/checkpoint/pending_images.hpp"
 
-#include <functional>
+#include <cstddef>
 
 namespace zabd::storage {
 
-/// Updates `meta`. Calls `between_slices` every few hundred records.
-int write_batch(const LmdbEnvironment& environment, MDB_txn* transaction, const CheckpointBatch& batch,
-                const std::function<void()>& between_slices, CheckpointMeta& meta);
+/// Begins after the first `written` images of the batch. Updates `written` and `meta`.
+int write_slice(const LmdbEnvironment& environment, MDB_txn* transaction, const CheckpointBatch& batch,
+                std::size_t& written, CheckpointMeta& meta);
 
 }  // namespace zabd::storage

@@ -138,9 +138,9 @@ Result<LmdbCopy> LmdbCopy::open(const std::filesystem::path& directory) {
 
 void LmdbCopy::note_batch(const CheckpointBatch& batch) {
     std::vector<std::uint64_t> nodes, data, sessions, acls;
-    for (const auto* image : batch.nodes) {
-        nodes.push_back(std::to_underlying(image->record.id));
-        if (image->deleted || image->data_changed) data.push_back(nodes.back());
+    for (const auto& image : batch.nodes) {
+        nodes.push_back(std::to_underlying(image.id()));
+        if (image.deleted() || image.data_changed()) data.push_back(nodes.back());
     }
     for (const auto& image : batch.sessions) sessions.push_back(static_cast<std::uint64_t>(image.session));
     for (const auto& image : batch.acls) acls.push_back(std::to_underlying(image.id));
@@ -183,7 +183,7 @@ Result<std::unique_ptr<LmdbEnvironment>> LmdbCopy::finish(const CheckpointMeta& 
         if (*written) break;
         if (auto grown = grow(); !grown) return std::unexpected(grown.error());
     }
-    if (auto synced = target_->sync([] {}); !synced) return std::unexpected(synced.error());
+    if (auto synced = target_->sync(); !synced) return std::unexpected(synced.error());
     if (auto published = target_->publish(); !published) return std::unexpected(published.error());
     return std::move(target_);
 }

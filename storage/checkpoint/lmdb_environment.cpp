@@ -31,7 +31,6 @@ constexpr unsigned kReadersMax = 60;  // their table fits into kLockFileBytes
 constexpr off_t kLockFileBytes = 4096;
 constexpr off_t kNewFilePages = 8;  // more than the empty databases need
 constexpr mode_t kMode = 0640;
-constexpr std::uint64_t kSyncSlice = 512 << 10;
 /// LMDB's own databases. kNames holds the names of the others. The keys of kFreePages are the ids of the transactions
 /// that freed pages, its values the number of pages and then the page numbers.
 constexpr MDB_dbi kNames = 1;
@@ -267,11 +266,6 @@ Result<void> LmdbEnvironment::open_handles() {
     return checked(commit(std::move(*transaction)), "open the databases");
 }
 
-Result<void> LmdbEnvironment::reopen() {
-    close();
-    return open_file();
-}
-
 Result<void> LmdbEnvironment::start_over() {
     close();
     return restore();
@@ -293,14 +287,8 @@ int LmdbEnvironment::commit(LmdbTransaction transaction) {
     return guarded([released] { return mdb_txn_commit(released); });
 }
 
-Result<void> LmdbEnvironment::sync(const std::function<void()>& between_slices) {
-    const int descriptor = descriptor_of(env_);
-    // Writing in slices first leaves little for the one fdatasync at the end.
-    for (std::uint64_t at = 0; at < file_bytes(); at += kSyncSlice) {
-        if (!write_back_range(descriptor, at, kSyncSlice)) return std::unexpected(sync_error());
-        between_slices();
-    }
-    if (::fdatasync(descriptor) != 0) return std::unexpected(sync_error());
+Result<void> LmdbEnvironment::sync() {
+    if (::fdatasync(descriptor_of(env_)) != 0) return std::unexpected(sync_error());
     return {};
 }
 

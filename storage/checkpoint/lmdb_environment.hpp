@@ -22,7 +22,6 @@
 #include <array>
 #include <cstdint>
 #include <filesystem>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -72,8 +71,7 @@ public:
     Result<LmdbTransaction> begin(Access access);
     /// Returns LMDB's code. The transaction has ended in any case.
     static int commit(LmdbTransaction transaction);
-    /// Writes all changes to the disk, in slices. `between_slices` may pause, to leave the disk to others.
-    Result<void> sync(const std::function<void()>& between_slices);
+    Result<void> sync();
     /// Waits until the disk has taken all changes, so that sync() has little to do. Makes nothing durable.
     Result<void> write_back();
     /// Makes the newest commit the state that a start finds. Requires sync().
@@ -88,9 +86,6 @@ public:
 
     /// Returns the touched pages of the map to the system. Until then they count as memory of the process.
     void release_pages() const;
-    /// Closes and opens the file again, which frees the memory that LMDB keeps of every page that a transaction
-    /// changed. No transaction may be open.
-    Result<void> reopen();
     /// Goes back to the published state, as a restart would. No transaction may be open. After an error no other
     /// function may be called.
     Result<void> start_over();

@@ -20,14 +20,14 @@ namespace {
 
 constexpr std::uint64_t kGrowthMin = 1 << 20;
 constexpr std::uint64_t kGrowthMax = 256 << 20;
-constexpr std::uint64_t kPageMemoryMax = 8 << 20;  // bound of the memory that LMDB keeps for the pages of a batch
-constexpr std::uint64_t kPagesOfAnyBatch = 64;     // for branch pages and LMDB's own records
+constexpr std::size_t kBatchesCountedMax = 1000;  // of a reader's lag
+constexpr std::uint64_t kPagesOfAnyBatch = 64;    // for branch pages and LMDB's own records
 
-std::uint64_t stored_bytes(const NodeImage& image) {
+std::uint64_t stored_bytes(const PackedNode& image) {
     constexpr std::uint64_t kRecordBytes = 128;  // without name and data
     constexpr std::uint64_t kDataBytes = 24;
-    if (image.deleted) return 0;
-    return kRecordBytes + image.record.name.size() + (image.data_changed ? kDataBytes + image.data.size() : 0);
+    if (image.deleted()) return 0;
+    return kRecordBytes + image.name_bytes() + (image.data_changed() ? kDataBytes + image.data().size() : 0);
 }
 
 }  // namespace
@@ -85,16 +85,16 @@ Result<void> LmdbStore::write_and_publish(const CheckpointBatch& batch) {
     if (auto synced = sync_exchange(); !synced) return synced;
     if (must_discard_)
         if (auto discarded = discard_unpublished(); !discarded) return discarded;
-    // LMDB does not overwrite the pages of the two newest states. So as long as the newest one is not published, no
-    // third one may be written: it could overwrite the published state.
+    // The published state is no longer pinned. So as long as the newest one is not published, nothing may be written.
     if (unpublished_) {
         ZABD_ASSERT(meta_.zxid == batch.zxid);
     } else if (auto written = write(batch); !written) {
+        if (partial_ && partial_->slices == 0) partial_.reset();
         return written;
     }
     unpublished_ = true;
     rely_on_files();
-    if (auto synced = environment_->sync([this] { between_slices(); }); !synced) {
+    if (auto synced = environment_->sync(); !synced) {
         must_discard_ = true;
         return synced;
     }
@@ -111,6 +111,7 @@ Result<void> LmdbStore::discard_unpublished() {
     if (viewed())
         return failure(ErrorKind::kNoSpace,
                        options_.directory.string() + ": cannot write the batch again while a snapshot is being read");
+    partial_.reset();
     if (auto restored = environment_->start_over(); !restored) return restored;
     CheckpointMeta nothing;
     nothing.identity = options_.identity;
@@ -120,21 +121,39 @@ Result<void> LmdbStore::discard_unpublished() {
     return {};
 }
 
+/// After a full disk it continues with the slice that failed.
 Result<void> LmdbStore::write(const CheckpointBatch& batch) {
+    if (!partial_)
+        if (auto begun = begin_batch(batch); !begun) return begun;
+    ZABD_ASSERT(partial_->zxid == batch.zxid);
+    while (partial_->slices == 0 || partial_->images_written < batch.size()) {
+        const auto committed = try_commit(batch);
+        if (!committed) return std::unexpected(committed.error());
+        if (auto taken = environment_->write_back(); !taken) {
+            must_discard_ = true;
+            return taken;
+        }
+        environment_->release_pages();
+        if (pause_) pause_(static_cast<double>(partial_->images_written + 1) / static_cast<double>(batch.size() + 1));
+        if (auto intact = check_files(); !intact) return intact;
+        if (!*committed)
+            if (auto grown = grow(0); !grown) return grown;
+    }
+    slices_of_batches_.push_front(partial_->slices);
+    if (slices_of_batches_.size() > kBatchesCountedMax) slices_of_batches_.pop_back();
+    partial_.reset();
+    present_ = true;
+    return {};
+}
+
+Result<void> LmdbStore::begin_batch(const CheckpointBatch& batch) {
     const auto page_bytes = make_room(batch);
     if (!page_bytes) return std::unexpected(page_bytes.error());
     last_batch_bytes_ = *page_bytes;
-    for (;;) {
-        const auto committed = try_commit(batch);
-        if (!committed) return std::unexpected(committed.error());
-        if (*committed) break;
-        if (auto intact = check_files(); !intact) return intact;
-        if (auto grown = grow(0); !grown) return grown;
-    }
-    // Reopened before the sync, which takes long: most of LMDB's memory is what it keeps of the batch's pages.
-    if (*page_bytes <= kPageMemoryMax || viewed()) return {};
-    if (auto intact = check_files(); !intact) return intact;
-    return environment_->reopen();
+    auto pin = environment_->begin(LmdbEnvironment::Access::kRead);  // never read, so the map may move
+    if (!pin) return std::unexpected(pin.error());
+    partial_ = Partial{.pin = std::move(*pin), .zxid = batch.zxid};
+    return {};
 }
 
 /// True if a view is open. The environment must not be reopened then, because it keeps the view's pages from being
@@ -144,17 +163,13 @@ bool LmdbStore::viewed() {
     return !views_.empty();
 }
 
-void LmdbStore::between_slices() {
-    environment_->release_pages();
-    if (pause_) pause_();
-}
-
-/// False: the map is too small. Nothing has changed then.
+/// Commits the next slice. False: the map is too small. Nothing has changed then.
 Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
     auto transaction = environment_->begin(LmdbEnvironment::Access::kWrite);
     if (!transaction) return std::unexpected(transaction.error());
     auto meta = meta_;
-    int code = write_batch(*environment_, transaction->get(), batch, [this] { between_slices(); }, meta);
+    auto written = partial_->images_written;
+    int code = write_slice(*environment_, transaction->get(), batch, written, meta);
     if (code == MDB_SUCCESS) code = LmdbEnvironment::commit(std::move(*transaction));
     if (code == MDB_MAP_FULL) return false;
     if (code == MDB_CORRUPTED) return std::unexpected(environment_->error_of(code, "write a batch"));
@@ -165,18 +180,19 @@ Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
         return std::unexpected(environment_->error_of(code, "write a batch"));
     }
     meta_ = meta;
-    present_ = true;
+    partial_->images_written = written;
+    ++partial_->slices;
     return true;
 }
 
-/// Extends the file by what the batch may need, and returns the bytes that the batch may write. If the map turns out
-/// too small later, the whole batch must be written again.
+/// Extends the file by what the batch may need, and returns the bytes that the batch may write. So a full disk
+/// is usually noticed before the first slice, and snapshots can still be opened.
 Result<std::uint64_t> LmdbStore::make_room(const CheckpointBatch& batch) {
     std::uint64_t new_bytes = 0;
     std::uint64_t changed = 0;
-    for (const auto* image : batch.nodes) {
-        new_bytes += stored_bytes(*image);
-        if (image->record.id < meta_.next_node) ++changed;
+    for (const auto& image : batch.nodes) {
+        new_bytes += stored_bytes(image);
+        if (image.id() < meta_.next_node) ++changed;
     }
     for (const auto& acl : batch.acls) new_bytes += acl.encoded_list ? acl.encoded_list->size() : 0;
 
@@ -193,6 +209,7 @@ Result<std::uint64_t> LmdbStore::make_room(const CheckpointBatch& batch) {
             if (!in_use) return std::unexpected(in_use.error());
             pages += std::min(changed + batch.sessions.size() + batch.acls.size(), *in_use);
         }
+        pages += pages / 32;  // each slice copies the branch pages again
         bytes = pages * space->page_bytes;
         missing = (pages - std::min(pages, space->pages_unused)) * space->page_bytes;
     }
@@ -215,7 +232,7 @@ std::uint64_t LmdbStore::growth_bytes() const {
 std::uint64_t LmdbStore::size_bytes() const { return environment_->file_bytes(); }
 
 Result<std::unique_ptr<SnapshotSource>> LmdbStore::open_snapshot(Instant now) {
-    if (must_discard_)
+    if (must_discard_ || partial_)
         return failure(ErrorKind::kNoSpace, options_.directory.string() + ": cannot open a snapshot: the disk is full");
     if (auto intact = check_files(); !intact) return std::unexpected(intact.error());
     if (!present_) return nullptr;
@@ -231,7 +248,14 @@ void LmdbStore::end_idle_snapshots(Instant now) {
     }
 }
 
-Result<std::optional<std::uint64_t>> LmdbStore::oldest_reader_lag() { return environment_->oldest_reader_lag(); }
+Result<std::optional<std::uint64_t>> LmdbStore::oldest_reader_lag() {
+    auto lag = environment_->oldest_reader_lag();
+    if (!lag || !*lag) return lag;
+    std::uint64_t batches = 0;
+    for (std::uint64_t slices = 0; slices < **lag && batches < slices_of_batches_.size();)
+        slices += slices_of_batches_[batches++];
+    return batches;
+}
 
 Result<void> LmdbStore::exchange_with(std::unique_ptr<LmdbEnvironment> copy) {
     ZABD_ASSERT(settled());

@@ -1,6 +1,8 @@
 // The checkpoint in LMDB, without its thread: load it, and write one batch at a time.
 //
-// Contract  A batch is one LMDB transaction: after a crash either all of it is there or nothing.
+// Contract  After a crash either all of a batch is there or nothing.
+// Slices    A batch is many LMDB transactions, which bounds LMDB's memory. Only the last one is published. Until then a
+//           read transaction keeps LMDB from reusing the pages of the published state.
 // Views     A snapshot source reads the state of one batch from a map of its own while later batches are written. The
 //           pages of that state are not reused until the source is destroyed or idle for too long.
 // Threads   one at a time; an open source may be used on any other.
@@ -12,10 +14,12 @@
 #include "base/time.hpp"
 #include "storage/checkpoint/checkpoint.hpp"
 #include "storage/checkpoint/format.hpp"
+#include "storage/checkpoint/lmdb_environment.hpp"
 #include "storage/checkpoint/rewrite_policy.hpp"
 #include "storage/checkpoint/writer.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -25,7 +29,6 @@
 
 namespace zabd::storage {
 
-class LmdbEnvironment;
 class LmdbView;
 
 struct LmdbStoreOptions {
@@ -40,8 +43,8 @@ public:
                                                    CheckpointSummary& summary);
     ~LmdbStore() override;
 
-    /// Called between slices of a batch, so that the writing can pause for others.
-    void set_pause(std::function<void()> pause) { pause_ = std::move(pause); }
+    /// Called after each slice of a batch with the share of its images that is written, so that the writing can pause for others.
+    void set_pause(std::function<void(double)> pause) { pause_ = std::move(pause); }
     /// Has the files watched from now on, unless it is nullptr.
     void set_watch(FileWatch* watch);
     /// ErrorKind::kDamaged after an alarm of the watch. LMDB must not touch the file then.
@@ -56,7 +59,7 @@ public:
     /// Ends sources that have been idle for SnapshotSource::kIdleMax, so that their pages can be reused.
     void end_idle_snapshots(Instant now);
 
-    /// LmdbEnvironment::oldest_reader_lag().
+    /// LmdbEnvironment::oldest_reader_lag(), in batches.
     Result<std::optional<std::uint64_t>> oldest_reader_lag();
 
     // For a rewrite (rewriter.hpp), between two batches.
@@ -67,7 +70,7 @@ public:
     /// The free pages that the last batch asked for.
     [[nodiscard]] std::uint64_t last_batch_bytes() const { return last_batch_bytes_; }
     /// The file holds a state, and its newest one is published. Only then may it be copied.
-    [[nodiscard]] bool settled() const { return present_ && !unpublished_ && !must_discard_; }
+    [[nodiscard]] bool settled() const { return present_ && !unpublished_ && !partial_ && !must_discard_; }
     [[nodiscard]] LmdbEnvironment& environment() { return *environment_; }
     [[nodiscard]] const CheckpointMeta& meta() const { return meta_; }
     /// Goes on with `copy`, which has published the same state in the spare directory (spare_directory.hpp). Open
@@ -77,27 +80,37 @@ public:
     Result<void> sync_exchange();
 
 private:
+    /// A batch of which slices are still to be written.
+    struct Partial {
+        LmdbTransaction pin;  // of the published state
+        Zxid zxid;
+        std::size_t images_written = 0;
+        std::uint64_t slices = 0;
+    };
+
     LmdbStore(LmdbStoreOptions options, std::unique_ptr<LmdbEnvironment> environment);
 
     Result<void> write_and_publish(const CheckpointBatch& batch);
     void rely_on_files();
     Result<void> discard_unpublished();
     Result<void> write(const CheckpointBatch& batch);
+    Result<void> begin_batch(const CheckpointBatch& batch);
     Result<bool> try_commit(const CheckpointBatch& batch);
     Result<std::uint64_t> make_room(const CheckpointBatch& batch);
-    void between_slices();
     [[nodiscard]] bool viewed();
     Result<void> grow(std::uint64_t bytes_more);
 
     LmdbStoreOptions options_;
-    std::function<void()> pause_;
+    std::function<void(double)> pause_;
     FileWatch* watch_ = nullptr;
     std::shared_ptr<LmdbEnvironment> environment_;  // shared with the views
     std::vector<std::weak_ptr<LmdbView>> views_;
-    CheckpointMeta meta_;                      // of the newest state in the file
-    std::optional<CheckpointMeta> published_;  // of the published state, which a start would find
-    bool present_ = false;                     // the file holds a state
-    bool unpublished_ = false;                 // the newest state is committed, but not published yet
+    std::optional<Partial> partial_;
+    std::deque<std::uint64_t> slices_of_batches_;  // of the last ones, newest first
+    CheckpointMeta meta_;                          // of the newest state in the file
+    std::optional<CheckpointMeta> published_;      // of the published state, which a start would find
+    bool present_ = false;                         // the file holds a state
+    bool unpublished_ = false;                     // the newest state is committed, but not published yet
     /// The newest state must be discarded before the next batch. A sync of the file found no space, as happens where
     /// overwriting takes new blocks, so nobody knows what the disk holds of the batch. The batch is written again on
     /// top of the published state.

@@ -10,8 +10,9 @@ namespace {
 
 constexpr std::uint64_t kMapEntryBytes = 48;  // memory of a map entry besides its value
 
+/// With the copy that batch() makes.
 std::uint64_t memory_bytes(const std::optional<std::string>& encoded_list) {
-    return kMapEntryBytes + sizeof(AclImage) + (encoded_list ? encoded_list->size() : 0);
+    return kMapEntryBytes + 2 * (sizeof(AclImage) + (encoded_list ? encoded_list->size() : 0));
 }
 
 /// Images may cover many transactions; their number is the distance between the zxids.
@@ -31,7 +32,7 @@ void PendingImages::add(StateImages images) {
     zxid_ = images.zxid;
     digest_ = images.digest;
     next_node_ = images.next_node;
-    for (auto& image : images.nodes) nodes_.add(std::move(image));
+    for (auto& image : images.nodes) nodes_.add(PackedNode(std::move(image)));
     for (const auto& image : images.sessions) add_session(image);
     for (auto& image : images.acls) add_acl(std::move(image));
 }
@@ -49,7 +50,6 @@ void PendingImages::add_acl(AclImage image) {
 }
 
 CheckpointBatch PendingImages::batch() {
-    nodes_in_order_ = nodes_.folded();
     sessions_in_order_.clear();
     for (const auto& [id, timeout_ms] : sessions_)
         sessions_in_order_.push_back({static_cast<SessionId>(id), timeout_ms});
@@ -58,7 +58,7 @@ CheckpointBatch PendingImages::batch() {
     return {.zxid = zxid_,
             .digest = digest_,
             .next_node = next_node_,
-            .nodes = nodes_in_order_,
+            .nodes = nodes_.folded(),
             .sessions = sessions_in_order_,
             .acls = acls_in_order_};
 }
@@ -72,7 +72,7 @@ PendingImages PendingImages::split() {
 
 std::uint64_t memory_bytes(const StateImages& images) {
     std::uint64_t bytes = sizeof images + images.sessions.size() * sizeof(SessionImage);
-    for (const auto& node : images.nodes) bytes += sizeof node + content_bytes(node);
+    for (const auto& node : images.nodes) bytes += sizeof node + node.record.name.size() + node.data.size();
     for (const auto& acl : images.acls) bytes += sizeof acl + (acl.encoded_list ? acl.encoded_list->size() : 0);
     return bytes;
 }

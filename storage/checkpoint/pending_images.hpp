@@ -8,6 +8,7 @@
 #include "storage/checkpoint/pending_nodes.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <span>
@@ -23,9 +24,11 @@ struct CheckpointBatch {
     Zxid zxid;
     std::uint64_t digest = 0;  // of the tree at zxid
     NodeId next_node{};        // lower ids have been used
-    std::span<const NodeImage* const> nodes;
+    const std::deque<PackedNode>& nodes;
     std::span<const SessionImage> sessions;
     std::span<const AclImage> acls;
+
+    [[nodiscard]] std::size_t size() const { return nodes.size() + sessions.size() + acls.size(); }
 };
 
 class PendingImages {
@@ -68,7 +71,6 @@ private:
     std::uint64_t bytes_ = 0;  // of sessions and ACL lists
 
     // The lists to which batch() refers.
-    std::vector<const NodeImage*> nodes_in_order_;
     std::vector<SessionImage> sessions_in_order_;
     std::vector<AclImage> acls_in_order_;
 };

@@ -10,52 +10,45 @@
 
 #include "base/ids.hpp"
 #include "base/state_images.hpp"
+#include "storage/checkpoint/packed_node.hpp"
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
-#include <vector>
+#include <deque>
 
 namespace zabd::storage {
-
-/// Of its name and data.
-[[nodiscard]] std::uint64_t content_bytes(const NodeImage& image);
 
 class PendingNodes {
 public:
     /// Nodes with id `next_new` or higher are not in the checkpoint. If such a node is deleted, nothing is kept of it.
     explicit PendingNodes(NodeId next_new) : next_new_(next_new) {}
 
-    void add(NodeImage image);
+    void add(PackedNode image);
     /// The last image of each node, in ascending order of ids. Valid until the next add().
-    [[nodiscard]] std::vector<const NodeImage*> folded();
+    [[nodiscard]] const std::deque<PackedNode>& folded();
 
     /// Approximate memory, including images that fold() has not merged yet.
-    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t bytes() const;
 
 private:
-    static constexpr std::size_t kPerBlock = 512;
     static constexpr std::size_t kFoldMin = 64 << 10;
     static constexpr std::size_t kLatest = 1024;
 
-    struct Entry {
+    struct Place {
         NodeId id = NodeId::kNone;
-        NodeImage* image = nullptr;
+        std::size_t index = 0;  // in images_
     };
 
-    NodeImage* keep(NodeImage image);
+    void supersede(PackedNode& older, PackedNode&& newer);
     void fold();
     void drop_superseded();
-    void compact();
 
     NodeId next_new_;
-    std::vector<std::vector<NodeImage>> blocks_;  // never grow beyond their reserved size, so images do not move
-    std::vector<Entry> entries_;                  // sorted and unique up to sorted_, then in order of arrival
+    std::deque<PackedNode> images_;  // sorted and unique up to sorted_, then in order of arrival
     std::size_t sorted_ = 0;
-    std::size_t kept_ = 0;  // images in blocks_, superseded ones included
-    std::array<Entry, kLatest> latest_{};
-    std::uint64_t bytes_ = 0;
+    std::array<Place, kLatest> latest_{};
+    std::uint64_t heap_bytes_ = 0;
 };
 
 }  // namespace zabd::storage

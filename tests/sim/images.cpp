@@ -17,7 +17,7 @@ void Images::add(const StateImages& images) {
 }
 
 void Images::add(const storage::CheckpointBatch& batch) {
-    for (const auto* image : batch.nodes) add_node(*image);
+    for (const auto& image : batch.nodes) add_node(image.unpacked());
     for (const auto& image : batch.sessions) add_session(image);
     for (const auto& image : batch.acls) add_acl(image);
     finish(batch.zxid, batch.digest, batch.next_node);

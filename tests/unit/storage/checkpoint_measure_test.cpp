@@ -266,7 +266,7 @@ TEST_CASE("what a batch does to the log's syncs", "[.][measure-syncs]") {
     syncing.print("nothing else");
     for (const bool with_pauses : {false, true}) {
         auto began = wall_seconds();
-        writing.store().set_pause([&] {
+        writing.store().set_pause([&](double) {
             if (with_pauses) std::this_thread::sleep_for(std::chrono::duration<double>(4 * (wall_seconds() - began)));
             began = wall_seconds();
         });

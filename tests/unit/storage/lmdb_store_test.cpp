@@ -279,6 +279,61 @@ TEST_CASE("S-25: any other failure of a commit itself is final", "[storage][lmdb
     CHECK(state_in(directory.path()) == tried.expected);
 }
 
+TEST_CASE("S-18: a large batch is written in small slices, which leave the published state alone", "[storage][lmdb]") {
+    const TemporaryDirectory directory("/dev/shm");
+    Tried tried(directory.path());
+    REQUIRE(tried.set(1, 8000, 1000));
+    // Small changes on every page.
+    auto images = images_at(2, {});
+    for (std::uint64_t id = 1; id <= 8000; id += 3) images.nodes.push_back(node(id, "n", "small"));
+    PendingImages pending(Zxid{});
+    pending.add(images);
+    auto& calls = DiskCalls::instance();
+    const TemporaryDirectory after_a_kill("/dev/shm");
+    int slices = 0;
+    tried.store->set_pause([&](double share_written) {
+        std::size_t bytes = 0;
+        for (const auto& call : calls.recorded()) bytes += call.bytes.size();
+        CHECK(bytes < 2 << 20);
+        calls.record(directory.path() / "data.mdb");
+        ++slices;
+        if (share_written < 1) return;
+        for (const auto* file : {"data.mdb", "head"})
+            std::filesystem::copy(directory.path() / file, after_a_kill.path() / file);
+    });
+    calls.record(directory.path() / "data.mdb");
+    REQUIRE(tried.store->commit(pending.batch()));
+    (void)calls.recorded();
+    CHECK(slices > 5);
+    CHECK(state_in(after_a_kill.path()) == tried.expected);
+    tried.expected.apply(images);
+    tried.store.reset();
+    CHECK(state_in(directory.path()) == tried.expected);
+}
+
+TEST_CASE("S-14: a disk that fills between two slices shows nobody half a batch", "[storage][lmdb]") {
+    const auto failures = GENERATE(values<DiskCalls::Failures>({{.write = ENOSPC}, {.write_back = ENOSPC}}));
+    const TemporaryDirectory directory("/dev/shm");
+    Tried tried(directory.path());
+    REQUIRE(tried.set(1, 400, 100));
+    auto pending = tried.next(1, 400, 10'000);
+    std::optional<Failing> failing;
+    tried.store->set_pause([&](double) { failing.emplace(failures); });
+    for (int attempt = 0; attempt < 2; ++attempt) {
+        const auto committed = tried.store->commit(pending.batch());
+        REQUIRE_FALSE(committed);
+        CHECK(committed.error().code == ErrorKind::kNoSpace);
+        CHECK_FALSE(tried.store->open_snapshot({}));
+        CHECK_FALSE(tried.store->settled());
+    }
+    failing.reset();
+    tried.store->set_pause({});
+    REQUIRE(tried.store->commit(pending.batch()));
+    for (const auto& image : pending.batch().nodes) tried.expected.apply(images_at(2, {image.unpacked()}));
+    tried.store.reset();
+    CHECK(state_in(directory.path()) == tried.expected);
+}
+
 TEST_CASE("checkpoint and log work without sync_file_range", "[storage][lmdb]") {
     const Failing failing({.write_back = GENERATE(ENOSYS, EOPNOTSUPP, EINVAL, EPERM)});
     const TemporaryDirectory directory;
@@ -309,7 +364,7 @@ TEST_CASE("S-20: who holds an old snapshot is told, and forgotten when it dies",
     CHECK(tried.store->oldest_reader_lag().value() == std::nullopt);
     Reader reader(directory.path());
     CHECK(tried.store->oldest_reader_lag().value() == 0u);
-    for (int n = 0; n < 3; ++n) REQUIRE(tried.set(1, 100, 1000));
+    for (int n = 0; n < 3; ++n) REQUIRE(tried.set(1, 100, 20'000));  // in two slices
     CHECK(tried.store->oldest_reader_lag().value() == 3u);
     reader.kill();
     CHECK(tried.store->oldest_reader_lag().value() == std::nullopt);
@@ -373,7 +428,7 @@ TEST_CASE("S-21: a child process cannot write, and its end changes nothing", "[s
 TEST_CASE("S-21: no descriptor of it goes to another program", "[storage][lmdb]") {
     const TemporaryDirectory directory;
     Tried tried(directory.path());
-    REQUIRE(tried.set(1, 2000, 3000));  // so much that LMDB is opened anew
+    REQUIRE(tried.set(1, 2000, 3000));
     int seen = 0;
     for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
         std::error_code gone;
@@ -423,7 +478,7 @@ TEST_CASE("memory of the map and of a large batch is given back", "[storage][lmd
         return kib;
     };
     std::uint64_t while_written = 0;
-    tried.store->set_pause([&] { while_written = std::max(while_written, resident()); });
+    tried.store->set_pause([&](double) { while_written = std::max(while_written, resident()); });
     REQUIRE(tried.set(1, 5000, 1000));
     for (int n = 0; n < 3; ++n) REQUIRE(tried.set(1, 5000, 1000));
     CHECK(while_written < 1000);

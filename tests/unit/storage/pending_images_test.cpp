@@ -50,7 +50,7 @@ std::string printed(const NodeImage& image) {
 
 std::vector<std::string> printed(const CheckpointBatch& batch) {
     std::vector<std::string> lines;
-    for (const auto* image : batch.nodes) lines.push_back(printed(*image));
+    for (const auto& image : batch.nodes) lines.push_back(printed(image.unpacked()));
     return lines;
 }
 
@@ -78,6 +78,24 @@ TEST_CASE("of each node the last image is kept, in the order of ids", "[storage]
     PendingImages pending(Zxid::of(1, 0));
     for (Counter n = 0; n < c.images.size(); ++n) pending.add(images_at(Zxid::of(1, n + 1), {c.images[n]}));
     CHECK(printed(pending.batch()) == c.kept);
+}
+
+TEST_CASE("a packed image keeps every field, whatever its value", "[storage][pending_images]") {
+    std::mt19937_64 random(1);
+    const auto draw = [&]<class T>(T& field) {
+        const auto bits = random();
+        field = static_cast<T>(bits >> random() % 64);
+    };
+    for (std::size_t n = 0; n < 1000; ++n) {
+        auto image = pending_node(1 + random() / 4, std::string(n, 'n'), "data");
+        auto& [id, parent, name, czxid, mzxid, pzxid, ctime, mtime, version, creations, aversion, owner, acl] =
+            image.record;
+        draw(parent), draw(czxid.value), draw(mzxid.value), draw(pzxid.value), draw(ctime), draw(mtime);
+        draw(version), draw(creations), draw(aversion), draw(owner), draw(acl);
+        const PackedNode packed{NodeImage(image)};
+        REQUIRE(packed.record() == image.record);
+        REQUIRE(packed.name_bytes() == n);
+    }
 }
 
 TEST_CASE("a batch says what it is complete up to", "[storage][pending_images]") {
@@ -157,7 +175,7 @@ namespace {
 PendingImages copy_of(const CheckpointBatch& batch) {
     PendingImages copy(Zxid{});
     auto all = images_at(Zxid{1});
-    for (const auto* image : batch.nodes) all.nodes.push_back(*image);
+    for (const auto& image : batch.nodes) all.nodes.push_back(image.unpacked());
     all.sessions.assign(batch.sessions.begin(), batch.sessions.end());
     all.acls.assign(batch.acls.begin(), batch.acls.end());
     copy.add(all);
