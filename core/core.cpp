@@ -136,7 +136,7 @@ void Core::Impl::grant_shares(Outputs& out) {
 }
 
 bool Core::Impl::has_work() const {
-    return pipeline_.is_behind() || member_.has_deferred() || clients_.has_work() ||
+    return pipeline_.can_apply() || member_.has_deferred() || clients_.has_work() ||
            (member_.sessions().has_expired() && may_expire());
 }
 

@@ -31,6 +31,7 @@ struct Core::Impl {
     void on(const GoOn&, Outputs& out);
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogRoom& room, Outputs& out) { pipeline_.on(room, out); }
+    void on(const LogReportsDelayed& delayed, Outputs& out) { pipeline_.on(delayed, out); }
     void on(const FlushImages&, Outputs& out) { pipeline_.make_whole(out), pipeline_.put_checkpoint(out); }
     void on(const LogDurable& durable, Outputs& out) { pipeline_.on(durable, out); }
     void on(const SnapshotInstalled& installed, Outputs& out);

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 
 namespace zabd::core {
 
@@ -22,12 +23,21 @@ public:
         Zxid zxid;
         Instant logged{};   // given to the log
         Instant durable{};  // durable in the log
+        Millis delayed{};   // of the time between them, the log's report waited so long for the checkpoint
     };
 
     void logged(Zxid zxid, Instant now) { times_.push_back({zxid, now, now}); }
     void durable(Zxid up_to, Instant now) {
-        for (; durable_ < times_.size() && times_[durable_].zxid <= up_to; ++durable_) times_[durable_].durable = now;
+        for (; durable_ < times_.size() && times_[durable_].zxid <= up_to; ++durable_) {
+            auto& times = times_[durable_];
+            times.durable = now;
+            times.delayed = now - std::max(times.logged, delayed_since_.value_or(now));
+        }
+        delayed_since_.reset();
     }
+    /// The log's reports wait for the checkpoint, until the next durable().
+    void delay(Instant now) { delayed_since_ = delayed_since_.value_or(now); }
+    [[nodiscard]] bool delayed() const { return delayed_since_.has_value(); }
     /// The records after `up_to` are cut from the log.
     void truncated(Zxid up_to) {
         while (!times_.empty() && times_.back().zxid > up_to) times_.pop_back();
@@ -44,6 +54,7 @@ public:
     void clear() {
         times_.clear();
         durable_ = 0;
+        delayed_since_.reset();
     }
 
     /// Of the last applied transaction that has times.
@@ -53,6 +64,7 @@ private:
     Ring<Times> times_;        // records given to the log and not yet applied, in log order
     std::size_t durable_ = 0;  // the first so many of times_ are durable
     Times of_applied_;
+    std::optional<Instant> delayed_since_;
 };
 
 }  // namespace zabd::core

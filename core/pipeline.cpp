@@ -145,8 +145,13 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
     }
 }
 
+bool Pipeline::can_apply() const {
+    const auto learns = [this] { return zab_.role() == zab::Role::kFollowing || zab_.role() == zab::Role::kObserving; };
+    return is_behind() && !(log_times_.delayed() && is_whole() && learns());
+}
+
 void Pipeline::apply_while_work_is_left(Outputs& out) {
-    while (is_behind() && (pace_ != Pace::kNone || !is_whole()) && work_.may_continue(Chore::kTransactions)) {
+    while (can_apply() && (pace_ != Pace::kNone || !is_whole()) && work_.may_continue(Chore::kTransactions)) {
         if (prefetched_ == 0) {
             prefetch_for_transactions(unapplied_, state().tree);
             prefetched_ = std::min(unapplied_.queue().size(), znode::Prefetch::kPathsMax);

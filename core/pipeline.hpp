@@ -62,6 +62,7 @@ public:
     // --- the log ---
     void on(const LogRecovered& recovered, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
+    void on(const LogReportsDelayed& delayed, Outputs& out) { log_times_.delay(now_), step_zab(delayed, out); }
     void on(const LogRoom& room, Outputs& out);
     [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
     [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
@@ -69,6 +70,8 @@ public:
     // --- the state ---
     /// Transactions wait to be applied.
     [[nodiscard]] bool is_behind() const { return !unapplied_.empty(); }
+    /// They need not wait for the checkpoint. Those of a learner may, because no window bounds its backlog.
+    [[nodiscard]] bool can_apply() const;
     void set_pace(Pace pace) { pace_ = pace; }
     /// Applies some of them.
     void go_on(Outputs& out);

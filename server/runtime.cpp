@@ -114,6 +114,7 @@ private:
     void send_now();
     void update_time();
     void report_pressure();
+    void lend_memory_to_checkpoint();
     template <class Output>
     void carry_out(Output& output);
     void carry_out(core::LimitHit& output) { event_log_.write(output); }
@@ -332,6 +333,7 @@ void Runtime::Impl::start_ticking() {
         if (storage_.watch().alarmed() && reopen({}))
             spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                           storage_.watch().finding());
+        lend_memory_to_checkpoint();
         storage_.on_tick();
         memory_.check(recurring_);
         warn_of_own_name();
@@ -346,6 +348,13 @@ void Runtime::Impl::start_ticking() {
 void Runtime::Impl::report_pressure() {
     const auto percent = std::max(storage_.pressure_percent(), observer_ ? observer_->audit_pressure_percent() : 0);
     if (std::exchange(pressure_percent_, percent) != percent) give(core::Backpressure{percent});
+}
+
+/// Half of what tree and watches leave of the tree's share, because they may grow while a batch is written.
+void Runtime::Impl::lend_memory_to_checkpoint() {
+    const auto status = core_->status();
+    const auto share = memory_.budget().state;
+    storage_.set_spare_memory((share - std::min(share, status.state_bytes + status.watch_bytes)) / 2);
 }
 
 void Runtime::Impl::settle() {

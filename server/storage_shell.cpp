@@ -66,8 +66,6 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
 
 Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers) {
     if (auto usable = check_directories(config_); !usable) return usable;
-    // One batch is written while the next one grows.
-    checkpoint_levels_ = {.usual = triggers.bytes_max / 5 * 4, .full = triggers.bytes_max};
     Restorer restorer;
     auto state = restorer.visitor();
     state.on_node = [this, restore = state.on_node](const NodeRecord& record, Bytes data) {
@@ -120,10 +118,12 @@ void StorageShell::start() {
 
 void StorageShell::start_log_and_checkpoint() {
     if (const auto warning = large_nodes_.warning()) spdlog::warn("{}", *warning);
-    storage_.checkpoint->start([report = checkpoint_signal_.begin_source()](const auto& progress) {
-        release_free_memory();  // of the checkpoint's thread, which has just freed a batch
-        report(progress);
-    });
+    storage_.checkpoint->start(
+        [report = checkpoint_signal_.begin_source(), zxid = Zxid{}](const auto& progress) mutable {
+            // The checkpoint's thread has just freed a batch.
+            if (std::exchange(zxid, progress.zxid_durable) != progress.zxid_durable) release_free_memory();
+            report(progress);
+        });
     const auto report = log_signal_.begin_source();
     report(storage_.log->progress());  // the first write needs allocated space too
     storage_.log->start(report);
@@ -150,8 +150,7 @@ void StorageShell::carry_out(core::PutCheckpoint& output) {
 
 /// On a full disk, slowing down would not help.
 void StorageShell::measure_pressure() {
-    const auto pending = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->figures().pending_bytes;
-    pressure_percent_ = zabd::pressure_percent(pending, checkpoint_levels_);
+    pressure_percent_ = progress_.checkpoint().out_of_space ? 0 : storage_.checkpoint->figures().pressure_percent;
 }
 
 void StorageShell::carry_out(core::TruncateLog& output) {
@@ -350,6 +349,7 @@ void StorageShell::on_tick() {
     report_disk_space();
     discard_log();
     measure_pressure();
+    warn_of_pressure();
     warn_of_slow_syncs(before, now);
     warn_of_checkpoint_damage();
     log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);
@@ -388,6 +388,18 @@ void StorageShell::warn_of_slow_syncs(const storage::Log::Figures& before, const
     ++slow_syncs_;
     spdlog::warn("slow disk: a sync of the log took_ms={} average_ms={} syncs={} since the last check", took.count(),
                  average_us / 1000, now.syncs - before.syncs);
+}
+
+void StorageShell::warn_of_pressure() {
+    constexpr int kNoticeablePercent = 30;
+    const auto now = std::chrono::steady_clock::now();
+    if (pressure_percent_ < kNoticeablePercent || now < pressure_warning_due_) return;
+    pressure_warning_due_ = now + std::chrono::minutes(1);
+    spdlog::warn(
+        "writes are throttled because the checkpoint is behind pending_mib={} pressure_percent={}: give the server "
+        "more "
+        "memory, or a faster disk for directory={}",
+        storage_.checkpoint->figures().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
 }
 
 void StorageShell::warn_of_checkpoint() {

@@ -8,7 +8,6 @@
 //           and the core are told. After an alarm of watch(), the core hears nothing more of the log.
 #pragma once
 
-#include "base/pressure.hpp"
 #include "server/config/config.hpp"
 #include "server/convert/large_nodes.hpp"
 #include "server/core_feed.hpp"
@@ -23,6 +22,7 @@
 
 #include <boost/asio/steady_timer.hpp>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -83,6 +83,7 @@ public:
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
     /// Also for images up to this zxid that the core still holds back for the log.
     void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->hurry(); }
+    void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
     /// See core::Backpressure.
     [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
     [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
@@ -124,6 +125,7 @@ private:
     void warn_of_slow_syncs(const storage::Log::Figures& before, const storage::Log::Figures& now);
     void discard_log();
     void measure_pressure();
+    void warn_of_pressure();
     void warn_of_checkpoint();
     void warn_of_checkpoint_damage();
 
@@ -146,7 +148,7 @@ private:
     std::vector<Zxid> truncations_pending_;  // requested, but not yet reported to the core as durable; in order
     std::uint64_t truncations_reported_ = 0;
     Zxid log_begin_reported_;
-    QueueLevels checkpoint_levels_;  // of pending images, in bytes
+    std::chrono::steady_clock::time_point pressure_warning_due_;
     int pressure_percent_ = 0;
     Zxid zxid_put_;  // of the last images
     Zxid zxid_hurried_;

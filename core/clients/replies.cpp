@@ -60,8 +60,9 @@ void Replies::report_slow(const Client& client, const Answered& answered, Millis
     const auto& times = core_.pipeline.times_of_applied();
     if (is_write(answered.op) && times.zxid == answered.header.zxid) {
         stage("queue", times.logged - answered.since);
-        stage("fsync", times.durable - times.logged);
+        stage("fsync", times.durable - times.logged - times.delayed);
         stage("quorum", core_.now.monotonic - times.durable);
+        if (times.delayed.count() != 0) stage("checkpoint", times.delayed);
         const auto& changes = core_.pipeline.changes();
         if (!changes.triggers.empty()) text.append(" path=").append(changes.triggers.front().path);
     }

@@ -11,10 +11,10 @@ constexpr std::uint64_t kMiB = 1 << 20;
 
 /// Unless the operator has chosen its memory.
 storage::CheckpointTriggers fitted(storage::CheckpointTriggers triggers, std::uint64_t bytes_max) {
-    if (triggers.bytes_max != storage::CheckpointTriggers{}.bytes_max || triggers.bytes_max <= bytes_max)
-        return triggers;
+    if (triggers.bytes_max != storage::CheckpointTriggers{}.bytes_max) return triggers;
+    if (bytes_max < triggers.bytes_max) triggers.bytes = bytes_max / 5 * 2;
+    triggers.bytes_borrowed = bytes_max - std::min(bytes_max, triggers.bytes_max);
     triggers.bytes_max = bytes_max;
-    triggers.bytes = bytes_max / 5 * 2;
     return triggers;
 }
 
@@ -32,7 +32,7 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
                         .checkpoint = fitted(config.checkpoint, all / 8)};
     const auto rest = 24 * kMiB + all / 16 + config.event_history_bytes_max;
     const auto others = budget.watches + budget.events + budget.send_buffers + budget.in_flight + budget.window +
-                        budget.checkpoint.bytes_max + rest;
+                        budget.checkpoint.bytes_reserved() + rest;
     budget.state = std::max(all - std::min(others, all), all / 8);
     return budget;
 }

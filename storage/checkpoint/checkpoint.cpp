@@ -35,13 +35,12 @@ public:
     using Ready = std::function<void(std::unique_ptr<SnapshotSource>)>;
 
     ThreadedCheckpoint(const CheckpointOptions& options, std::unique_ptr<LmdbStore> store, Zxid zxid)
-        : triggers_(options.triggers),
-          directory_(options.directory),
+        : directory_(options.directory),
           store_(std::move(store)),
           rewriter_(options.rewrite, *store_),
-          writer_(triggers_, rewriter_, zxid) {
+          writer_(options.triggers, rewriter_, zxid) {
         store_->set_watch(options.watch);
-        store_->set_pause([this] { pause_between_slices(); });
+        store_->set_pause([this](double share_written) { pause_between_slices(share_written); });
         update_figures();
     }
     ~ThreadedCheckpoint() override { stop(); }
@@ -51,7 +50,7 @@ public:
     void start(std::function<void(const CheckpointProgress&)> on_progress) override {
         ZABD_ASSERT(!thread_.joinable());
         on_progress_ = std::move(on_progress);
-        progress_reported_ = writer_.progress();
+        progress_reported_ = {.zxid_durable = writer_.progress().zxid_durable};  // a replay may have left it behind
         thread_ = std::thread([this] { run(); });
     }
 
@@ -66,7 +65,7 @@ public:
         queue_.push_back(std::move(images));
         if (std::exchange(asleep_, false) || queued_bytes_ >= kFoldBytes) wake_.notify_one();
         // During a long call the thread merges nothing, so queued images count too.
-        too_much_waits_ = too_much_waits_ || queued_bytes_ + figures_.pending_bytes > triggers_.bytes_max;
+        too_much_waits_ = too_much_waits_ || queued_bytes_ + figures_.pending_bytes > levels_.behind;
         return !too_much_waits_;
     }
 
@@ -89,6 +88,11 @@ public:
         wake_.notify_one();
     }
 
+    void set_spare_memory(std::uint64_t bytes) override {
+        const std::lock_guard lock(mutex_);
+        spare_bytes_ = bytes;
+    }
+
     void stop() override {
         if (!thread_.joinable()) return;
         {
@@ -103,6 +107,7 @@ public:
         const std::lock_guard lock(mutex_);
         auto figures = figures_;
         figures.pending_bytes += queued_bytes_;
+        figures.pressure_percent = pressure_percent(figures.pending_bytes, levels_.pressure);
         return figures;
     }
 
@@ -163,16 +168,17 @@ private:
     /// Releases the lock. False: the checkpoint stops.
     bool move_queue_to_writer(std::unique_lock<std::mutex>& lock) {
         auto queued = std::exchange(queue_, {});
-        queued_bytes_ = 0;
+        figures_.pending_bytes += std::exchange(queued_bytes_, 0);
+        writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes_});
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         hurried_ |= std::exchange(hurry_requested_, false);
         const bool continuing = !stopping_;
         const bool too_much_waited = std::exchange(too_much_waits_, false);
         lock.unlock();
         for (auto& images : queued) writer_.add(std::move(images), instant_of(steady_clock::now()));
+        update_figures();
         if (too_much_waited) on_progress_(progress_reported_ = writer_.progress());
         report_progress();
-        update_figures();
         return continuing;
     }
 
@@ -183,8 +189,8 @@ private:
         const auto before = writer_.progress().zxid_durable;
         if (const auto written = writer_.write(instant_of(steady_clock::now())); !written)
             stop_after_disk_error("checkpoint", written.error());
-        report_progress();
         update_figures();
+        report_progress();
         if (writer_.progress().zxid_durable != before) count_batch();
         rewrite_at_ = steady_clock::now();
     }
@@ -221,20 +227,24 @@ private:
         figures_.low_on_space = !unknown && space.available < store_->growth_bytes();
     }
 
-    /// The more images wait for the next batch, the shorter the pause. There is none if that batch is due already.
+    /// The more images wait for the next batch, the shorter the pause.
     [[nodiscard]] steady_clock::duration pause_after(steady_clock::duration slice) const {
-        const auto next_batch = static_cast<double>(writer_.bytes_next()) / static_cast<double>(triggers_.bytes);
-        if (!(next_batch < 1) || writer_.progress().behind) return {};
-        return std::chrono::duration_cast<steady_clock::duration>(slice * (kPausePerWork * (1 - next_batch)));
+        const auto urgency = writer_.urgency();
+        if (urgency >= 1) return {};
+        return std::chrono::duration_cast<steady_clock::duration>(slice * (kPausePerWork * (1 - urgency)));
     }
 
-    /// Pauses between slices of a batch, unless somebody waits for a snapshot.
-    void pause_between_slices() {
+    /// Pauses between slices of a batch, unless somebody waits for a snapshot, or writers are slowed.
+    void pause_between_slices(double share_written) {
+        writer_.note_written(share_written);
         const auto slice = steady_clock::now() - slice_began_;
         worked_ += slice;
         std::unique_lock lock(mutex_);
         if (const auto pause = pause_after(slice); pause.count() > 0 && snapshots_waiting_.empty())
-            wake_.wait_for(lock, pause, [this] { return stopping_ || !snapshots_requested_.empty(); });
+            wake_.wait_for(lock, pause, [this] {
+                return stopping_ || !snapshots_requested_.empty() ||
+                       queued_bytes_ + writer_.bytes() > levels_.pressure.usual;
+            });
         move_queue_to_writer(lock);
         slice_began_ = steady_clock::now();
     }
@@ -248,12 +258,12 @@ private:
         const std::lock_guard lock(mutex_);
         figures_.size_bytes = store_->size_bytes();
         figures_.pending_bytes = writer_.bytes();
+        levels_ = writer_.levels();
         figures_.damage = writer_.damage();
         figures_.rewrites = rewriter_.figures();
     }
 
     // Used by the checkpoint's thread; by the core's thread before start().
-    const CheckpointTriggers triggers_;
     const std::filesystem::path directory_;
     std::unique_ptr<LmdbStore> store_;
     Rewriter rewriter_;
@@ -275,6 +285,8 @@ private:
     bool hurry_requested_ = false;
     bool asleep_ = false;
     bool stopping_ = false;
+    std::uint64_t spare_bytes_ = 0;
+    CheckpointLevels levels_;
     CheckpointFigures figures_;
 
     std::thread thread_;

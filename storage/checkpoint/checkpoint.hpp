@@ -1,7 +1,7 @@
 // The checkpoint: a copy of the state in LMDB, somewhat older than the state in memory.
 //
 // Contract  put() accepts the after-images of committed transactions, in order. A thread of its own keeps the last
-//           image of each node, and writes them in one LMDB transaction together with the zxid up to which they are
+//           image of each node, and writes them in one atomic batch together with the zxid up to which they are
 //           complete. So the state on disk is always that of exactly one zxid.
 // Threads   put() and stop() from one thread (the core's). `on_progress` is called on the checkpoint's thread.
 // Pace      A batch is written in slices with pauses, so that syncs of the log do not wait for it. There are no pauses
@@ -87,6 +87,7 @@ struct CheckpointFigures {
     bool low_on_space = false;  // there is less free space than the next extension of the file takes
     std::string damage{};       // CheckpointWriter::damage()
     RewriteFigures rewrites{};
+    int pressure_percent = 0;  // see base/pressure.hpp
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly
@@ -130,6 +131,8 @@ public:
     virtual void open_snapshot(std::function<void(std::unique_ptr<SnapshotSource>)> ready) = 0;
     /// Begins a batch now with all that was put, at the usual pace. Requires start().
     virtual void hurry() = 0;
+    /// So much memory may be borrowed from now on (CheckpointTriggers::bytes_borrowed).
+    virtual void set_spare_memory(std::uint64_t bytes) = 0;
     /// Writes everything that waits if the disk has room for it, then ends the thread.
     virtual void stop() = 0;
 

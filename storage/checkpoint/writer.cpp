@@ -7,6 +7,12 @@
 
 namespace zabd::storage {
 
+namespace {
+
+constexpr std::uint64_t kDirtyPageBytesMax = 4 << 20;  // of a slice (lmdb_batch.hpp)
+
+}  // namespace
+
 CheckpointWriter::CheckpointWriter(const CheckpointTriggers& triggers, CheckpointStore& store, Zxid zxid)
     : triggers_(triggers), store_(store), pending_(zxid), progress_{.zxid_durable = zxid} {}
 
@@ -26,16 +32,52 @@ std::optional<Instant> CheckpointWriter::due() const {
 
 bool CheckpointWriter::triggered() const {
     return (triggers_.transactions != 0 && pending_.transactions() >= triggers_.transactions) ||
-           pending_.log_bytes() >= triggers_.log_bytes || pending_.bytes() >= triggers_.bytes;
+           pending_.log_bytes() >= triggers_.log_bytes || pending_.bytes() >= batch_bytes_;
 }
 
-std::uint64_t CheckpointWriter::bytes() const { return pending_.bytes() + (writing_ ? writing_->bytes() : 0); }
+std::uint64_t CheckpointWriter::bytes() const { return pending_.bytes() + bytes_writing(); }
+
+/// A larger batch would cost the disk less, and a restart after a crash more.
+void CheckpointWriter::resize(const Sizes& sizes) {
+    const auto wanted = sizes.stored_bytes / 9 * 2;
+    const auto reserved = triggers_.bytes_reserved();
+    memory_bytes_ =
+        std::clamp(wanted / 2 * 5, reserved, reserved + std::min(triggers_.bytes_borrowed, sizes.spare_bytes));
+    batch_bytes_ = std::max(triggers_.bytes, memory_bytes_ > reserved ? std::min(wanted, memory_bytes_ / 5 * 3) : 0);
+    progress_.behind = behind();
+}
+
+void CheckpointWriter::note_written(double share) {
+    if (!progress_.out_of_space) share_written_ = share;
+    progress_.behind = behind();
+}
+
+/// Of the memory that the batch leaves, 40% are there from its start, and the rest comes with its progress.
+CheckpointLevels CheckpointWriter::levels() const {
+    const auto limit = memory_bytes_ - std::min(kDirtyPageBytesMax, memory_bytes_ / 8);
+    const bool begins = !writing_ && triggered();
+    const auto taken = std::min(begins ? pending_.bytes() : bytes_writing(), limit);
+    const auto share = begins ? 0 : share_written_;
+    const auto level = [&](double at_start) {
+        return taken + static_cast<std::uint64_t>(static_cast<double>(limit - taken) * (at_start + 0.6 * share));
+    };
+    return {.pressure = {.usual = level(0.1), .full = level(0.35)}, .behind = level(0.4)};
+}
+
+double CheckpointWriter::urgency() const {
+    const auto usual = levels().pressure.usual;
+    const auto enough = std::min(batch_bytes_, usual - std::min(usual, bytes_writing()));
+    return enough == 0 ? 1 : static_cast<double>(pending_.bytes()) / static_cast<double>(enough);
+}
 
 Result<void> CheckpointWriter::write(Instant now) {
     if (!writing_ && pending_.empty()) return {};
     if (!writing_) writing_ = pending_.split();
     ZABD_ASSERT(writing_->zxid() >= progress_.zxid_durable);
-    const auto committed = store_.commit(writing_->batch());
+    const auto batch = writing_->batch();
+    note_written(0);
+    const auto committed = store_.commit(batch);
+    share_written_ = 1;
     if (!committed && committed.error().code == ErrorKind::kDamaged) {
         damage_ = committed.error().where;
         pending_ = PendingImages(progress_.zxid_durable);

@@ -7,11 +7,15 @@
 //           disk is no error: progress() reports it, nothing was changed, and due() names the next attempt.
 // Damage    that a batch meets is no error either: the server's memory may have the only whole copy. From then on
 //           nothing is written and images are dropped, so the log keeps everything after the last batch.
-// Bounds    Pending images may reach CheckpointTriggers::bytes_max. Beyond that, progress().behind asks the caller to
-//           hold back.
+// Bounds    The batch being written and the next one share CheckpointTriggers::bytes_max. The next one gets its part
+//           step by step, as the writing advances (levels()). So writers are slowed evenly, instead of using it all and
+//           then waiting for the end of the batch.
+// Growth    Scattered changes rewrite nearly every page, however many they are. So batches grow with the checkpoint, as
+//           far as memory can be borrowed.
 #pragma once
 
 #include "base/ids.hpp"
+#include "base/pressure.hpp"
 #include "base/result.hpp"
 #include "base/state_images.hpp"
 #include "base/time.hpp"
@@ -42,13 +46,23 @@ struct CheckpointTriggers {
     std::uint64_t bytes = 128 << 20;      // of pending images, approximately
     Millis age{60'000};                   // of the oldest pending image
     Millis quiet{2'000};                  // since the newest one: an idle server soon has everything in the checkpoint
-    std::uint64_t bytes_max = 320 << 20;  // of pending images; above this the caller should hold back
+    std::uint64_t bytes_max = 320 << 20;  // of pending images and the store's dirty pages
     Millis retry{1000};                   // until the next attempt after the disk was full
+    /// The part of bytes_max that is only used as far as the state leaves memory free.
+    std::uint64_t bytes_borrowed = 0;
+
+    [[nodiscard]] std::uint64_t bytes_reserved() const { return bytes_max - bytes_borrowed; }
+};
+
+/// For CheckpointWriter::bytes().
+struct CheckpointLevels {
+    QueueLevels pressure;
+    std::uint64_t behind = 0;  // above this, the caller must hold back
 };
 
 struct CheckpointProgress {
     Zxid zxid_durable;          // the checkpoint on disk holds everything up to here
-    bool behind = false;        // more than bytes_max is pending
+    bool behind = false;        // more than CheckpointLevels::behind is pending
     bool out_of_space = false;  // the last batch found no room
     friend bool operator==(const CheckpointProgress&, const CheckpointProgress&) = default;
 };
@@ -64,19 +78,31 @@ public:
     /// Writes everything pending as one batch. Images that found no room before are a batch of their own, and come
     /// first. Does nothing if nothing is pending.
     Result<void> write(Instant now);
+    /// During commit(): this share of the batch is written, from 0 to 1.
+    void note_written(double share);
+    struct Sizes {
+        std::uint64_t stored_bytes = 0;  // of the records in the store
+        std::uint64_t spare_bytes = 0;   // of memory that may be borrowed
+    };
+    void resize(const Sizes& sizes);
 
     [[nodiscard]] const CheckpointProgress& progress() const { return progress_; }
     /// What a batch has found. Empty: nothing.
     [[nodiscard]] const std::string& damage() const { return damage_; }
     [[nodiscard]] std::uint64_t bytes() const;  // of pending images
-    /// Of the pending images that are not in the batch being written.
-    [[nodiscard]] std::uint64_t bytes_next() const { return pending_.bytes(); }
+    [[nodiscard]] CheckpointLevels levels() const;
+    /// 0 if no image waits for the next batch. 1 or more if that batch is due by its size, or writers are slowed.
+    [[nodiscard]] double urgency() const;
 
 private:
     [[nodiscard]] bool triggered() const;
-    [[nodiscard]] bool behind() const { return bytes() > triggers_.bytes_max; }
+    [[nodiscard]] bool behind() const { return bytes() > levels().behind; }
+    [[nodiscard]] std::uint64_t bytes_writing() const { return writing_ ? writing_->bytes() : 0; }
 
     CheckpointTriggers triggers_;
+    std::uint64_t memory_bytes_ = triggers_.bytes_reserved();  // with what is borrowed
+    std::uint64_t batch_bytes_ = triggers_.bytes;
+    double share_written_ = 1;  // 1 also while no batch advances
     CheckpointStore& store_;
     std::optional<PendingImages> writing_;  // the store is writing it, or had no room for it
     PendingImages pending_;                 // added since

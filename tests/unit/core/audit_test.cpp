@@ -129,3 +129,17 @@ TEST_CASE("a slow write is named with where its time went", "[core][audit]") {
     CHECK(server.count(Event::Kind::kSlowRequest,
                        "op=create took_ms=150 queue_ms=0 fsync_ms=150 quorum_ms=0 path=/slow") == 1);
 }
+
+TEST_CASE("a write that waited for the checkpoint does not blame fsync", "[core][audit]") {
+    auto options = default_options();
+    options.slow_request = 100ms;
+    Server server(options);
+    const auto session = server.connect();
+    server.set_disk_syncs(false);
+    server.ask(session, 1, OpCode::kCreate, Server::create_request("/slow"));
+    server.advance(10ms);
+    server.step(core::LogReportsDelayed{});
+    server.advance(140ms);
+    server.set_disk_syncs(true);
+    CHECK(server.count(Event::Kind::kSlowRequest, "fsync_ms=10 quorum_ms=0 checkpoint_ms=140 path=/slow") == 1);
+}

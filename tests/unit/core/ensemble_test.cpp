@@ -209,6 +209,20 @@ TEST_CASE("on a full disk a leader refuses forwarded writes too", "[core][ensemb
     CHECK(follower.create(session, "/b") == ErrorCode::kOk);
 }
 
+TEST_CASE("a follower applies nothing while its checkpoint has no memory left", "[core][ensemble][bounds]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& leader = ensemble[ensemble.leader()];
+    auto& follower = ensemble[ensemble.follower()];
+    const auto session = leader.connect();
+    follower.set_disk_syncs(false);
+    follower.step(LogReportsDelayed{});
+    REQUIRE(leader.create(session, "/a") == ErrorCode::kOk);
+    CHECK(follower.core().zxid_applied() < leader.core().zxid_applied());
+    follower.set_disk_syncs(true);
+    CHECK(follower.core().zxid_applied() == leader.core().zxid_applied());
+}
+
 TEST_CASE("a follower pauses clients while too much of theirs is not answered", "[core][ensemble][bounds]") {
     auto options = default_options();
     options.outstanding_max = 10;

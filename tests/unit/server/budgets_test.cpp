@@ -10,7 +10,9 @@ TEST_CASE("the shares of memory fit into the limit, and a large one is mostly fo
     CAPTURE(mebibytes);
     const auto budget = memory_budget(Config{}, {mebibytes << 20, "cgroup"});
     const auto shares = budget.state + budget.watches + budget.events + budget.send_buffers + budget.in_flight +
-                        budget.window + budget.checkpoint.bytes_max;
+                        budget.window + budget.checkpoint.bytes_reserved();
+    CHECK(budget.checkpoint.bytes_max == (mebibytes << 20) / 8);
+    CHECK(budget.checkpoint.bytes_reserved() <= 320 << 20);
     CHECK(shares < (mebibytes - 24) << 20);
     CHECK(budget.checkpoint.bytes < budget.checkpoint.bytes_max);
     CHECK(budget.state >= (mebibytes << 20) / (mebibytes >= 4096 ? 2 : 5));

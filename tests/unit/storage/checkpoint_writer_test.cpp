@@ -184,6 +184,49 @@ TEST_CASE("what comes while a batch is being written is not in it", "[storage][c
     CHECK_FALSE(writer.due());
 }
 
+TEST_CASE("a writer that obeys its limit gets room with each slice, and stays within the memory",
+          "[storage][checkpoint_writer]") {
+    FakeStore store;
+    CheckpointWriter writer({.bytes = 400'000, .bytes_max = 1'000'000}, store, kBefore);
+    Counter next = 11;
+    for (; writer.due() != kStart; ++next) writer.add(set(next, next, 1000), kStart);
+    store.meanwhile = [&] {
+        for (int percent = 0; percent <= 100; ++percent) {
+            writer.note_written(percent / 100.0);
+            REQUIRE_FALSE(writer.progress().behind);
+            for (; !writer.progress().behind; ++next) writer.add(set(next, next, 1000), kStart);
+            REQUIRE(pressure_percent(writer.bytes(), writer.levels().pressure) == 100);
+            REQUIRE(writer.urgency() >= 1);
+            REQUIRE(writer.bytes() < 900'000);
+        }
+    };
+    for (int batch = 0; batch < 3; ++batch) REQUIRE(writer.write(kStart));
+}
+
+TEST_CASE("batches grow with the checkpoint, as far as memory can be borrowed", "[storage][checkpoint_writer]") {
+    struct Case {
+        const char* name;
+        CheckpointWriter::Sizes sizes;
+        std::uint64_t batch_bytes;
+        std::uint64_t memory_bytes;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"a small checkpoint", {90'000, 900'000}, 40'000, 100'000},
+        {"a large one", {450'000, 900'000}, 100'000, 250'000},
+        {"the state leaves nothing", {450'000, 0}, 40'000, 100'000},
+        {"the state leaves little", {450'000, 50'000}, 90'000, 150'000},
+        {"the limit", {9'000'000, 900'000}, 300'000, 500'000},
+    }));
+    CAPTURE(c.name);
+    FakeStore store;
+    CheckpointWriter writer({.bytes = 40'000, .bytes_max = 500'000, .bytes_borrowed = 400'000}, store, kBefore);
+    writer.resize(c.sizes);
+    for (Counter next = 11; writer.due() != kStart; ++next) writer.add(set(next, next, 500), kStart);
+    CHECK(writer.bytes() / 1000 == c.batch_bytes / 1000);
+    CHECK(writer.bytes() < writer.levels().behind);
+    CHECK(writer.levels().behind <= c.memory_bytes);
+}
+
 TEST_CASE("S-13: the log may go only below what the store has said is durable", "[storage][checkpoint_writer]") {
     FakeStore store;
     CheckpointWriter writer({}, store, kBefore);
