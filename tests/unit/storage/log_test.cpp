@@ -27,7 +27,8 @@ public:
     std::function<void(const LogProgress&)> callback() {
         return [this](const LogProgress& progress) {
             const std::lock_guard lock(mutex_);
-            told_.push_back(progress.zxid_durable);
+            // A new segment is reported too.
+            if (told_.empty() || told_.back() != progress.zxid_durable) told_.push_back(progress.zxid_durable);
             grown_.notify_all();
         };
     }
