@@ -174,7 +174,7 @@ Result<bool> LmdbStore::try_commit(const CheckpointBatch& batch) {
     if (code == MDB_MAP_FULL) return false;
     if (code == MDB_CORRUPTED) return std::unexpected(environment_->error_of(code, "write a batch"));
     if (code != MDB_SUCCESS) {
-        // LMDB has undone the batch, unless it failed while writing the page that names the newest state. Then no write
+        // LMDB has undone the slice, unless it failed while writing the page that names the newest state. Then no write
         // transaction can begin any more.
         must_discard_ = !environment_->begin(LmdbEnvironment::Access::kWrite);
         return std::unexpected(environment_->error_of(code, "write a batch"));

@@ -34,6 +34,7 @@ class Figures:
     sets_per_second: float = 0
     longest_wait_ms: float = 0
     write_amplification: float = 0
+    amplification_in_write_calls: float = 0     # may be lower, because the kernel counts whole folios
     anonymous_memory_mib: float = 0
     start_after_kill_seconds: float = 0
     replayed_records: float = 0
@@ -53,22 +54,24 @@ def seconds_to_start(server: harness.Server) -> float:
 def set_at_random(programs: contestants.Programs, server: harness.Server, arguments: argparse.Namespace) -> Figures:
     process, head = pathlib.Path(f"/proc/{server.pid}"), server.data_dir / "zabd/checkpoint/head"
     published, memory_kib = head.read_bytes(), 0
-    written, zxids = [], []     # at the end of each batch
+    counters, zxids = [], []     # at the end of each batch
     with concurrent.futures.ThreadPoolExecutor() as pool:
         load = pool.submit(programs.generate, server, "set", nodes=arguments.nodes, data=DATA_BYTES, prepared=True,
                            sessions=16, in_flight=60, seconds=arguments.seconds, warm_up=1)
         while concurrent.futures.wait([load], timeout=0.05).not_done:
             memory_kib = max(memory_kib, number_after("RssAnon:", (process / "status").read_text()))
             if published != (published := head.read_bytes()):
-                written.append(number_after("write_bytes:", (process / "io").read_text()))
+                counters.append((process / "io").read_text())
                 zxids.append(number_after("Zxid:", server.word("srvr")))
     run = load.result()
     if not run["ok"]:
         sys.exit(f"sets failed: {run['errors']}")
     if len(zxids) < 2:
         sys.exit("fewer than two batches have ended: raise --seconds")
+    by_kernel, in_calls = ((number_after(label, counters[-1]) - number_after(label, counters[0]))
+                           / (zxids[-1] - zxids[0]) / DATA_BYTES for label in ("write_bytes:", "wchar:"))
     return Figures(sets_per_second=run["per_second"], longest_wait_ms=run["max_us"] / 1000,
-                   write_amplification=(written[-1] - written[0]) / (zxids[-1] - zxids[0]) / DATA_BYTES,
+                   write_amplification=by_kernel, amplification_in_write_calls=in_calls,
                    anonymous_memory_mib=memory_kib / 1024)
 
 
@@ -95,7 +98,7 @@ def main() -> None:
     parser.add_argument("--nodes", type=int, default=10_000_000)
     parser.add_argument("--memory-mib", type=int, default=8192, help="the server's limit")
     parser.add_argument("--seconds", type=float, default=120, help="of sets")
-    parser.add_argument("--baseline", type=pathlib.Path, help=f"a zabd to run instead of {RELEASE}, which is built once")
+    parser.add_argument("--baseline", type=pathlib.Path, help=f"a zabd to run instead of {RELEASE}")
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build" / "release")
     arguments = parser.parse_args()
 

@@ -141,5 +141,6 @@ TEST_CASE("a write that waited for the checkpoint does not blame fsync", "[core]
     server.step(core::LogReportsDelayed{});
     server.advance(140ms);
     server.set_disk_syncs(true);
-    CHECK(server.count(Event::Kind::kSlowRequest, "fsync_ms=10 quorum_ms=0 checkpoint_ms=140 path=/slow") == 1);
+    CHECK(server.count(Event::Kind::kSlowRequest,
+                       "op=create took_ms=150 queue_ms=0 fsync_ms=10 quorum_ms=0 checkpoint_ms=140 path=/slow") == 1);
 }
