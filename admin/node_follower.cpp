@@ -15,6 +15,7 @@ std::string_view name_of(Type type) {
 }
 
 void NodeFollower::update(const core::NodeAnswer& answer, std::vector<NodeEvent>& events) {
+    if (answer.error == core::kTreeEvicted) return;
     const bool exists = answer.error == wire::ErrorCode::kOk || answer.error == wire::ErrorCode::kNoAuth;
     const auto& stat = answer.node.stat;
     const auto add_event = [&](Type type) { events.push_back({path_, type}); };

@@ -33,13 +33,22 @@ void Core::expect(std::string_view frames) const {
     prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
 }
 
+Residence Core::residence() const { return impl_->pipeline_.residence(); }
+
+void Core::abandon() {
+    if (residence() == Residence::kInMemory) impl_->pipeline_.evict_tree();
+    impl_->pipeline_.abandon_if_evicted();
+}
+
 void Core::for_each_images(const ImagesVisitor& visit) const {
+    ZABD_ASSERT(residence() == Residence::kInMemory);
     visit_whole_images(impl_->pipeline_.state(), impl_->pipeline_.sessions(), zxid_applied(), visit);
 }
 
 std::optional<std::vector<LogRecord>> Core::unapplied_records() const {
     const auto& pipeline = impl_->pipeline_;
-    if (pipeline.machine().awaits_replacement() || !is_whole()) return std::nullopt;
+    if (pipeline.machine().awaits_replacement() || !is_whole() || residence() != Residence::kInMemory)
+        return std::nullopt;
     std::vector<LogRecord> records;
     for (auto at = zxid_applied(); at != pipeline.zab().zxid_proposed(); at = records.back().zxid) {
         const auto* record = pipeline.zab().record_after(at);
@@ -201,6 +210,18 @@ void Core::Impl::on(const RenewKey& renew, Outputs& out) {
 void Core::Impl::on(const LogRecovered& recovered, Outputs& out) {
     ZABD_ASSERT(!started_);
     pipeline_.on(recovered, out);
+}
+
+void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
+    member_.on(bytes, out);
+    const auto received = member_.snapshot_memory_bytes();
+    if (!received || pipeline_.residence() != Residence::kInMemory) return;
+    if (*received + pipeline_.state_bytes() <= options_.two_states_bytes_max) return;
+    pipeline_.make_whole(out);
+    pipeline_.evict_tree();
+    clients_.tree_evicted(out);
+    out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, pipeline_.zxid_applied(),
+                                 "the snapshot does not fit beside our tree, which is now only on disk"});
 }
 
 void Core::Impl::on(const SnapshotInstalled& installed, Outputs& out) {

@@ -53,6 +53,15 @@ enum class Lap : std::uint8_t {
     kInterrupted,  // at once, and before any query: the step is not complete
 };
 
+/// Where the tree is. Eviction changes nothing on disk, so log and checkpoint still have it.
+enum class Residence : std::uint8_t {
+    kInMemory,
+    kEvicted,  // to make room for a snapshot. No node can be read until that is installed
+    /// Evicted, and no snapshot will replace it. The core takes no more part in its ensemble, as if it had crashed:
+    /// recover another one from the disk.
+    kAbandoned,
+};
+
 class Core {
 public:
     Core(const Options& options, Recovered recovered);
@@ -67,6 +76,9 @@ public:
     /// and nobody may look at nodes.
     [[nodiscard]] bool is_whole() const;
     [[nodiscard]] Unfinished unfinished() const;
+    [[nodiscard]] Residence residence() const;
+    /// Frees the tree of a core that gets no more inputs, but that others still refer to.
+    void abandon();
 
     /// All figures, in O(1).
     [[nodiscard]] Status status() const;

@@ -34,6 +34,7 @@ struct Core::Impl {
     void on(const LogReportsDelayed& delayed, Outputs& out) { pipeline_.on(delayed, out); }
     void on(const FlushImages&, Outputs& out) { pipeline_.make_whole(out), pipeline_.put_checkpoint(out); }
     void on(const LogDurable& durable, Outputs& out) { pipeline_.on(durable, out); }
+    void on(const PeerBytes& bytes, Outputs& out);
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const RenewKey& renew, Outputs& out);
     /// Everything else concerns one part alone.

@@ -88,7 +88,9 @@ struct Options {
     std::size_t sends_max = 3;       // of a write after which the leader is lost each time; see LostWrites
     std::size_t packet_bytes_max = 4 << 20;   // of one packet from another server
     std::size_t window_bytes_max = 32 << 20;  // committed records kept in memory for learners that lag a little
-    bool read_only_enabled = false;           // without a leader, clients that accept read-only mode may read
+    /// If our state and a snapshot that is arriving take more together, our tree is evicted (Residence).
+    std::uint64_t two_states_bytes_max = UINT64_MAX;
+    bool read_only_enabled = false;  // without a leader, clients that accept read-only mode may read
     /// While a ZooKeeper server is a member, sessions get the passwords that ZooKeeper computes.
     bool zookeeper_passwords = true;
     Millis renewal_max{8000};  // see renewal_time()

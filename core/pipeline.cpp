@@ -87,6 +87,7 @@ void Pipeline::on(const LogDurable& durable, Outputs& out) {
 }
 
 void Pipeline::step_zab(const zab::Input& input, Outputs& out) {
+    if (abandoned_) return;
     zab_.step(now_, input, zab_outputs_);
     if (!carrying_out_ && !zab_outputs_.empty()) carry_out_all(!is_behind(), out);
 }
@@ -105,6 +106,7 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
             auto* committed = std::get_if<zab::Deliver>(&zab_outputs_[next]);
             if (!committed) break;
             ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
+            if (machine_.evicted()) continue;
             const auto fit = committed->zxid <= zab_.hard_state().fuzzy_until ? znode::Fit::kFuzzy : znode::Fit::kExact;
             unapplied_.push({committed->zxid, std::move(committed->txn), fit});
         }
@@ -129,6 +131,7 @@ void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
         if (zab_.serving() && zab_.role() == zab::Role::kFollowing) ++proposals_received_;
         out.items.emplace_back(std::move(*append_to_log));
     } else if (auto* role = std::get_if<zab::RoleChanged>(&output)) {
+        ZABD_ASSERT(!role->serving || !machine_.evicted());
         unapplied_.drop_role();
         if (role->serving && is_behind()) return unapplied_.defer(std::move(*role));
         on_output_(std::move(output), out);
@@ -218,6 +221,13 @@ void Pipeline::begin_replacement(Replacement replacement, Outputs& out) {
     while (is_behind()) apply_next(out);
     unlogged_ = {};
     machine_.begin_replacement(std::move(replacement), out);
+}
+
+void Pipeline::evict_tree() {
+    ZABD_ASSERT(!carrying_out_);
+    while (is_behind()) unapplied_.pop();
+    proposer_.discard();
+    machine_.evict_tree();
 }
 
 void Pipeline::finish_replacement() {

@@ -97,6 +97,14 @@ public:
     /// once it is durable there.
     void begin_replacement(Replacement replacement, Outputs& out);
     void finish_replacement();
+    /// Frees the tree. What zab delivers from now on is dropped: the snapshot has it, or else the log.
+    void evict_tree();
+    /// No snapshot is arriving any more. Without a tree this server can neither follow nor lead, so zab then gets no
+    /// more inputs.
+    void abandon_if_evicted() { abandoned_ = machine_.evicted(); }
+    [[nodiscard]] Residence residence() const {
+        return abandoned_ ? Residence::kAbandoned : machine_.evicted() ? Residence::kEvicted : Residence::kInMemory;
+    }
 
     // --- what clients' requests ask of proposer() and machine() ---
     [[nodiscard]] bool may_prepare() const { return proposer_.may_prepare(); }
@@ -140,6 +148,7 @@ private:
     Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;
+    bool abandoned_ = false;
     Unapplied unapplied_;           // while the state is not whole, the first one is half applied
     std::size_t prefetched_ = 0;    // so many of them have their nodes in the cache
     bool deliveries_held_ = false;  // as zab was last told

@@ -39,11 +39,13 @@ bool SnapshotState::add(wire::SnapshotAcl&& acl, StateImages& images) {
 std::optional<AclId> SnapshotState::id_of(const wire::AclList& list, StateImages& images) {
     if (list == open_list()) return AclId::kOpen;
     auto encoded = wire::encoded(list);
-    const AclId fresh{static_cast<std::uint32_t>(acl_of_list_.size() + 1)};
-    const auto [known, added] = acl_of_list_.try_emplace(encoded, fresh);
-    const auto id = known->second;
-    if (added && !acls_.restore(id, encoded)) return std::nullopt;
-    if (added) images.acls.push_back({id, std::move(encoded)});
+    const auto hash = std::hash<std::string>()(encoded);
+    for (auto [known, end] = acls_by_hash_.equal_range(hash); known != end; ++known)
+        if (acls_.list(known->second) == list) return known->second;
+    const AclId id{static_cast<std::uint32_t>(acls_by_hash_.size() + 1)};
+    if (!acls_.restore(id, encoded)) return std::nullopt;
+    acls_by_hash_.emplace(hash, id);
+    images.acls.push_back({id, std::move(encoded)});
     return id;
 }
 

@@ -31,6 +31,7 @@ public:
     [[nodiscard]] bool add(wire::SnapshotElement&& element, StateImages& images);
     [[nodiscard]] const znode::Tree& tree() const { return tree_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return tree_.memory_bytes() + acls_.memory_bytes(); }
     [[nodiscard]] NodeId next_node() const { return node_next_; }
 
     struct Whole {
@@ -54,7 +55,7 @@ private:
     znode::AclTable acls_;
     znode::Tree tree_ = znode::Tree::empty();
     std::map<std::int64_t, AclId> acl_of_stream_;
-    std::map<std::string, AclId, std::less<>> acl_of_list_;
+    std::multimap<std::size_t, AclId> acls_by_hash_;  // of the encoded list, which as a key would be a second copy
     NodeId node_next_ = NodeId::kRoot;
     std::string parent_path_;  // of the last node
     NodeId parent_ = NodeId::kNone;

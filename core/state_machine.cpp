@@ -30,6 +30,7 @@ StateMachine::StateMachine(const Options& options, Work& work, Replacement first
 
 Applied StateMachine::apply(const Unapplied::Committed& committed, const HardState& hard_state, Outputs& out) {
     ZABD_ASSERT(!replacement_);
+    ZABD_ASSERT(!evicted_);
     ZABD_ASSERT(follows(zxid_applied_, committed.zxid));
     wire::Decoder in(committed.txn.view());
     wire::TxnHeader header;
@@ -149,8 +150,15 @@ void StateMachine::compact(Outputs& out) {
 // --- the checkpoint --------------------------------------------------------------------------------------------------
 
 std::optional<StateImages> StateMachine::take_images(Instant now) {
-    if (replacement_ || !is_whole()) return std::nullopt;
+    if (replacement_ || evicted_ || !is_whole()) return std::nullopt;
     return images_.take(state_.tree, zxid_applied_, now);
+}
+
+void StateMachine::evict_tree() {
+    ZABD_ASSERT(is_whole());
+    evicted_ = figures();
+    images_.clear();
+    state_ = znode::State();
 }
 
 void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {
@@ -167,6 +175,7 @@ void StateMachine::finish_replacement() {
     sessions_ = std::move(replacement_->sessions);
     zxid_applied_ = replacement_->zxid;
     replacement_.reset();
+    evicted_.reset();
     ++replacements_;
     images_.clear();
     compaction_ = znode::Compaction(options_.compaction_bytes_min);
@@ -178,6 +187,7 @@ void StateMachine::finish_replacement() {
 TreeFigures StateMachine::figures() const {
     const auto& tree = state_.tree;
     if (ending_) return ending_->before;
+    if (evicted_) return *evicted_;
     return {tree.node_count(), tree.ephemeral_count(), tree.approximate_bytes(), tree.digest()};
 }
 

@@ -8,6 +8,7 @@
 //           nothing may be read from it, prepared against it, or put into the checkpoint.
 // Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.
 //           While it waits for that, no transaction is applied and the checkpoint gets no images.
+// Eviction  frees the tree to make room for a snapshot. Sessions, zxid_applied() and figures() stay as they were.
 // Errors    none. A transaction that does not fit the history is a broken invariant and stops the process.
 #pragma once
 
@@ -71,7 +72,7 @@ public:
     /// Sets /zookeeper/config, if it exists and has another text.
     void set_config(std::string_view text, WallTime time);
     /// Nodes can move only while no change of theirs waits for its image.
-    [[nodiscard]] bool may_compact() const { return is_whole() && !images_.has_marked_nodes(); }
+    [[nodiscard]] bool may_compact() const { return is_whole() && !evicted() && !images_.has_marked_nodes(); }
     /// Gives back a slice of the memory that the tree no longer needs. Requires may_compact().
     void compact(Outputs& out);
 
@@ -83,6 +84,9 @@ public:
     void begin_replacement(Replacement replacement, Outputs& out);
     void finish_replacement();
     [[nodiscard]] bool awaits_replacement() const { return replacement_.has_value(); }
+    /// Until finish_replacement(), state() is an empty stand-in, which must reach neither clients nor the checkpoint.
+    void evict_tree();
+    [[nodiscard]] bool evicted() const { return evicted_.has_value(); }
     /// How often a snapshot has replaced the state. Node ids from before a replacement are meaningless after it.
     [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
 
@@ -124,6 +128,7 @@ private:
     znode::Compaction compaction_;
     Digests digests_;
     std::optional<Replacement> replacement_;
+    std::optional<TreeFigures> evicted_;
     std::uint64_t replacements_ = 0;
     std::pair<unsigned, NodeId> sequence_warned_{};  // percent and node
 };

@@ -8,7 +8,6 @@ namespace zabd::core {
 
 void visit_whole_images(const znode::State& state, const session::Table& sessions, Zxid zxid,
                         const ImagesVisitor& visit) {
-    constexpr std::size_t kImagesAtOnce = 4096;
     const auto& tree = state.tree;
     const auto begun = [&] {
         StateImages images;
@@ -22,9 +21,11 @@ void visit_whole_images(const znode::State& state, const session::Table& session
     for (const auto& [session, timeout] : sessions.all())
         images.sessions.push_back(SessionImage::open(session, static_cast<std::int32_t>(timeout.count()),
                                                      sessions.has_zookeeper_password(session)));
+    std::uint64_t bytes = 0;
     tree.for_each_in_subtree(*tree.find(znode::kRootPath), [&](const znode::Node& node) {
-        if (images.nodes.size() == kImagesAtOnce) visit(std::exchange(images, begun()));
+        if (bytes >= kImageBytesPerPart) visit(std::exchange(images, begun())), bytes = 0;
         images.nodes.push_back({.record = tree.record_of(node), .data_changed = true, .data = node.data});
+        bytes += sizeof(NodeImage) + images.nodes.back().record.name.size() + node.data.size();
     });
     visit(std::move(images));
 }

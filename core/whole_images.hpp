@@ -9,6 +9,9 @@
 
 namespace zabd::core {
 
+/// A part of a state ends when it has about so many bytes, however few its nodes are.
+inline constexpr std::uint64_t kImageBytesPerPart = 1 << 20;
+
 using ImagesVisitor = std::function<void(StateImages)>;
 
 /// Passes the state to `visit` in parts. It is complete up to `zxid` only when all parts are there.

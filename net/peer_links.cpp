@@ -158,6 +158,8 @@ bool PeerLinks::exposed(LinkId link) const { return impl_->options.tls.dials && 
 
 void PeerLinks::close(LinkId link) { impl_->quorum.close(link); }
 
+void PeerLinks::hold_input(LinkId link, bool held) { impl_->quorum.hold_input(link, held); }
+
 void PeerLinks::send_stream(LinkId link, std::function<StreamPull(std::string& chunk)> pull,
                             std::function<void()> done) {
     impl_->quorum.send_stream(link, std::move(pull), std::move(done));

@@ -178,6 +178,8 @@ public:
     [[nodiscard]] bool exposed(LinkId link) const;
     /// Closes at once. Queued bytes are sent only as far as the system accepts them without blocking.
     void close(LinkId link);
+    /// While held, nothing is read from the link, so that its peer has to wait.
+    void hold_input(LinkId link, bool held);
 
     /// Sends the data that `pull` returns: after everything sent before this call, and before everything sent later.
     /// `pull` is called whenever few bytes are queued; `done` is called after the last byte was queued. Both are

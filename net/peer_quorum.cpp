@@ -70,6 +70,7 @@ public:
     [[nodiscard]] bool congestion_changed() const;
     void report_congestion();
     void flush();
+    void hold_input(bool held) { socket_.hold_input(held); }
 
     [[nodiscard]] bool dialled() const { return dialled_; }
     [[nodiscard]] bool encrypted() const { return encrypted_; }
@@ -263,6 +264,10 @@ bool PeerQuorum::encrypted(LinkId id) const {
 }
 
 void PeerQuorum::close(LinkId id) { impl_->links.erase(id); }
+
+void PeerQuorum::hold_input(LinkId id, bool held) {
+    if (const auto link = impl_->find(id)) link->hold_input(held);
+}
 
 void PeerQuorum::send_stream(LinkId id, std::function<StreamPull(std::string& chunk)> pull,
                              std::function<void()> done) {

@@ -27,6 +27,7 @@ public:
     void send(LinkId link, std::string_view bytes);
     [[nodiscard]] bool encrypted(LinkId id) const;
     void close(LinkId link);
+    void hold_input(LinkId link, bool held);
     void send_stream(LinkId link, std::function<StreamPull(std::string& chunk)> pull, std::function<void()> done);
     void resume_stream(LinkId link);
 

@@ -77,6 +77,9 @@ public:
         batch_open_ = false;
     }
 
+    /// No input may follow.
+    void abandon() { core_->abandon(), release_free_memory(); }
+
     /// After open().
     [[nodiscard]] const core::Core& operator*() const { return *core_; }
     [[nodiscard]] const core::Core* operator->() const { return &*core_; }

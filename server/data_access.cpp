@@ -32,15 +32,16 @@ public:
             const backup::Point point{status.zxid_logged, static_cast<std::int64_t>(status.digest_logged),
                                       static_cast<std::int64_t>(backup::wall_clock())};
             const auto& state = storage.hard_state();
-            return backup::Present{
-                .point = point,
-                .log_begin = storage.log_begin(),
-                .server = server,
-                .members = members_of(context.core()),
-                .lineage = zab::lineage_of(state, point.zxid),
-                .timelines = state.timelines,
-                .serving = status.serving && status.state != core::ServerState::kReadOnly,
-                .confirmed = state.has_history && !state.provisional && point.zxid >= state.fuzzy_until};
+            return backup::Present{.point = point,
+                                   .log_begin = storage.log_begin(),
+                                   .server = server,
+                                   .members = members_of(context.core()),
+                                   .lineage = zab::lineage_of(state, point.zxid),
+                                   .timelines = state.timelines,
+                                   .serving = status.serving && status.state != core::ServerState::kReadOnly,
+                                   .confirmed = state.has_history && !state.provisional &&
+                                                point.zxid >= state.fuzzy_until &&
+                                                context.core().residence() == core::Residence::kInMemory};
         });
     }
 

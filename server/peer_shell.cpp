@@ -161,7 +161,35 @@ void PeerShell::snapshot_streamed(LinkId link) {
     feed_.settle();
 }
 
+bool PeerShell::backlog_is_full() { return backlog_.is_full(storage_.install_queue_bytes(), storage_.zxid_durable()); }
+
+/// It is not the leader that is silent, so the core hears of the link meanwhile. But a disk that stays full or hangs
+/// must not keep the leader's snapshot and log for ever.
+void PeerShell::await_disk() {
+    constexpr milliseconds kLookInterval{5};
+    static constexpr std::chrono::seconds kExcusedMax{30};
+    const bool full = backlog_is_full();
+    links_->hold_input(leader_link_, full);
+    if (!full) return held_since_.reset();
+    hold_timer_.expires_after(kLookInterval);
+    hold_timer_.async_wait([this](const boost::system::error_code& error) {
+        if (error || !links_) return;
+        if (std::chrono::steady_clock::now() - *held_since_ < kExcusedMax) {
+            feed_.give(core::PeerBytes{leader_link_, ""});
+            feed_.settle();
+        }
+        if (links_) await_disk();
+    });
+}
+
 // --- events ----------------------------------------------------------------------------------------------------------
+
+void PeerShell::on_turn_end() {
+    feed_.settle();
+    if (held_since_ || !links_ || !backlog_is_full()) return;
+    held_since_ = std::chrono::steady_clock::now();
+    await_disk();
+}
 
 void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
     if (!messages_.on_frame(from, payload)) feed_.give(core::ElectionFrame{from, payload});
@@ -174,6 +202,7 @@ void PeerShell::on_election_link(ServerId peer, bool up) {
 }
 
 void PeerShell::on_peer_opened(LinkId link, bool dialled) {
+    if (dialled) leader_link_ = link, backlog_.end();
     feed_.give(core::PeerOpened{link, dialled, links_->exposed(link)});
 }
 

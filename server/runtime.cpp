@@ -122,10 +122,12 @@ private:
     void carry_out(core::SendElection& output) { peers_->send_election(output, core_.bytes_of(output)); }
     void carry_out(core::DistrustData& output) {
         asio::post(io_, [this, verdict = output] {
-            if (reopen({})) repairs_->note(verdict);
+            const bool fits_twice = core_->status().state_bytes <= memory_.budget().state / 2;
+            if (reopen({})) repairs_->note(verdict, fits_twice);
         });
     }
     void carry_out(core::AppendToLog& output);
+    void carry_out(core::PutInstall& output) { peers_->backlog().note_images(), storage_.carry_out(output); }
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
     void move_client_port();
@@ -334,6 +336,8 @@ void Runtime::Impl::start_ticking() {
             spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                           storage_.watch().finding());
         lend_memory_to_checkpoint();
+        if (core_->residence() == core::Residence::kAbandoned && reopen({}))
+            spdlog::warn("the snapshot broke off, so this member loads its own tree from disk again");
         storage_.on_tick();
         memory_.check(recurring_);
         warn_of_own_name();
@@ -406,6 +410,7 @@ void Runtime::Impl::update_time() {
 void Runtime::Impl::carry_out(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
     if (core_.stages().measuring()) core_.stages().on_append(output);
+    if (peers_) peers_->backlog().note_record(output.zxid, output.txn.size());
     storage_.carry_out(output);
 }
 
@@ -417,6 +422,7 @@ void Runtime::Impl::carry_out(core::Event& output) {
         service_manager_.status("clients are not served: " + output.detail);
     if (output.kind == core::Event::Kind::kCompacted) release_free_memory();
     if (output.kind != core::Event::Kind::kRole) return;
+    if (peers_ && output.role && output.role->leader) peers_->backlog().end();
     service_manager_.status(output.detail);
     core_.stages().cancel();
     proposals_ = {};
@@ -550,12 +556,15 @@ void Runtime::Impl::finish() {
     upkeep_->stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
+    if (shutdown_.has_work() && !repairs_->pending()) core_.abandon();  // the work may load another tree
     shutdown_.do_work();
 }
 
 Result<void> Runtime::Impl::save_only_copy() {
     const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
     if (done) reservation_.reset();
+    // The next runtime loads its tree without waiting for the end of this one, which may hang.
+    if (done && shutdown_.reopens()) core_.abandon();
     // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }

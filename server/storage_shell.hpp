@@ -62,6 +62,8 @@ public:
     void carry_out(core::PutInstall& output);
     void carry_out(core::FinishInstall& output);
     void carry_out(core::DropInstall&) { storage_.installer->drop(); }
+    [[nodiscard]] std::uint64_t install_queue_bytes() const { return storage_.installer->queued_bytes(); }
+    [[nodiscard]] Zxid zxid_durable() const { return installing_ ? Zxid{} : progress_.log().zxid_durable; }
     /// How many appended records need a flush().
     [[nodiscard]] std::size_t unflushed() const { return unflushed_; }
     /// Hands them to the log, at once or after a storage::CommitDelay. `may_wait`: if the last sync was fast, this

@@ -5,7 +5,9 @@
 #include "storage/checkpoint/pending_images.hpp"
 #include "storage/disk/file_watch.hpp"
 #include "storage/log/segments.hpp"
+#include "storage/new_directory.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <deque>
@@ -48,6 +50,16 @@ public:
         wake_.notify_one();
         if (!thread_.joinable()) thread_ = std::thread([this] { run(); });
     }
+    void put(StateImages images, bool begins) {
+        const auto bytes = memory_bytes(images);
+        queued_bytes_ += bytes;
+        submit([this, images = std::move(images), begins, bytes]() mutable {
+            if (begins) begin();
+            queued_bytes_ -= bytes;
+            add(std::move(images));
+        });
+    }
+    [[nodiscard]] std::uint64_t queued_bytes() const { return queued_bytes_; }
     /// As drop(), from the core's thread: also ends a wait for disk space.
     void request_drop() {
         {
@@ -83,7 +95,7 @@ public:
         if (!store_) return;  // dropped while it waited for disk space
         zxid_ = images.zxid;
         pending_->add(std::move(images));
-        if (pending_->bytes() >= kBatchBytes) commit();
+        if (pending_->bytes() >= NewDirectory::kBatchBytes) commit();
     }
 
     void finish(Zxid zxid, const std::function<void(Installed)>& done) {
@@ -199,6 +211,7 @@ private:
     HardStateWriter& hard_state_;
 
     const InstallerOptions options_;
+    std::atomic<std::uint64_t> queued_bytes_ = 0;
 
     // Used by the installer's thread only.
     DataDir::Generation generation_ = options_.generation;  // of the log and checkpoint in use
@@ -219,12 +232,9 @@ Installer::Installer(const DataDir& directory, HardStateWriter& hard_state, cons
     : worker_(std::make_unique<Worker>(directory, hard_state, options)) {}
 Installer::~Installer() = default;
 
-void Installer::put(StateImages images, bool begins) {
-    worker_->submit([worker = worker_.get(), images = std::move(images), begins]() mutable {
-        if (begins) worker->begin();
-        worker->add(std::move(images));
-    });
-}
+void Installer::put(StateImages images, bool begins) { worker_->put(std::move(images), begins); }
+
+std::uint64_t Installer::queued_bytes() const { return worker_->queued_bytes(); }
 
 void Installer::finish(Zxid zxid, std::function<void(Installed)> done) {
     worker_->submit([worker = worker_.get(), zxid, done = std::move(done)] { worker->finish(zxid, done); });

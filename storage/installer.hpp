@@ -13,9 +13,7 @@
 //           starts.
 // Full disk Every step is retried each second, until it succeeds or drop() is called.
 // Errors    Any other failed write or sync stops the process.
-// Bounds    Images wait in memory up to kBatchBytes, plus those that arrive while a batch is written or waits for space.
-//           That is one state at most, because drop() ends the wait and frees its images. They share the nodes' data
-//           with the state that the core builds.
+// Bounds    Images are written in batches of NewDirectory::kBatchBytes. The caller keeps queued_bytes() small.
 #pragma once
 
 #include "base/ids.hpp"
@@ -51,8 +49,6 @@ struct Installed {
 
 class Installer {
 public:
-    static constexpr std::uint64_t kBatchBytes = 64 << 20;
-
     /// `directory` and `hard_state` must outlive the installer.
     Installer(const DataDir& directory, HardStateWriter& hard_state, const InstallerOptions& options);
     ~Installer();
@@ -67,6 +63,8 @@ public:
     void drop();
     /// Stops the log and checkpoint that were in use before `done`, and removes their files.
     void retire(std::unique_ptr<Log> log, std::unique_ptr<Checkpoint> checkpoint);
+    /// Of images that were put, and that the installer has not taken up yet.
+    [[nodiscard]] std::uint64_t queued_bytes() const;
     /// The failure of the step that waits for space. nullopt: none does.
     [[nodiscard]] std::optional<Error> lack_of_space() const;
 

@@ -45,7 +45,8 @@ struct ImportedEpochs {
 
 class NewDirectory {
 public:
-    static constexpr std::uint64_t kBatchBytes = 64 << 20;
+    /// LMDB takes up to twice as much for its pages, and a server writes a state beside a tree that fills its share.
+    static constexpr std::uint64_t kBatchBytes = 8 << 20;
 
     /// `log_root`: the dataLogDir; empty: `root`.
     static Result<std::unique_ptr<NewDirectory>> begin(const std::filesystem::path& root,

@@ -163,6 +163,7 @@ private:
         const auto answers = co_await ask(services_.queries, std::move(query));
         std::size_t nodes_read = 0;
         for (std::size_t i = 0; i < answers.size(); ++i) {
+            if (answers[i].error == core::kTreeEvicted) co_return 0;
             asked[i]->update(answers[i], events);
             nodes_read += 1 + answers[i].nodes_read;
         }

@@ -91,6 +91,7 @@ public:
     void leader_found(AttachmentsSeen seen, Outputs& out) { resuming_.leader_found(seen, out); }
     /// A leader's snapshot has replaced the state, so transactions were skipped.
     void state_replaced(Outputs& out);
+    void tree_evicted(Outputs& out) { resuming_.time_passed(out); }
     void time_passed(Outputs& out);
     /// Continues what an input has made possible, in two steps: the leader's answers, then frames that were held.
     void use_answers(Outputs& out) { handshakes_.use_answers(out); }

@@ -52,10 +52,13 @@ void Resuming::take_up_waiting(Outputs& out) {
 // --- without a leader ------------------------------------------------------------------------------------------------
 
 void Resuming::time_passed(Outputs& out) {
-    if (availability_.read_only().active() && core_.zab().stays_out()) {
+    const bool evicted = core_.pipeline.residence() != Residence::kInMemory;
+    const bool unreadable = evicted || core_.zab().stays_out();
+    if (availability_.read_only().active() && unreadable) {
         end_read_only(out);
         out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(),
-                                     "not read-only any more: the ensemble serves another history",
+                                     evicted ? "not read-only any more: a snapshot needs the memory"
+                                             : "not read-only any more: the ensemble serves another history",
                                      RoleTaken{.state = ServerState::kLooking}});
     }
     if (!availability_.in_doubt()) return;
@@ -65,7 +68,7 @@ void Resuming::time_passed(Outputs& out) {
     // have is in the log: only a leader can say what of that is committed.
     const bool has_state = core_.zab().hard_state().has_history &&
                            (core_.zxid_applied() != Zxid{} || core_.zab().zxid_proposed() == Zxid{});
-    if (no_leader && core_.options.read_only_enabled && has_state && !core_.zab().stays_out()) {
+    if (no_leader && core_.options.read_only_enabled && has_state && !unreadable) {
         begin_read_only(out);
     } else {
         turn_away_waiting(out);

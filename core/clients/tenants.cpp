@@ -27,7 +27,7 @@ bool is_free(wire::OpCode op) {
 
 void Tenants::follow_rules(Outputs& out) {
     if (any()) forget_idle_accounts();
-    if (!core_.pipeline.is_whole()) return;
+    if (!core_.pipeline.is_whole() || core_.pipeline.residence() != Residence::kInMemory) return;
     const auto* node = core_.pipeline.state().tree.find(znode::kLimitsPath);
     const std::pair source(core_.pipeline.replacements(), node ? node->mzxid() : kZxidUnknown);
     if (std::exchange(source_, source) == source) return;

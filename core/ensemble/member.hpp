@@ -58,7 +58,7 @@ public:
     void carry_out(zab::StreamSnapshot& stream, Outputs& out) { out.items.emplace_back(stream); }
     void carry_out(zab::MembersChanged& changed, Outputs& out) { out.items.emplace_back(changed); }
     void carry_out(zab::CloseLink& close, Outputs& out) { peers_.close(close.link, std::move(close.reason), out); }
-    void carry_out(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out); }
+    void carry_out(zab::DropSnapshot&, Outputs& out) { peers_.drop_snapshot(out), core_.pipeline.abandon_if_evicted(); }
     void carry_out(zab::SendPacket& send, Outputs& out);
     void carry_out(zab::SendNotification& send, Outputs& out) { election_messages_.send(send, out); }
     void carry_out(zab::SendReport& send, Outputs& out) { election_messages_.send(send, out); }
@@ -141,6 +141,7 @@ public:
 
     // --- for who looks in ---
     [[nodiscard]] std::size_t syncs_pending() const { return syncs_.waiting() + leader_requests_.syncs_queued(); }
+    [[nodiscard]] std::optional<std::uint64_t> snapshot_memory_bytes() const { return peers_.snapshot_memory_bytes(); }
     [[nodiscard]] std::vector<LearnerView> learners() const;
 
 private:

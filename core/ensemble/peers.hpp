@@ -46,6 +46,10 @@ public:
 
     void receive_snapshot(const zab::ReceiveSnapshot& receive, SnapshotState::SessionPredicate has_zookeeper_password);
     void drop_snapshot(Outputs& out);
+    /// nullopt: none is arriving.
+    [[nodiscard]] std::optional<std::uint64_t> snapshot_memory_bytes() const {
+        return receiver_ ? std::optional(receiver_->memory_bytes()) : std::nullopt;
+    }
     /// The state of the received snapshot, which must be complete.
     [[nodiscard]] Replacement take_snapshot();
 

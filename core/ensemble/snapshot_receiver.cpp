@@ -14,7 +14,8 @@ std::size_t SnapshotReceiver::feed(std::string_view bytes, Outputs& out) {
             broken_ = true;
             return used;
         }
-        if (images_.nodes.size() >= kImagesPerOutput) put(out);
+        if (images_.nodes.size() >= kImagesPerOutput || memory_bytes() - memory_bytes_put_ >= kImageBytesPerPart)
+            put(out);
     }
     if (!decoder_.finished()) return used;
     broken_ = !fits();
@@ -30,6 +31,7 @@ bool SnapshotReceiver::fits() const {
 }
 
 void SnapshotReceiver::put(Outputs& out) {
+    memory_bytes_put_ = memory_bytes();
     images_.zxid = zxid_;
     images_.digest = state_.tree().digest();
     images_.next_node = state_.next_node();

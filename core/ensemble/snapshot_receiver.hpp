@@ -1,5 +1,5 @@
-// Receives a leader's snapshot. The state that it describes is built in memory beside the state in use, and emitted as
-// images for a new checkpoint beside the checkpoint in use.
+// Receives a leader's snapshot. The state that it describes is built in memory, and emitted as images for a new
+// checkpoint beside the checkpoint in use.
 //
 // Memory    the new state, and one unfinished element of the stream.
 // Errors    broken() if the stream is malformed or does not describe a valid state: a node without its parent, or an
@@ -40,6 +40,7 @@ public:
     [[nodiscard]] bool broken() const { return decoder_.failed() || broken_; }
     /// At least one PutInstall has been emitted.
     [[nodiscard]] bool begun() const { return begun_; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return state_.memory_bytes(); }
 
     /// The state received. Requires whole(); the object is empty afterwards.
     [[nodiscard]] Replacement take();
@@ -57,6 +58,7 @@ private:
 
     SnapshotState state_;
     StateImages images_;
+    std::uint64_t memory_bytes_put_ = 0;  // when images were last emitted
 };
 
 }  // namespace zabd::core

@@ -44,6 +44,7 @@ Inspector Core::inspect() const { return Inspector(*this); }
 
 NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
     const auto& core = *core_.impl_;
+    if (core_.residence() != Residence::kInMemory) return {.error = kTreeEvicted};
     if (!znode::valid_path(path)) return {.error = wire::ErrorCode::kBadArguments};
     const auto* node = core.pipeline_.state().tree.find(path);
     if (!node) return {.error = wire::ErrorCode::kNoNode};
@@ -53,6 +54,7 @@ NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
 }
 
 WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const {
+    if (core_.residence() != Residence::kInMemory) return {.error = kTreeEvicted};
     return core::walk(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), query);
 }
 

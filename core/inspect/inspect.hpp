@@ -48,6 +48,9 @@ struct NodeView {
     wire::AclList acl{};  // if asked for; without ADMIN permission the hashes of digests are hidden
 };
 
+/// The error of NodeAnswer and WalkAnswer while the tree is not in memory (Residence).
+inline constexpr auto kTreeEvicted = wire::ErrorCode::kThrottledOp;
+
 struct NodeAnswer {
     wire::ErrorCode error = wire::ErrorCode::kOk;  // kNoNode, kNoAuth, or kBadArguments: invalid path
     NodeView node{};                               // with data and ACL
@@ -58,7 +61,7 @@ struct WalkQuery {
     bool deep = false;            // true: all levels, parents first; false: its children. Siblings in order of creation
     std::string cursor{};         // empty: from the start; else WalkAnswer::next of the previous slice
     std::size_t nodes_max = 256;  // nodes to look at; at least 1
-    std::size_t bytes_max = 256 << 10;  // of paths and data in the answer; a single node may exceed it
+    std::size_t bytes_max = 256 << 10;  // of paths, data and ACLs in the answer; a single node may exceed it
     bool with_data = false;
     bool with_acl = false;
 };

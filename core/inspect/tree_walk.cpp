@@ -80,6 +80,7 @@ private:
         answer_.nodes.push_back(view_of(context_, *node_, query_.with_data, query_.with_acl));
         const auto& view = answer_.nodes.back();
         bytes_ += view.path.size() + view.data.size();
+        for (const auto& entry : view.acl) bytes_ += sizeof entry + entry.id.id.size();
     }
 
     bool descend_into(const Node& node) {

@@ -85,6 +85,7 @@ void share_memory(const MemoryBudget& budget, core::Options& options) {
     options.event_bytes_max = budget.events;
     options.in_flight_bytes_max = budget.in_flight;
     options.window_bytes_max = budget.window;
+    options.two_states_bytes_max = budget.state;
 }
 
 net::ServerOptions net_options(const Config& config) {

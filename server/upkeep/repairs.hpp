@@ -23,7 +23,8 @@ public:
 
     /// A fault that is pending stays.
     void note(zab::Fault fault, std::string why);
-    void note(const core::DistrustData& verdict);
+    /// `fits_twice`: there is memory to keep an odd tree beside the leader's.
+    void note(const core::DistrustData& verdict, bool fits_twice);
     /// The data must not be opened before carry_out() has succeeded.
     [[nodiscard]] std::optional<zab::Fault> pending() const { return fault_; }
     /// While the data are closed.
@@ -33,7 +34,7 @@ public:
     [[nodiscard]] std::uint64_t count() const { return count_; }
     /// For core::Options::repaired_at.
     [[nodiscard]] std::optional<Instant> last_at() const { return last_at_; }
-    /// What this member had when its tree differed from the majority's. nullptr: it did not.
+    /// What this member had when its tree differed from the majority's. nullptr: it did not, or was too large.
     [[nodiscard]] std::shared_ptr<const core::ImportedState> take_odd_state() { return std::move(odd_state_); }
 
 private:

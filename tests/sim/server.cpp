@@ -154,6 +154,8 @@ void Server::tick() {
                 step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
         });
     if (!up() || stage_.queue.now() < paused_until_) return;
+    if (core_->residence() == core::Residence::kAbandoned && !draining_)
+        return die({ErrorKind::kInUse, "its tree was evicted for a snapshot that broke off"});
     begin_jobs();
     if (up() && draining_) stop_if_drained();
 }

@@ -97,6 +97,8 @@ public:
             run();
         }
     }
+    /// While this is on, the second half of each snapshot never arrives.
+    void cut_snapshots(bool on) { cuts_snapshots_ = on; }
     /// A power cut, and a start from what was durable.
     void restart(Number n) {
         isolate(n);
@@ -225,8 +227,10 @@ private:
     }
     void carry_out(Number from, StreamSnapshot& stream, const std::string&) {
         // In pieces that fit nothing.
-        const auto bytes = servers_.at(from)->checkpoint().stream();
+        auto bytes = servers_.at(from)->checkpoint().stream();
+        if (cuts_snapshots_) bytes.resize(bytes.size() / 2);
         for (std::size_t at = 0; at < bytes.size(); at += 7) send(stream.link, bytes.substr(at, 7));
+        if (cuts_snapshots_) return;
         due_.push_back({from, [link = stream.link](Server& server) { server.step(SnapshotStreamed{link}); }});
     }
     void carry_out(Number, auto&, const std::string&) { fatal("no other output is for peers"); }
@@ -239,6 +243,7 @@ private:
     std::set<Number> isolated_;
     std::set<std::pair<Number, Number>> delayed_;
     bool running_ = false;
+    bool cuts_snapshots_ = false;
 };
 
 inline std::size_t children(Server& server, const Server::Session& session, std::string_view path) {

@@ -211,6 +211,7 @@ TEST_CASE("what is held of a client is bounded", "[core][ensemble][failover][bou
 TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have moved, so they come again",
           "[core][ensemble][failover]") {
     auto options = patient_options();
+    options.two_states_bytes_max = GENERATE(as<std::uint64_t>(), 0, UINT64_MAX);
     options.window_bytes_max = 0;
     Ensemble ensemble(3, options);
     REQUIRE(ensemble.elect());
@@ -259,5 +260,51 @@ TEST_CASE("Z-66: a snapshot under a follower's clients may hide that they have m
     ensemble.pass(100ms);
     ensemble.restart(at);
     REQUIRE(ensemble.elect());
+    CHECK(ensemble.same_state());
+}
+
+TEST_CASE("a member that has evicted its tree for a snapshot serves nothing, and its disk keeps the tree",
+          "[core][ensemble][snapshot]") {
+    auto options = patient_options();
+    options.window_bytes_max = 0;
+    options.two_states_bytes_max = 0;
+    options.read_only_enabled = true;
+    options.hold_max = 500ms;
+    Ensemble ensemble(3, options);
+    REQUIRE(ensemble.elect());
+    const auto at = ensemble.follower();
+    const auto member = [&]() -> const core::Core& { return ensemble[at].core(); };
+    auto& leader = ensemble[ensemble.leader()];
+    const auto writer = leader.connect(40'000);
+    REQUIRE(leader.create(writer, "/old") == ErrorCode::kOk);
+    ensemble.pass(1s);
+    ensemble.isolate(at);
+    REQUIRE(leader.create(writer, "/new") == ErrorCode::kOk);
+    REQUIRE(ensemble.await([&] { return member().status().state == core::ServerState::kReadOnly; }));
+    leader.begin_log_at(leader.core().zxid_applied());
+    const auto digest = member().status().digest;
+
+    ensemble.cut_snapshots(true);
+    ensemble.rejoin(at);
+    REQUIRE(ensemble.await([&] { return member().residence() == core::Residence::kEvicted; }));
+    CHECK(member().status().state != core::ServerState::kReadOnly);
+    CHECK(member().status().digest == digest);
+    CHECK(member().inspect().node("/old", {}).error == core::kTreeEvicted);
+    CHECK_FALSE(member().unapplied_records());  // so nobody writes the files anew from memory
+
+    ensemble.isolate(at);
+    ensemble.cut_snapshots(false);
+    ensemble.rejoin(at);
+    ensemble.pass(5s);
+    CHECK(member().residence() == core::Residence::kAbandoned);
+    CHECK(member().status().state == core::ServerState::kLooking);
+
+    ensemble[at].step(core::FlushImages{});
+    ensemble.delay(ensemble.leader(), at, true);
+    ensemble.restart(at);
+    CHECK(member().status().digest == digest);
+    ensemble.delay(ensemble.leader(), at, false);
+    REQUIRE(ensemble.elect());
+    CHECK(member().inspect().node("/new", {}).error == ErrorCode::kOk);
     CHECK(ensemble.same_state());
 }
