@@ -107,7 +107,7 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
     if (request.header("x-zabd-request") != "1") {
         return refused(403, "Forbidden", "requests other than GET need the header X-Zabd-Request: 1");
     }
-    if (!request.body.empty() && !is_json(request.header("content-type"))) {
+    if (request.body_bytes != 0 && !is_json(request.header("content-type"))) {
         return refused(415, "UnsupportedMediaType",
                        "a request with a body needs the header Content-Type: application/json");
     }

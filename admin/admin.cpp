@@ -128,7 +128,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
             add_routes();
             auto handler = [this](http::Request request) { return dispatch(router, access, std::move(request)); };
             auto options = admin_options(config);
-            options.file_bytes_max = [this](const http::Request& head) { return file_bytes_max(router, access, head); };
+            options.body_bytes_max = SIZE_MAX;  // each route has its own limit
+            options.memory_bytes_max = server::memory_budget(config, server::memory_limit()).http;
             endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);
             const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);

@@ -43,6 +43,19 @@ json parsed(std::string_view text) {
 
 }  // namespace
 
+std::size_t parsed_bytes(std::string_view text) {
+    constexpr std::size_t kValueBytes = 128;
+    std::size_t values = 0;
+    bool in_string = false;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const char c = text[at];
+        if (c == '"') in_string = !in_string;
+        if (in_string && c == '\\') ++at;
+        if (!in_string && (c == ',' || c == ':' || c == '[' || c == '{')) ++values;
+    }
+    return 2 * text.size() + values * kValueBytes;
+}
+
 std::optional<std::size_t> count_in(const http::Request& request, std::string_view name, std::size_t missing,
                                     std::size_t max) {
     const auto text = request.parameter(name);

@@ -51,8 +51,33 @@ asio::awaitable<http::Response> refuse(Refused refused) {
     co_return std::move(refused.response);
 }
 
+/// A body is there up to four times: as it came, parsed, decoded, and as a request to the client port.
+asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
+    constexpr std::size_t kValuesBytes = 8 << 10;  // of a usual JSON body, besides its text
+    co_await request.memory->reserve(4 * request.body_bytes + kValuesBytes);
+    co_await request.read_body();
+    const bool is_json = route.file_bytes_max == 0 && !route.takes_any_type;
+    request.memory->use(request.body.size() + (is_json ? parsed_bytes(request.body) : 0));
+}
+
+asio::awaitable<http::Response> call_within_memory(const Route& route, Call call) {
+    const auto memory = call.request.memory;
+    const bool reads = route.method == "GET";
+    if (!reads && !route.streams_body) co_await receive_body(route, call.request);
+    co_await memory->reserve(route.work_bytes);
+    auto task = route.handler(std::move(call));
+    auto response = co_await std::move(task);
+    if (response.stream) co_return response;
+    response.body.shrink_to_fit();
+    // The caller of a write must learn that it was made.
+    reads ? memory->keep(response.body.size()) : memory->reset(response.body.size());
+    co_return response;
+}
+
 asio::awaitable<http::Response> answer(const Router& router, Access& access, http::Request request) {
     auto found = router.find(request.method, request.path);
+    if (request.body_bytes > std::max(http::kPlainBodyBytesMax, found.route ? found.route->file_bytes_max : 0))
+        co_return error_reply(413, "Refused", "the body of the request is too large");
     const bool probe = found.route != nullptr && found.route->is_probe;
     if (auto refused = access.check_site(request); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
@@ -67,21 +92,16 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
     Call call{
         .request = std::move(request), .caller = std::get<Caller>(std::move(decision)), .rest = std::move(found.rest)};
     try {
-        auto task = found.route->handler(std::move(call));
+        auto task = call_within_memory(*found.route, std::move(call));
         co_return co_await std::move(task);
     } catch (const BadRequest& wrong) {
         co_return error_reply(400, "BadArguments", wrong.message);
+    } catch (const http::NoMemory& lack) {
+        co_return error_reply(lack.transient ? 503 : 413, lack.transient ? "Busy" : "TooLarge", lack.what());
     }
 }
 
 }  // namespace
-
-std::size_t file_bytes_max(const Router& router, Access& access, const http::Request& head) {
-    const auto* route = router.find(head.method, head.path).route;
-    if (route == nullptr || route->file_bytes_max == 0 || access.check_site(head)) return 0;
-    const auto decision = access.caller_of(head, route->needs, instant_of(std::chrono::steady_clock::now()), true);
-    return std::holds_alternative<Caller>(decision) ? route->file_bytes_max : 0;
-}
 
 void add_common_headers(http::Response& response) {
     for (const auto& [name, value] : kCommonHeaders) {

@@ -9,15 +9,12 @@
 
 namespace zabd::admin {
 
-/// Checks access, calls the route's handler and adds the common headers. `router` and `access` must outlive the
-/// coroutine.
+/// Checks access, and only then reserves memory and reads the body. Calls the route's handler, and adds the common
+/// headers. `router` and `access` must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<http::Response> dispatch(const Router& router, Access& access,
                                                               http::Request request);
 
 /// Adds the headers against caching, MIME sniffing, framing and referrers, unless the handler has set them.
 void add_common_headers(http::Response& response);
-
-/// For HttpOptions::file_bytes_max: 0 unless the route takes a file and the caller may use it.
-[[nodiscard]] std::size_t file_bytes_max(const Router& router, Access& access, const http::Request& head);
 
 }  // namespace zabd::admin

@@ -1,5 +1,7 @@
 #include "admin/node_follower.hpp"
 
+#include <algorithm>
+
 namespace zabd::admin {
 
 using Type = NodeEvent::Type;
@@ -83,8 +85,10 @@ void NodeFollower::update_child(const core::NodeView& child, std::vector<NodeEve
         if (stat.pzxid > since_) add_event(Type::kChildren);
     }
     if (names_ == Names::kNone) return;
+    constexpr std::size_t kChildBytes = 96;
+    path_bytes_max_ = std::max(children_.empty() ? 0 : path_bytes_max_, child.path.size());
     children_.emplace(child.path, Child{stat.czxid, stat.mzxid, stat.pzxid, sweep_});
-    if (children_.size() <= names_max_) return;
+    if (children_.size() <= std::min(names_max_, bytes_max_ / (kChildBytes + path_bytes_max_))) return;
     children_.clear();
     names_ = Names::kNone;
 }

@@ -31,7 +31,9 @@ struct NodeEvent {
 
 class NodeFollower {
 public:
-    NodeFollower(std::string path, std::size_t names_max) : path_(std::move(path)), names_max_(names_max) {}
+    /// Remembers up to `names_max` children, in about `bytes_max` of memory.
+    NodeFollower(std::string path, std::size_t names_max, std::size_t bytes_max = SIZE_MAX)
+        : path_(std::move(path)), names_max_(names_max), bytes_max_(bytes_max) {}
 
     [[nodiscard]] const std::string& path() const { return path_; }
 
@@ -60,6 +62,8 @@ private:
 
     std::string path_;
     std::size_t names_max_;
+    std::size_t bytes_max_;
+    std::size_t path_bytes_max_ = 0;  // the longest since children_ was last empty
 
     bool seen_before_ = false;
     bool exists_ = false;

@@ -43,11 +43,19 @@ struct Route {
     std::size_t file_bytes_max = 0;  // if the body is a file, and not JSON
     bool is_probe = false;           // tells no secret and changes nothing, so it may be called by any host name
     bool takes_any_type = false;     // the body is a value, whatever its Content-Type says
+    bool streams_body = false;       // the handler reads it
+    std::size_t work_bytes = 0;      // of memory, reserved before the handler runs
 };
+
+/// For Router::add_list(): one page of entries, or tens of thousands.
+inline constexpr std::size_t kPageWorkBytes = 1 << 20;
+inline constexpr std::size_t kScanWorkBytes = 6 << 20;
 
 class Router {
 public:
     void add(Route route) { routes_.push_back(std::move(route)); }
+    /// For a route whose handler collects a bounded list over several queries.
+    void add_list(std::size_t work_bytes, Route route) { route.work_bytes = work_bytes, add(std::move(route)); }
     /// For health checks, which know neither credentials nor which names the server accepts.
     void add_probe(std::string path, Handler handler) {
         add({"GET", std::move(path), AccessRole::kNobody, std::move(handler), 0, true});

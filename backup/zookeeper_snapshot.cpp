@@ -21,7 +21,8 @@ Result<Zxid> write_zookeeper_snapshot(Source& source, const std::filesystem::pat
     return (*checkpoint)->zxid();
 }
 
-Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::filesystem::path& path) {
+Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::filesystem::path& path,
+                                                                     std::uint64_t bytes_max) {
     auto state = std::make_unique<core::ImportedState>();
     Zxid highest, stated;
     const auto visit = [&](wire::SnapshotElement&& element) -> Result<void> {
@@ -29,11 +30,13 @@ Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::
             for (const auto zxid : {node->mzxid, node->pzxid})
                 if (zxid != kZxidUnknown) highest = std::max(highest, zxid);
         }
-        if (state->take(std::move(element))) return {};
+        if (state && state->memory_bytes_taken() > bytes_max) state.reset();
+        if (!state || state->take(std::move(element))) return {};
         return failure(ErrorKind::kDamaged, "a session, ACL list or node contradicts earlier ones");
     };
     if (auto read = storage::read_zookeeper_snapshot(path, visit, &stated); !read) return std::unexpected(read.error());
-    if (!state->load(std::max(highest, stated))) return failure(ErrorKind::kDamaged, "the snapshot has no root node");
+    if (state && !state->load(std::max(highest, stated)))
+        return failure(ErrorKind::kDamaged, "the snapshot has no root node");
     return state;
 }
 

@@ -14,6 +14,8 @@ namespace zabd::backup {
 Result<Zxid> write_zookeeper_snapshot(Source& source, const std::filesystem::path& path);
 
 /// Also reads files of earlier releases, which lack the zxid: the state then has the highest one of its nodes.
-Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::filesystem::path& path);
+/// nullptr: the file is intact, but its state takes more memory than `bytes_max`.
+Result<std::unique_ptr<core::ImportedState>> load_zookeeper_snapshot(const std::filesystem::path& path,
+                                                                     std::uint64_t bytes_max);
 
 }  // namespace zabd::backup

@@ -22,6 +22,7 @@ class ImportedState {
 public:
     /// False: the element does not fit the earlier ones.
     [[nodiscard]] bool take(wire::SnapshotElement&& element);
+    [[nodiscard]] std::uint64_t memory_bytes_taken() const { return loading_.memory_bytes(); }
     /// Call it after the last element, with the zxid of the snapshot. False: there is no root node.
     [[nodiscard]] bool load(Zxid zxid);
     /// In place of the two above, for a state that is complete already.

@@ -158,8 +158,8 @@ void add_audit_routes(Router& router, Services& services) {
     services.members.serve<AuditQuestion>([&services, jobs = std::make_shared<DataJobs>()](AuditQuestion question) {
         return answer_audit(services, *jobs, std::move(question));
     });
-    router.add({"GET", "/api/v1/audit", AccessRole::kReader,
-                [&services](Call call) { return get_audit(services, std::move(call)); }});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/audit", AccessRole::kReader,
+                                     [&services](Call call) { return get_audit(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

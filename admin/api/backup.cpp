@@ -11,7 +11,8 @@
 namespace zabd::admin {
 namespace {
 
-constexpr long kBackupsMax = 4;  // at a time: each keeps the checkpoint's file growing
+constexpr long kBackupsMax = 4;                    // at a time: each keeps the checkpoint's file growing
+constexpr std::size_t kBackupWorkBytes = 2 << 20;  // a piece of the file, and the records for it
 
 struct RunningBackup {
     std::shared_ptr<void> counted;
@@ -36,6 +37,7 @@ boost::asio::awaitable<void> write_backup(DataJobs& jobs, std::shared_ptr<Runnin
 
 boost::asio::awaitable<http::Response> get_backup(Services& services, Backups& backups, Call call) {
     Parameters(call.request).finish();
+    co_await call.request.memory->reserve(kBackupWorkBytes);
     if (backups.counted.use_count() > kBackupsMax) co_return error_reply(409, "NotNow", "too many backups are running");
     if (auto refusal = refusal_of_data(services, call, "takes a backup")) co_return std::move(*refusal);
     const auto running = std::make_shared<RunningBackup>(

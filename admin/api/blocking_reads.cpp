@@ -91,6 +91,8 @@ asio::awaitable<http::Response> read_after_change(Services& services, Watched wa
     auto trial = read(call);  // so that a wrong request is refused before the wait
     auto response = co_await std::move(trial);
     if (response.status == 400) co_return response;
+    static_cast<void>(std::exchange(response, {}));  // an assignment would keep the memory of its body
+    call.request.memory->reset(0);
 
     const auto mark = co_await await_change(services, call, watched, known, limit);
     if (!mark) co_return mark.error();

@@ -72,9 +72,12 @@ json sample_json(const Sample& sample) {
 /// The state of one event stream. It reads the tree at regular intervals and turns changes into events.
 class Follower {
 public:
-    Follower(Services& services, const Caller& caller, const std::vector<std::string>& paths)
-        : services_(services), who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
-        for (const auto& path : paths) nodes_.emplace_back(path, kNamesMax / paths.size());
+    /// `bytes_max` is for the names of children, and again for the events of an interval.
+    Follower(Services& services, const Caller& caller, const std::vector<std::string>& paths, std::size_t bytes_max)
+        : services_(services),
+          bytes_max_(bytes_max),
+          who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {
+        for (const auto& path : paths) nodes_.emplace_back(path, kNamesMax / paths.size(), bytes_max / paths.size());
     }
 
     /// The events since the last call, as text to send; empty if there are none.
@@ -123,6 +126,9 @@ private:
             const auto slice = co_await read_children(events);
             if (slice == 0) break;
             nodes_read += slice;
+            std::size_t bytes = 0;
+            for (const auto& event : events) bytes += event.path.size();
+            if (bytes > bytes_max_) break;
         }
         add_events(events);
     }
@@ -133,7 +139,10 @@ private:
         for (const auto& node : nodes_) paths.push_back(node.path());
         auto query = [who = who_, paths = std::move(paths)](server::QueryContext& context) {
             std::vector<core::NodeAnswer> answers;
-            for (const auto& path : paths) answers.push_back(context.core().inspect().node(path, *who));
+            for (const auto& path : paths) {
+                const auto [error, node] = context.core().inspect().node(path, *who);
+                answers.push_back({error, {.path = {}, .stat = node.stat}});
+            }
             return answers;
         };
         const auto answers = co_await ask(services_.queries, std::move(query));
@@ -176,6 +185,7 @@ private:
         std::set<std::string> sent;  // a node may be both requested and a child of a requested node
         std::size_t count = 0;
         for (const auto& event : events) {
+            if (text_.size() + event.path.size() > bytes_max_) count = kEventsMax;
             if (count == kEventsMax) break;
             const json data{{"path", event.path}, {"type", name_of(event.type)}};
             if (!sent.insert(data.dump()).second) continue;
@@ -194,6 +204,7 @@ private:
     };
 
     Services& services_;
+    std::size_t bytes_max_;
     std::shared_ptr<const std::vector<wire::Id>> who_;
     std::vector<NodeFollower> nodes_;
     std::size_t turn_ = 0;
@@ -247,9 +258,12 @@ asio::awaitable<http::Response> get_events(Services& services, Places places, Ca
     const auto paths = paths_of(call.request);
     auto place = places.place();
     if (!place) co_return error_reply(503, "NotServing", "too many event streams are open");
+    // Streams last long, so all of them together get only a quarter of the memory.
+    const auto bytes_max = call.request.memory->bytes_max() / 4 / kStreamsMax / 2;
+    co_await call.request.memory->reserve(paths.empty() ? 0 : 2 * bytes_max);
     // A client reads the nodes when the response begins, and gets what changes from then on. So they are read here
     // before.
-    auto follower = std::make_shared<Follower>(services, call.caller, paths);
+    auto follower = std::make_shared<Follower>(services, call.caller, paths, bytes_max);
     auto first = co_await follower->next_events();
     http::Response response;
     response.content_type = "text/event-stream";

@@ -100,8 +100,8 @@ asio::awaitable<http::Response> get_history(Services& services, Call call) {
 }  // namespace
 
 void add_history_routes(Router& router, Services& services) {
-    router.add({"GET", "/api/v1/history", AccessRole::kReader,
-                [&services](Call call) { return get_history(services, std::move(call)); }});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/history", AccessRole::kReader,
+                                     [&services](Call call) { return get_history(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

@@ -251,8 +251,8 @@ asio::awaitable<http::Response> get_load(Services& services, Call call) {
 void add_load_routes(Router& router, Services& services) {
     services.members.serve<LoadQuestion>(
         [&services](LoadQuestion question) { return answer_load(services, question); });
-    router.add({"GET", "/api/v1/load", AccessRole::kReader,
-                [&services](Call call) { return get_load(services, std::move(call)); }});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/load", AccessRole::kReader,
+                                     [&services](Call call) { return get_load(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

@@ -46,20 +46,23 @@ public:
         for (const auto& id : call.caller.identities) key.push_back({id.scheme, id.id, nullptr});
         return key.dump(-1, ' ', false, json::error_handler_t::replace);
     }
-    [[nodiscard]] const json* find(const std::string& key) {
+    [[nodiscard]] const http::Response* find(const std::string& key) {
         std::erase_if(cached_, [now = Clock::now()](const Cached& cached) { return now - cached.at >= kAgeMax; });
         const auto found = std::ranges::find(cached_, key, &Cached::key);
-        return found == cached_.end() ? nullptr : &found->body;
+        return found == cached_.end() ? nullptr : &found->response;
     }
-    void keep(std::string key, json body) {
-        cached_.push_back({std::move(key), std::move(body), Clock::now()});
-        if (cached_.size() > kAnswersMax) cached_.pop_front();
+    void keep(std::string key, http::Response response) {
+        cached_.push_back({std::move(key), std::move(response), Clock::now()});
+        std::size_t bytes = 0;
+        for (const auto& cached : cached_) bytes += cached.response.body.size();
+        for (; cached_.size() > kAnswersMax || (cached_.size() > 1 && bytes > kPageWorkBytes); cached_.pop_front())
+            bytes -= cached_.front().response.body.size();
     }
 
 private:
     struct Cached {
         std::string key;
-        json body;
+        http::Response response;
         Clock::time_point at;
     };
     std::deque<Cached> cached_;
@@ -159,7 +162,7 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<An
     const auto servers = services.members.named(parameters.text("servers"));
     parameters.finish();
     auto key = Answers::key(call);
-    if (const auto* body = answers->find(key)) co_return json_reply(*body);
+    if (const auto* cached = answers->find(key)) co_return *cached;
 
     auto found = co_await search_locks(services.queries, call.caller, below, limit);
     if (found.error != wire::ErrorCode::kOk) co_return error_reply(found.error, below);
@@ -177,16 +180,18 @@ asio::awaitable<http::Response> get_locks(Services& services, std::shared_ptr<An
               {"rings", rings_json(rings)}, {"rings_total", rings.size()}};
     put_missing(body, details.clients.missing);
     for (const auto& lock : locks) body["locks"].push_back(lock_json(lock, details));
-    answers->keep(std::move(key), body);
-    co_return json_reply(body);
+    auto response = json_reply(body);
+    answers->keep(std::move(key), response);
+    co_return response;
 }
 
 }  // namespace
 
 void add_lock_routes(Router& router, Services& services) {
     const auto answers = std::make_shared<Answers>();
-    router.add({"GET", "/api/v1/locks", AccessRole::kReader,
-                [&services, answers](Call call) { return get_locks(services, answers, std::move(call)); }});
+    router.add_list(kScanWorkBytes, {"GET", "/api/v1/locks", AccessRole::kReader, [&services, answers](Call call) {
+                                         return get_locks(services, answers, std::move(call));
+                                     }});
 }
 
 }  // namespace zabd::admin

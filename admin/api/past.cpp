@@ -25,6 +25,13 @@ constexpr std::size_t kPastBytesMax = 64 << 20;
 constexpr std::size_t kDifferencesMax = 1000;
 constexpr std::size_t kDifferenceBytesMax = 4096;  // of each node's data
 
+/// A subtree is there several times: as a tree, as it was then, as it is now, and as the answer or the plan.
+constexpr std::size_t kPastCopies = 4;
+
+std::size_t past_bytes_max(const Call& call) {
+    return std::min(kPastBytesMax, call.request.memory->bytes_max() / 3 * 2 / kPastCopies);
+}
+
 backup::Target target_in(const std::string& text) {
     const auto target = backup::parse_target(text, backup::wall_clock());
     if (!target) throw BadRequest{target.error().where};
@@ -41,7 +48,6 @@ Result<ops::past::Past> read_past_from(const backup::Line* archive, backup::Sour
         archive != nullptr && !query.target.zxid && archive->names().front().time_ms > query.target.time_ms;
     if (too_early && (!given || begin_ms != nullptr)) query.target = {.zxid = archive->names().front().zxid};
     if (too_early && begin_ms != nullptr) *begin_ms = archive->names().front().time_ms;
-    query.bytes_max = kPastBytesMax;
     return ops::past::look_back(query, archive, &source);
 }
 
@@ -100,7 +106,8 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
     Parameters parameters(call.request);
     ops::past::PastQuery query{.path = znode_path(call),
                                .shallow = parameters.flag("shallow"),
-                               .with_changes = !parameters.flag("no_changes")};
+                               .with_changes = !parameters.flag("no_changes"),
+                               .bytes_max = past_bytes_max(call)};
     if (const auto at = parameters.text("at")) query.target = target_in(*at);
     const bool binary = parameters.flag("binary");
     parameters.finish();
@@ -141,13 +148,15 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
     const auto seen = body.text("unchanged_since");
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
-    const ops::past::PastQuery query{.path = znode_path(call), .target = target_in(*to)};
+    const ops::past::PastQuery query{
+        .path = znode_path(call), .target = target_in(*to), .bytes_max = past_bytes_max(call)};
     const auto read = [&services, query] { return read_past(services, query); };
     const auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
     std::optional<ops::past::UndoPlan> shown;
     if (seen) {
-        const ops::past::PastQuery later{.path = query.path, .target = target_in(*seen), .with_changes = false};
+        const ops::past::PastQuery later{
+            .path = query.path, .target = target_in(*seen), .with_changes = false, .bytes_max = query.bytes_max};
         const auto read_later = [&services, later] { return read_past(services, later); };
         const auto was = co_await jobs.run(read_later);
         if (!was) co_return error_reply(was.error());
@@ -173,6 +182,7 @@ boost::asio::awaitable<http::Response> answer_past(Services& services, DataJobs&
     if (auto refusal =
             refusal_of_data(services, call, (undoes ? "brings back " : "reads the past of ") + znode_path(call)))
         co_return std::move(*refusal);
+    co_await call.request.memory->reserve(kPastCopies * past_bytes_max(call));
     auto task = (undoes ? post_undo : get_past)(services, jobs, std::move(call));
     co_return co_await std::move(task);
 }

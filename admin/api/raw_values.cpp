@@ -24,7 +24,10 @@ asio::awaitable<http::Response> get_raw(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto path = znode_path(call);
     const TreeReader reader(services.queries, call.caller);
-    const auto [error, node] = co_await reader.node(path);
+    const auto read = [&] { return reader.node(path); };
+    const auto cost = [](const core::NodeAnswer& found) { return found.node.data.size(); };
+    const auto answer = co_await read_reserving(*call.request.memory, read, cost);
+    const auto& [error, node] = answer;
     if (error != wire::ErrorCode::kOk) co_return error_reply(error, path);
     http::Response response;
     response.content_type = "application/octet-stream";  // so no browser shows it as a page

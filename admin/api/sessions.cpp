@@ -249,10 +249,10 @@ void add_session_routes(Router& router, Services& services) {
         return [&services, handler](Call call) { return handler(services, std::move(call)); };
     };
     serve_clients(services.members, services.queries);
-    router.add({"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)});
-    router.add({"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/sessions", AccessRole::kReader, with(get_sessions)});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/sessions/*", AccessRole::kReader, with(show_session)});
     router.add({"DELETE", "/api/v1/sessions/*", AccessRole::kOperator, with(close_session)});
-    router.add({"GET", "/api/v1/connections", AccessRole::kReader, with(get_connections)});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/connections", AccessRole::kReader, with(get_connections)});
     add_watch_routes(router, services);
 }
 

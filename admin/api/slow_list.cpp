@@ -92,8 +92,8 @@ asio::awaitable<http::Response> get_slow_requests(Services& services, Call call)
 void add_slow_request_routes(Router& router, Services& services) {
     services.members.serve<SlowQuestion>(
         [&services](SlowQuestion question) { return answer_slow(services, std::move(question)); });
-    router.add({"GET", "/api/v1/slow-requests", AccessRole::kReader,
-                [&services](Call call) { return get_slow_requests(services, std::move(call)); }});
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/slow-requests", AccessRole::kReader,
+                                     [&services](Call call) { return get_slow_requests(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

@@ -72,6 +72,12 @@ public:
         if (!slice.empty()) keep(std::move(slice));
     }
 
+    [[nodiscard]] std::size_t answer_bytes() const {
+        std::size_t bytes = 0;
+        for (const auto& child : kept_) bytes += kItemBytes + shown_bytes(child);
+        return bytes;
+    }
+
     [[nodiscard]] json answer(std::size_t total) const {
         auto items = json::array();
         for (const auto& child : kept_) items.push_back(item_of(child));
@@ -130,7 +136,8 @@ std::optional<ChildOrder> child_order_of(Parameters& parameters) {
     return order;
 }
 
-boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page, json node) {
+boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page, json node,
+                                                            http::Reservation& memory) {
     FirstChildren first(page);
     std::size_t total = 0;
     std::string cursor;
@@ -139,6 +146,7 @@ boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, S
         auto slice = co_await reader.walk(std::move(query));
         if (slice.error != wire::ErrorCode::kOk) co_return error_reply(slice.error, page.path);
         first.offer(std::move(slice.nodes));
+        memory.reserve_now(first.answer_bytes());
         total = slice.total;
         cursor = std::move(slice.next);
     } while (!cursor.empty());

@@ -35,6 +35,7 @@ struct SortedPage {
 
 /// Answers with `node`, to which it adds the member "children". Throws BadRequest for an invalid cursor.
 [[nodiscard]] boost::asio::awaitable<http::Response> with_sorted_children(TreeReader reader, SortedPage page,
-                                                                          nlohmann::json node);
+                                                                          nlohmann::json node,
+                                                                          http::Reservation& memory);
 
 }  // namespace zabd::admin

@@ -58,13 +58,20 @@ json json_of_node(const core::NodeView& node, const WantedChildren& wanted) {
     return object;
 }
 
-asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted) {
-    const auto [error, node] = co_await reader.node(wanted.path);
+asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, http::Reservation& memory) {
+    const auto read = [&] { return reader.node(wanted.path); };
+    const auto cost = [&](const core::NodeAnswer& found) {
+        const auto children = std::min(wanted.limit, static_cast<std::size_t>(found.node.stat.num_children));
+        return shown_bytes(found.node, wanted.data_max) + children * kItemBytes + (children == 0 ? 0 : kSliceBytes);
+    };
+    const auto answer = co_await read_reserving(memory, read, cost);
+    const auto& [error, node] = answer;
+    memory.use(shown_bytes(node, wanted.data_max));
     if (error != wire::ErrorCode::kOk && error != wire::ErrorCode::kNoAuth) co_return error_reply(error, wanted.path);
     auto object = json_of_node(node, wanted);
     if (wanted.order && node.readable) {
         SortedPage page{.path = wanted.path, .order = *wanted.order, .limit = wanted.limit, .cursor = wanted.cursor};
-        auto sorted = with_sorted_children(reader, std::move(page), std::move(object));
+        auto sorted = with_sorted_children(reader, std::move(page), std::move(object), memory);
         co_return co_await std::move(sorted);
     }
     auto items = json::array();
@@ -76,7 +83,10 @@ asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted) {
         query.nodes_max = std::min(kSliceNodes, wanted.limit - items.size());
         const auto slice = co_await reader.walk(std::move(query));
         if (slice.error != wire::ErrorCode::kOk) co_return error_reply(slice.error, wanted.path);
-        for (const auto& child : slice.nodes) items.push_back(item_of(child));
+        for (const auto& child : slice.nodes) {
+            memory.use(kItemBytes + shown_bytes(child));
+            items.push_back(item_of(child));
+        }
         total = slice.total;
         cursor = slice.next;
         more = !cursor.empty() && items.size() < wanted.limit;
@@ -96,7 +106,7 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
     if (recursive) co_return co_await stream_tree(std::move(reader), std::move(call));
     if (search) co_return co_await search_tree(std::move(reader), std::move(call));
     if (size) co_return co_await size_of_tree(std::move(reader), std::move(call));
-    co_return co_await show(std::move(reader), wanted_children(call));
+    co_return co_await show(std::move(reader), wanted_children(call), *call.request.memory);
 }
 
 }  // namespace
@@ -113,6 +123,13 @@ asio::awaitable<core::WalkAnswer> TreeReader::walk(core::WalkQuery query) const 
         return context.core().inspect().walk(query, *who);
     };
     co_return co_await ask(queries_, std::move(walk));
+}
+
+std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max) {
+    constexpr std::size_t kEntryBytes = 128;
+    auto bytes = node.path.size() + std::min(node.data.size(), data_max);
+    for (const auto& entry : node.acl) bytes += kEntryBytes + entry.id.id.size();
+    return 4 * bytes;  // hex has two digits for a byte
 }
 
 std::string znode_path(const Call& call) { return call.rest.empty() ? "/" : call.rest; }

@@ -38,6 +38,25 @@ private:
     std::shared_ptr<const std::vector<wire::Id>> who_;  // shared because a query may outlive the reader
 };
 
+inline constexpr std::size_t kSliceBytes = 256 << 10;  // of memory for a slice of usual nodes
+inline constexpr std::size_t kItemBytes = 1536;        // for item_of() a node with a usual path, and its text
+
+/// About the memory for the node's path, ACL, and up to `data_max` of its data, as JSON and then as text.
+[[nodiscard]] std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max = 0);
+
+/// Returns what `read()` gives, with `cost(answer)` reserved. Waits without an answer in hand, and then reads again.
+template <class Read, class Cost>
+std::invoke_result_t<Read> read_reserving(http::Reservation& memory, const Read& read, const Cost& cost) {
+    for (;;) {
+        auto task = read();
+        auto answer = co_await std::move(task);
+        const std::size_t bytes = cost(answer);
+        if (memory.try_reserve(bytes)) co_return answer;
+        answer = {};
+        co_await memory.reserve(bytes);
+    }
+}
+
 /// The node's path from the URL; "" and "/" are the root. The core checks whether it is valid.
 [[nodiscard]] std::string znode_path(const Call& call);
 

@@ -62,6 +62,8 @@ std::vector<std::size_t> matching(const core::WalkAnswer& slice, const SearchPat
 
 asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
     const auto wanted = wanted_matches(call);
+    auto& memory = *call.request.memory;
+    co_await memory.reserve(kPageWorkBytes + wanted.limit * kItemBytes);
     const SearchPattern pattern(wanted.pattern, wanted.match);
     const auto deadline = Clock::now() + kSearchMax;
     auto matches = json::array();
@@ -79,7 +81,10 @@ asio::awaitable<http::Response> search_tree(TreeReader reader, Call call) {
             nodes_max = places.back() + 1;
             continue;
         }
-        for (const auto place : places) matches.push_back(item_of(slice.nodes[place]));
+        for (const auto place : places) {
+            memory.use(kItemBytes + shown_bytes(slice.nodes[place]));
+            matches.push_back(item_of(slice.nodes[place]));
+        }
         scanned += slice.nodes_read;
         cursor = slice.next;
         nodes_max = kSliceNodes;
@@ -96,6 +101,7 @@ asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {
     for (const auto* known : {"recursive", "size"}) static_cast<void>(parameters.flag(known));
     parameters.finish();
     const auto path = znode_path(call);
+    co_await call.request.memory->reserve(kSliceBytes);
     const auto top = co_await reader.node(path);
     if (top.error != wire::ErrorCode::kOk) co_return error_reply(top.error, path);
     std::size_t nodes = 0;

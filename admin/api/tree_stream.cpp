@@ -50,41 +50,55 @@ void append_line(std::string& text, const core::NodeView& node, const WantedTree
 }
 
 /// The next slice is read after the client has received the last one, so a slow client costs the memory of one slice,
-/// not of the tree.
-asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, core::NodeView top, http::Stream& out) {
-    std::string text;
-    append_line(text, top, wanted);
+/// not of the tree. `text`: the line of the top node.
+asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, std::string text, http::Reservation& memory,
+                                  http::Stream& out) {
+    constexpr std::size_t kLineBytes = 512;
+    core::WalkQuery query{.below = wanted.path, .deep = true, .nodes_max = kSliceNodes};
+    query.with_data = wanted.data;
+    query.with_acl = wanted.acl;
+    const auto read = [&] { return reader.walk(query); };
+    const auto cost = [&](const core::WalkAnswer& slice) {
+        std::size_t bytes = 0;
+        for (const auto& node : slice.nodes) bytes += kLineBytes + shown_bytes(node, wanted.data_max);
+        return bytes;
+    };
     std::size_t nodes = 1;
-    std::string cursor;
-    do {
-        core::WalkQuery query{.below = wanted.path, .deep = true, .cursor = cursor, .nodes_max = kSliceNodes};
-        query.with_data = wanted.data;
-        query.with_acl = wanted.acl;
-        const auto slice = co_await reader.walk(std::move(query));
+    for (bool more = true;; more = !query.cursor.empty()) {
+        text.shrink_to_fit();
+        memory.keep(text.size());
+        co_await out.write(text);
+        if (!more) co_return;
+        std::string().swap(text);
+        memory.reset(0);
+        co_await memory.reserve(kSliceBytes);
+        const auto slice = co_await read_reserving(memory, read, cost);
         // The node was deleted, or the tree was replaced: the missing end line shows it.
-        if (slice.error != wire::ErrorCode::kOk) {
-            co_await out.write(text);
-            co_return;
-        }
+        if (slice.error != wire::ErrorCode::kOk) co_return;
         for (const auto& node : slice.nodes) append_line(text, node, wanted);
         nodes += slice.nodes.size();
-        cursor = slice.next;
-        if (cursor.empty()) text += json{{"end", true}, {"nodes", nodes}}.dump() + "\n";
-        if (!text.empty()) co_await out.write(text);
-        text.clear();
-    } while (!cursor.empty());
+        query.cursor = slice.next;
+        if (query.cursor.empty()) text += json{{"end", true}, {"nodes", nodes}}.dump() + "\n";
+    }
 }
 
 }  // namespace
 
 asio::awaitable<http::Response> stream_tree(TreeReader reader, Call call) {
     auto wanted = wanted_tree(call);
-    auto top = co_await reader.node(wanted.path);
+    const auto memory = call.request.memory;
+    const auto read = [&] { return reader.node(wanted.path); };
+    const auto cost = [&](const core::NodeAnswer& found) {
+        return shown_bytes(found.node, wanted.data ? wanted.data_max : 0);
+    };
+    const auto top = co_await read_reserving(*memory, read, cost);
     if (top.error != wire::ErrorCode::kOk) co_return error_reply(top.error, wanted.path);
+    std::string line;
+    append_line(line, top.node, wanted);
     http::Response response;
     response.content_type = "application/x-ndjson";
-    response.stream = [reader, wanted = std::move(wanted), node = std::move(top.node)](http::Stream& out) {
-        return write_nodes(reader, wanted, node, out);
+    response.stream = [reader, wanted = std::move(wanted), line = std::move(line), memory](http::Stream& out) mutable {
+        return write_nodes(reader, wanted, std::move(line), *memory, out);
     };
     co_return response;
 }

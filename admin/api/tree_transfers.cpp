@@ -32,6 +32,7 @@ using nlohmann::json;
 
 constexpr std::size_t kTransferNodesMax = 100'000;
 constexpr std::size_t kTransferBytesMax = 64 << 20;  // of paths, data and ACLs; of an imported file
+constexpr std::size_t kTransferNodeBytes = 768;      // of memory, besides these
 constexpr std::size_t kTransfersMax = 2;
 constexpr std::string_view kUnchanged = "nothing was changed";
 
@@ -164,7 +165,8 @@ asio::awaitable<core::NodeView> readable_node(const TreeReader& reader, std::str
 }
 
 /// Reads every parent before its children, as CreationCounts demands.
-asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocation& wanted) {
+asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocation& wanted, http::Reservation& memory) {
+    co_await memory.reserve(kPageWorkBytes);
     SourceTree source;
     if (wanted.moves) {
         const std::string path(znode::parent_path(wanted.from));
@@ -180,6 +182,7 @@ asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocati
         const auto slice = co_await reader.walk(std::move(query));
         if (slice.error != wire::ErrorCode::kOk) throw TransferRefused{error_reply(slice.error, wanted.from)};
         for (const auto& node : slice.nodes) add_source_node(node, wanted, source);
+        memory.reserve_now(2 * source.bytes + source.creations.size() * kTransferNodeBytes);
         cursor = slice.next;
     } while (!cursor.empty());
     co_return source;
@@ -189,7 +192,7 @@ asio::awaitable<http::Response> relocate(Services& services, const Call& call, b
     const auto wanted = relocation_of(call, moves);
     const auto writer = co_await synced_writer(services, call);
     const TreeReader reader(services.queries, call.caller);
-    auto source = co_await read_source(reader, wanted);
+    auto source = co_await read_source(reader, wanted, *call.request.memory);
     const auto nodes = source.creations.size();
     std::ranges::move(source.deletes | std::views::reverse, std::back_inserter(source.creations));
     auto writes = planned(services, std::move(source.creations), std::move(source.counts));
@@ -210,7 +213,8 @@ struct ImportPlan {
 };
 
 /// The nodes with their new paths. Lets other requests in between.
-asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_view text, const std::string& root) {
+asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_view text, const std::string& root,
+                                                                   http::Reservation& memory) {
     const auto executor = co_await asio::this_coro::executor;
     ops::past::ExportReader reader;
     std::vector<ops::past::ExportedNode> nodes;
@@ -218,11 +222,13 @@ asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_v
         const auto line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
         if (lines % kSliceNodes == 0) co_await asio::post(executor, asio::use_awaitable);
+        memory.reserve_now(parsed_bytes(line));
         auto node = reader.read_line(line);
         if (!node) throw BadRequest{node.error().where};
         if (!*node) continue;
         auto& added = nodes.emplace_back(std::move(**node));
         added.path = transferable(added.path_below(root));
+        memory.use(kTransferNodeBytes + root.size() + line.size() + added.acl.size() * sizeof(wire::Acl));
         path_bytes += added.path.size();
         if (nodes.size() > kTransferNodesMax || path_bytes > kTransferBytesMax) refuse_too_large();
     }
@@ -266,7 +272,7 @@ asio::awaitable<http::Response> import_subtree(Services& services, const Call& c
     if (existing != "fail" && existing != "skip" && existing != "overwrite")
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};
     const auto root = transferable(znode_path(call));
-    auto nodes = co_await parse_import(call.request.body, root);
+    auto nodes = co_await parse_import(call.request.body, root, *call.request.memory);
     const auto writer = co_await synced_writer(services, call);
     ImportPlan plan;
     for (std::span rest(nodes); !rest.empty();) {

@@ -97,7 +97,8 @@ struct Listed {
     std::vector<std::string> paths;
 };
 
-asio::awaitable<Listed> list_below(TreeReader reader, std::string path) {
+asio::awaitable<Listed> list_below(TreeReader reader, std::string path, http::Reservation& memory) {
+    co_await memory.reserve(kPageWorkBytes);
     Listed listed;
     std::string cursor;
     do {
@@ -106,7 +107,10 @@ asio::awaitable<Listed> list_below(TreeReader reader, std::string path) {
         if (slice.error == wire::ErrorCode::kNoAuth) break;
         listed.error = slice.error;
         if (slice.error != wire::ErrorCode::kOk) break;
-        for (const auto& node : slice.nodes) listed.paths.push_back(node.path);
+        for (const auto& node : slice.nodes) {
+            memory.use(2 * sizeof node.path + node.path.size());
+            listed.paths.push_back(node.path);
+        }
         cursor = slice.next;
     } while (!cursor.empty() && listed.paths.size() <= kDeletedMax);
     co_return listed;
@@ -168,7 +172,7 @@ asio::awaitable<http::Response> delete_below(Services& services, Call call, std:
         co_return error_reply(top.error, path);
     const bool changed = top.node.readable && top.node.stat.version != options.version;
     if (options.version != client::kAnyVersion && changed) co_return error_reply(wire::ErrorCode::kBadVersion, path);
-    auto listed = co_await list_below(reader, path);
+    auto listed = co_await list_below(reader, path, *call.request.memory);
     if (listed.error != wire::ErrorCode::kOk) co_return error_reply(listed.error, path);
     if (listed.paths.size() > kDeletedMax)
         throw BadRequest{

@@ -296,8 +296,8 @@ void add_watch_routes(Router& router, Services& services) {
         [&services](ByPath question) { return answer_by_path(services.queries, std::move(question)); });
     services.members.serve<BySession>(
         [&services](BySession question) { return answer_by_session(services, std::move(question)); });
-    router.add({"GET", "/api/v1/watches", AccessRole::kReader,
-                [&services](Call call) { return get_watches(services, std::move(call)); }});
+    router.add_list(kScanWorkBytes, {"GET", "/api/v1/watches", AccessRole::kReader,
+                                     [&services](Call call) { return get_watches(services, std::move(call)); }});
 }
 
 }  // namespace zabd::admin

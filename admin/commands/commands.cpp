@@ -263,7 +263,8 @@ void add_command_routes(Router& router, Services& services) {
             if (std::string_view(name) == "ruok") {
                 router.add_probe(path, handler);
             } else {
-                router.add({"GET", path, command.changes ? AccessRole::kOperator : AccessRole::kReader, handler});
+                router.add_list(command.costly ? kScanWorkBytes : 0,
+                                {"GET", path, command.changes ? AccessRole::kOperator : AccessRole::kReader, handler});
             }
         }
     }

@@ -61,6 +61,7 @@ struct SnapshotCommands {
 
     CommandGate snapshot;
     CommandGate restore;
+    std::weak_ptr<void> restoring;
     DataJobs jobs;
 };
 
@@ -95,12 +96,36 @@ boost::asio::awaitable<http::Response> snapshot_command(Services& services, Snap
     co_return response;
 }
 
+boost::asio::awaitable<Result<void>> receive_upload(DataJobs& jobs, http::Request& request,
+                                                    std::shared_ptr<server::SnapshotUpload> upload) {
+    for (bool more = true; more;) {
+        try {
+            while (more && request.body.size() < kSnapshotPieceBytes) more = co_await request.read_more(request.body);
+        } catch (const http::BrokenBody&) {
+            co_return failure(ErrorKind::kBadConfig, "the body is incomplete");
+        }
+        auto append = [upload, piece = std::exchange(request.body, {})] { return upload->append(piece); };
+        auto appended = co_await jobs.run(std::move(append));
+        if (!appended) co_return appended;
+    }
+    co_return Result<void>();
+}
+
 boost::asio::awaitable<http::Response> restore_command(Services& services, SnapshotCommands& commands, Call call) {
+    if (!commands.restoring.expired())
+        co_return command_reply(command_error("another restore is running"), "restore", 429);
     if (auto refusal = commands.restore.refusal(call)) co_return std::move(*refusal);
-    auto restore = [&services, body = std::move(call.request.body)]() mutable {
-        return server::restore_snapshot(services.config, services.data, std::move(body));
+    const auto running = std::make_shared<int>();
+    commands.restoring = running;
+    const auto upload = std::make_shared<server::SnapshotUpload>(services.config);
+    const auto received = co_await receive_upload(commands.jobs, call.request, upload);
+    const auto restore = [&services, upload, received] {
+        auto outcome = received ? server::restore_snapshot(services.config, services.data, *upload)
+                                : server::RestoredSnapshot{std::unexpected(received.error())};
+        upload->discard();
+        return outcome;
     };
-    const auto restored = co_await commands.jobs.run(std::move(restore));
+    const auto restored = co_await commands.jobs.run(restore);
     CommandResult result;
     result.fields["last_zxid"] = restored.zxid.value_or(Zxid{}).value;
     auto response = restored.zxid ? command_reply(std::move(result), "restore", 200)
@@ -125,7 +150,9 @@ void add_snapshot_routes(Router& router, Services& services) {
                     .needs = AccessRole::kOperator,
                     .handler = [&services,
                                 commands](Call call) { return restore_command(services, *commands, std::move(call)); },
-                    .file_bytes_max = kRestoreBytesMax});
+                    .file_bytes_max = kRestoreBytesMax,
+                    .streams_body = true,
+                    .work_bytes = 2 * kSnapshotPieceBytes});
     }
 }
 

@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/system/system_error.hpp>
 
+#include <algorithm>
 #include <exception>
 #include <utility>
 
@@ -28,15 +29,16 @@ std::string chunk_size(std::size_t bytes) {
 
 }  // namespace
 
+asio::awaitable<void> Request::read_body() {
+    body.reserve(body_bytes);
+    while (body.size() < body_bytes) co_await read_more(body);
+}
+
 Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
     : shared_(std::move(shared)),
       transport_(io, accepted),
       deadline_(io),
-      parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max},
-              [this](Request& head) {
-                  add_client(head);
-                  return shared_->options.file_bytes_max ? shared_->options.file_bytes_max(head) : 0;
-              }),
+      parser_({.head_bytes_max = shared_->options.head_bytes_max, .body_bytes_max = shared_->options.body_bytes_max}),
       remote_address_(accepted.address) {
     shared_->connections.insert(this);
 }
@@ -48,7 +50,7 @@ asio::awaitable<void> Connection::run(bool refused) {
     if (refused) {
         co_await send_refusal(503, "too many connections");
     } else {
-        const bool whole = co_await read_request();  // named: g++ 12 miscompiles it as the condition
+        const bool whole = co_await read_head();  // named: g++ 12 miscompiles it as the condition
         if (whole) co_await answer();
     }
     expire_after(kFinishTimeout);
@@ -57,44 +59,60 @@ asio::awaitable<void> Connection::run(bool refused) {
     transport_.close();
 }
 
-/// True: a whole request was read. False: the connection broke, or a refusal was sent.
-asio::awaitable<bool> Connection::read_request() {
+/// False: the connection broke, or a refusal was sent.
+asio::awaitable<bool> Connection::read_head() {
     std::array<char, kHttpReadBytes> buffer{};
-    bool continue_sent = false;
-    while (parser_.state() != Parser::State::kComplete) {
+    while (parser_.state() == Parser::State::kHead) {
         const auto size = co_await transport_.read_some(buffer);
         if (size == 0) co_return false;
-        const auto state = parser_.feed({buffer.data(), size});
-        if (state == Parser::State::kRefused) {
-            co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
-            co_return false;
-        }
-        if (parser_.has_file()) expire_after(shared_->options.request_timeout);
-        if (state == Parser::State::kBody && parser_.continue_wanted() && !std::exchange(continue_sent, true)) {
-            if (!co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
-            expire_after(shared_->options.request_timeout);
-        }
+        parser_.feed({buffer.data(), size});
     }
+    if (parser_.state() != Parser::State::kRefused) co_return true;
+    co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
+    co_return false;
+}
+
+asio::awaitable<bool> Connection::read_more(std::string& body) {
+    if (body_bytes_left_ == 0) co_return false;
+    const bool first = !std::exchange(body_begun_, true);
+    if (first && parser_.continue_wanted()) co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n");
+    if (first || body_is_file_) expire_after(shared_->options.request_timeout);
+    const auto before = body.size();
+    body.resize(before + std::min<std::uint64_t>(body_bytes_left_, kPieceBytes));
+    const auto room = std::span(body).subspan(before);
+    const auto size = co_await transport_.read_some(room);
+    if (size == 0) throw BrokenBody{};
+    body.resize(before + size);
+    body_bytes_left_ -= size;
+    if (body_bytes_left_ == 0 || body_is_file_) expire_after(kNoTimeout);
     co_return true;
 }
 
-void Connection::add_client(Request& request) {
+Request Connection::take_request() {
+    auto request = parser_.take_request();
+    body_bytes_left_ = request.body_bytes - request.body.size();
+    body_is_file_ = request.body_bytes > kPlainBodyBytesMax;
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
-}
-
-asio::awaitable<void> Connection::answer() {
-    expire_after(kNoTimeout);
-    auto request = parser_.take_request();
-    add_client(request);
     request.hung_up = [weak = weak_from_this()] {
         const auto self = weak.lock();
         return self && self->transport_.peer_has_closed();
     };
+    request.read_more = [this](std::string& body) { return read_more(body); };
+    request.memory = std::make_shared<Reservation>(shared_->memory);
+    return request;
+}
+
+asio::awaitable<void> Connection::answer() {
+    expire_after(kNoTimeout);
+    auto request = take_request();
+    const auto memory = request.memory;
     Response response;
     try {
         response = co_await shared_->handler(std::move(request));
+    } catch (const BrokenBody&) {
+        co_return;
     } catch (const std::exception& exception) {
         report_failure(exception.what());
         response = {};

@@ -23,6 +23,8 @@ struct Shared {
     Options options;
     Handler handler;
     std::set<Connection*> connections{};
+    std::shared_ptr<MemoryPool> memory =
+        std::make_shared<MemoryPool>(MemoryPool{options.memory_bytes_max, options.request_timeout});
 };
 
 class Connection final : public Stream, public std::enable_shared_from_this<Connection> {
@@ -38,8 +40,9 @@ public:
     void close() { transport_.close(); }
 
 private:
-    boost::asio::awaitable<bool> read_request();
-    void add_client(Request& request);
+    boost::asio::awaitable<bool> read_head();
+    boost::asio::awaitable<bool> read_more(std::string& body);
+    [[nodiscard]] Request take_request();
     boost::asio::awaitable<void> answer();
     boost::asio::awaitable<void> send(const Response& response);
     boost::asio::awaitable<void> send_refusal(unsigned status, std::string_view why);
@@ -54,6 +57,9 @@ private:
     boost::asio::steady_timer deadline_;
     Parser parser_;
     std::string remote_address_;
+    std::uint64_t body_bytes_left_ = 0;
+    bool body_is_file_ = false;
+    bool body_begun_ = false;
 };
 
 /// The status line and headers including the empty line, without a body. `length` nullopt: the body is chunked, or ends

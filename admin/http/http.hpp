@@ -9,10 +9,12 @@
 // Bounds    Options limits the size of head and body and the number of connections (431, 413, 503). A request that
 //           is not complete in time, or a client that does not accept data in time, is disconnected. A body needs
 //           Content-Length: Transfer-Encoding is refused with 411, and with 400 if Content-Length is present too.
+// Bodies    The handler is called after the head, and reads the body if it accepts the request.
 // Errors    An exception of the handler is answered with 500 and reported to Options::on_failure. If the client
 //           disconnects, the handler's coroutine ends at its next write.
 #pragma once
 
+#include "admin/http/memory.hpp"
 #include "base/result.hpp"
 #include "tls/endpoint.hpp"
 
@@ -36,18 +38,31 @@ class io_context;
 
 namespace zabd::admin::http {
 
+/// A larger body is a file, which may take as long as bytes keep coming.
+inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
+
+/// The client has left, or is too slow. It gets no answer.
+struct BrokenBody {};
+
 struct Request {
     std::string method;                             // "GET"
     std::string path;                               // percent-decoded; begins with /, contains no NUL
     std::multimap<std::string, std::string> query;  // percent-decoded
     std::map<std::string, std::string> headers;     // names in lower case; a repeated header was refused with 400
-    std::string body;
+    std::string body;                               // whole only after read_body()
     std::string remote_address;  // IP address of the socket without the port; X-Forwarded-For is ignored
     bool tls = false;
     std::vector<std::string> certificate{};  // spellings of the subject of the client's, which is trusted; or none
     /// Whether the client has closed its side of the connection by now. Does not wait.
     std::function<bool()> hung_up = [] { return false; };
 
+    std::uint64_t body_bytes = 0;  // as Content-Length says
+    /// Appends the next bytes of the body to the string. False: there are no more. Throws BrokenBody.
+    std::function<boost::asio::awaitable<bool>(std::string&)> read_more{};
+    std::shared_ptr<Reservation> memory = std::make_shared<Reservation>();  // until the answer is sent
+
+    /// Completes `body`.
+    boost::asio::awaitable<void> read_body();
     /// The first parameter of that name; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;
     /// The header's value; empty if there is none.
@@ -76,14 +91,12 @@ using Handler = std::function<boost::asio::awaitable<Response>(Request)>;
 
 struct Options {
     std::size_t head_bytes_max = 8 << 10;
-    std::size_t body_bytes_max = 2 << 20;
-    /// Gets the head of a request with a larger body, and returns the limit for it. Such a body may take as long as
-    /// bytes keep coming. May be empty.
-    std::function<std::size_t(const Request&)> file_bytes_max;
+    std::size_t body_bytes_max = kPlainBodyBytesMax;
+    std::size_t memory_bytes_max = MemoryPool{}.bytes_max;
     std::size_t connections_max = 256;
     /// Further connections are closed at once. One takes two descriptors during its TLS handshake.
     std::size_t descriptors_max = 640;
-    /// For the TLS handshake, and again from there to the last byte of the body.
+    /// For the TLS handshake, the head, a wait for memory, and the body: each by itself.
     std::chrono::milliseconds request_timeout{10'000};
     std::chrono::milliseconds write_timeout{30'000};  // how long the client may accept no byte
     std::optional<tls::EndpointOptions> tls;

@@ -4,9 +4,9 @@
 #include "base/text.hpp"
 
 #include <boost/asio/buffer.hpp>
+#include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 
 #include <algorithm>
 #include <limits>
@@ -75,12 +75,11 @@ std::string_view Request::header(std::string_view lower_case_name) const {
 }
 
 struct Parser::Impl {
-    beast::http::request_parser<beast::http::string_body> parser;
+    beast::http::request_parser<beast::http::empty_body> parser;  // gets only the head
     std::string unparsed;  // an incomplete line that the Beast parser did not accept yet
 };
 
-Parser::Parser(Limits limits, FileLimit file_bytes_max)
-    : impl_(std::make_unique<Impl>()), limits_(limits), file_bytes_max_(std::move(file_bytes_max)) {
+Parser::Parser(Limits limits) : impl_(std::make_unique<Impl>()), limits_(limits) {
     ZABD_ASSERT(limits.head_bytes_max <= std::numeric_limits<std::uint32_t>::max());
     impl_->parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max));
     impl_->parser.body_limit(boost::none);  // examine_head() checks it
@@ -96,7 +95,7 @@ Parser::State Parser::refuse(unsigned status, std::string_view why) {
 Parser::State Parser::feed(std::string_view bytes) {
     auto& [parser, unparsed] = *impl_;
     unparsed.append(bytes);
-    while (state_ == State::kHead || state_ == State::kBody) {
+    while (state_ == State::kHead) {
         boost::beast::error_code error;
         const auto taken = parser.put(boost::asio::buffer(unparsed), error);
         unparsed.erase(0, taken);
@@ -112,13 +111,12 @@ Parser::State Parser::feed(std::string_view bytes) {
             const auto refusal = refusal_of(error);
             return refuse(refusal.status, refusal.why);
         }
-        if (state_ == State::kHead && parser.is_header_done() && examine_head() == State::kRefused) return state_;
-        if (parser.is_done()) {
-            request_.body = std::move(parser.get().body());
-            return state_ = State::kComplete;
-        }
-        if (unparsed.empty()) return state_;
+        if (parser.is_header_done()) examine_head();
+        if (unparsed.empty()) break;
     }
+    if (state_ != State::kBody) return state_;
+    request_.body.append(std::exchange(unparsed, {}), 0, request_.body_bytes - request_.body.size());
+    if (request_.body.size() == request_.body_bytes) state_ = State::kComplete;
     return state_;
 }
 
@@ -144,10 +142,8 @@ Parser::State Parser::examine_head() {
     if (question != target.npos && !add_parameters(std::string_view{target}.substr(question + 1), request_.query)) {
         return refuse(400, "the query has an invalid % escape");
     }
-    if (const auto bytes = impl_->parser.content_length().value_or(0); bytes > limits_.body_bytes_max) {
-        has_file_ = file_bytes_max_ && bytes <= file_bytes_max_(request_);
-        if (!has_file_) return refuse(413, "the body of the request is too large");
-    }
+    request_.body_bytes = impl_->parser.content_length().value_or(0);
+    if (request_.body_bytes > limits_.body_bytes_max) return refuse(413, "the body of the request is too large");
     if (const auto expected = request_.header("expect"); !expected.empty()) {
         if (lowered(expected) != "100-continue") return refuse(417, "the only supported expectation is 100-continue");
         continue_wanted_ = accepts_chunks_;
@@ -156,7 +152,7 @@ Parser::State Parser::examine_head() {
 }
 
 Request Parser::take_request() {
-    ZABD_ASSERT(state_ == State::kComplete);
+    ZABD_ASSERT(state_ == State::kBody || state_ == State::kComplete);
     return std::move(request_);
 }
 

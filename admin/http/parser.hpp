@@ -23,10 +23,7 @@ public:
         std::string_view why;
     };
 
-    /// See Options::file_bytes_max.
-    using FileLimit = std::function<std::size_t(Request& head)>;
-
-    explicit Parser(Limits limits, FileLimit file_bytes_max = {});
+    explicit Parser(Limits limits);
     ~Parser();
 
     /// Parses the next bytes of the connection. Bytes after the end of the request are ignored.
@@ -37,14 +34,12 @@ public:
     /// In state kBody: the client sent Expect: 100-continue and waits for the answer before it sends the body.
     [[nodiscard]] bool continue_wanted() const { return continue_wanted_; }
 
-    /// Valid in state kComplete, and only once. The caller fills in remote_address and tls.
+    /// From state kBody on, with the body so far. No feed() may follow. The caller fills in remote_address and tls.
     Request take_request();
     /// True for HTTP/1.1; HTTP/1.0 has no chunked responses. Valid from state kBody on.
     [[nodiscard]] bool accepts_chunks() const { return accepts_chunks_; }
     /// Valid from state kBody on.
     [[nodiscard]] bool is_head() const { return is_head_; }
-    /// The body is larger than Limits::body_bytes_max, and may be.
-    [[nodiscard]] bool has_file() const { return has_file_; }
 
 private:
     struct Impl;
@@ -53,8 +48,6 @@ private:
 
     std::unique_ptr<Impl> impl_;
     Limits limits_;
-    FileLimit file_bytes_max_;
-    bool has_file_ = false;
     State state_ = State::kHead;
     Refusal refusal_;
     Request request_;

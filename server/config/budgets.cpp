@@ -29,7 +29,8 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
                         .send_buffers = std::min(all / 8, 512 * kMiB),
                         .in_flight = std::clamp(all / 32, 8 * kMiB, 256 * kMiB),
                         .window = std::min(all / 32, 32 * kMiB),
-                        .checkpoint = fitted(config.checkpoint, all / 8)};
+                        .checkpoint = fitted(config.checkpoint, all / 8),
+                        .http = std::clamp(all / 16, 16 * kMiB, 1024 * kMiB)};
     const auto rest = 24 * kMiB + all / 16 + config.event_history_bytes_max;
     const auto others = budget.watches + budget.events + budget.send_buffers + budget.in_flight + budget.window +
                         budget.checkpoint.bytes_reserved() + rest;

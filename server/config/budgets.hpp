@@ -26,6 +26,7 @@ struct MemoryBudget {
     std::uint64_t in_flight = 0;     // proposals
     std::uint64_t window = 0;        // records for learners that lag a little
     storage::CheckpointTriggers checkpoint;
+    std::uint64_t http = 0;  // bodies and answers of the admin port
 };
 /// `found` counts unless the configuration has a limit.
 [[nodiscard]] MemoryBudget memory_budget(const Config& config, const MemoryLimit& found);

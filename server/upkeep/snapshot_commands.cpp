@@ -3,11 +3,13 @@
 #include "backup/new_history.hpp"
 #include "backup/zookeeper_snapshot.hpp"
 #include "base/text.hpp"
+#include "server/process.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <spdlog/spdlog.h>
 
 #include <future>
+#include <numeric>
 
 namespace zabd::server {
 namespace {
@@ -24,13 +26,9 @@ struct TemporarySnapshot {
     std::filesystem::path path;
 };
 
-Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const Config& config, std::string snapshot) {
-    const TemporarySnapshot temporary(config);
-    const auto file = storage::real_file_system().create(temporary.path, true);
-    if (!file) return std::unexpected(file.error());
-    if (auto written = (*file)->write_at(0, std::exchange(snapshot, {})); !written)
-        return std::unexpected(written.error());
-    auto state = backup::load_zookeeper_snapshot(temporary.path);
+Result<std::unique_ptr<core::ImportedState>> state_of_snapshot(const SnapshotUpload& upload, std::uint64_t bytes_max) {
+    auto state = backup::load_zookeeper_snapshot(upload.path(), bytes_max);
+    release_free_memory();
     if (state || state.error().code != ErrorKind::kDamaged) return state;
     return failure(ErrorKind::kBadConfig,
                    "the body is not a whole, uncompressed snapshot of ZooKeeper: " + state.error().where);
@@ -72,21 +70,35 @@ Result<void> replace_data(const Config& config, const backup::NewHistory& histor
     return {};
 }
 
-/// Waits until the thread that runs the server has closed the data and replaced them.
-RestoredSnapshot replace_when_closed(const Config& config, DataAccess& access, const backup::NewHistory& history,
-                                     Zxid zxid) {
-    auto replaced = std::make_shared<std::promise<Result<void>>>();
-    auto outcome = replaced->get_future();
-    const auto pause = std::make_shared<std::promise<void>>();
-    const auto begun = access.reopen([&config, &history, replaced, answered = pause->get_future().share()] {
-        replaced->set_value(replace_data(config, history));
+/// Carries out a job while the server has its data closed.
+using WhenClosed = std::function<Result<void>(const std::function<Result<void>()>& job)>;
+
+/// Waits until the thread that runs the server has closed the data and done the job. See RestoredSnapshot for `pause`.
+Result<void> close_and_do(DataAccess& access, const std::function<Result<void>()>& job, std::promise<void>& pause) {
+    auto done = std::make_shared<std::promise<Result<void>>>();
+    auto outcome = done->get_future();
+    const auto begun = access.reopen([&job, done, answered = pause.get_future().share()] {
+        done->set_value(job());
         answered.wait_for(kAnswerMax);
     });
-    replaced.reset();
-    const auto done = begun ? outcome.get() : begun;
-    if (done) return {zxid, pause};
-    spdlog::error("cannot restore a snapshot: {}", done.error().where);
-    return {std::unexpected(done.error()), pause};
+    done.reset();
+    auto result = begun ? outcome.get() : begun;
+    if (!result) spdlog::error("cannot restore a snapshot: {}", result.error().where);
+    return result;
+}
+
+Result<void> restore_state(const Config& config, const HardState& own, core::ImportedState& state,
+                           const WhenClosed& when_closed) {
+    const auto joined = has_joined_restored(config, own, state);
+    if (!joined) return std::unexpected(joined.error());
+    if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), Result<void>();
+
+    auto wishes = backup::wishes_now();
+    wishes.epoch_replaced = own.current_epoch;
+    wishes.replaced_differs = config.ensemble.has_value();
+    const auto history = backup::NewHistory::begin(state, wishes);
+    if (!history) return std::unexpected(history.error());
+    return when_closed([&] { return replace_data(config, *history); });
 }
 
 }  // namespace
@@ -104,22 +116,50 @@ Result<TakenSnapshot> take_snapshot(const Config& config, DataAccess& access) {
     return TakenSnapshot{*zxid, *bytes, std::move(*file)};
 }
 
-RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, std::string snapshot) {
-    const auto state = state_of_snapshot(config, std::move(snapshot));
+Result<void> SnapshotUpload::append(std::string_view bytes) {
+    if (!file_) {
+        auto file = storage::real_file_system().create(path_, true);
+        if (!file) return std::unexpected(file.error());
+        file_ = std::move(*file);
+    }
+    return file_->write_at(std::exchange(size_, size_ + bytes.size()), bytes);
+}
+
+void SnapshotUpload::discard() {
+    if (std::exchange(file_, nullptr)) (void)storage::real_file_system().remove(path_);
+}
+
+RestoredSnapshot restore_snapshot(const Config& config, DataAccess& access, SnapshotUpload& upload) {
+    const auto budget = memory_budget(config, memory_limit());
+    const auto used =
+        access.ask([](QueryContext& context, StorageShell&) { return context.core().status().state_bytes; });
+    if (!used) return {std::unexpected(used.error())};
+    auto state = state_of_snapshot(upload, budget.state - std::min(*used, budget.state));
     if (!state) return {std::unexpected(state.error())};
-    const auto zxid = (*state)->zxid();
     const auto own = access.hard_state();
     if (!own) return {std::unexpected(own.error())};
-    const auto joined = has_joined_restored(config, *own, **state);
-    if (!joined) return {std::unexpected(joined.error())};
-    if (*joined) return spdlog::info("this member has the snapshot already, from its leader"), RestoredSnapshot{zxid};
 
-    auto wishes = backup::wishes_now();
-    wishes.epoch_replaced = own->current_epoch;
-    wishes.replaced_differs = config.ensemble.has_value();
-    const auto history = backup::NewHistory::begin(**state, wishes);
-    if (!history) return {std::unexpected(history.error())};
-    return replace_when_closed(config, access, *history, zxid);
+    Zxid zxid;
+    const auto restore = [&](const WhenClosed& when_closed) {
+        upload.discard();
+        zxid = (*state)->zxid();
+        auto restored = restore_state(config, *own, **state, when_closed);
+        state->reset();  // the server is about to load it again
+        release_free_memory();
+        return restored;
+    };
+    const auto load_and_restore = [&]() -> Result<void> {
+        // A tree somewhat above its share still serves reads and deletes.
+        state = state_of_snapshot(upload, std::midpoint(budget.state, budget.limit.bytes));
+        if (!state) return std::unexpected(state.error());
+        if (!*state) return failure(ErrorKind::kBadConfig, "the snapshot does not fit into this server's memory limit");
+        return restore([](const auto& job) { return job(); });
+    };
+    const auto pause = std::make_shared<std::promise<void>>();
+    const WhenClosed when_closed = [&](const auto& job) { return close_and_do(access, job, *pause); };
+    const auto done = *state ? restore(when_closed) : when_closed(load_and_restore);
+    if (!done) return {std::unexpected(done.error()), pause};
+    return {zxid, pause};
 }
 
 std::optional<milliseconds> time_since_restore(const Config& config) {

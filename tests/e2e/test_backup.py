@@ -57,7 +57,7 @@ def test_only_an_operator_gets_the_data(server: WithAdmin, tmp_path: pathlib.Pat
     for login in (None, "digest root:guessed", "digest anybody:anything", "ip"):
         assert server.http("GET", "/commands/snapshot", {"Authorization": login}).status == 401
     large = {**FILE, "Content-Length": str(1 << 30)}
-    assert server.http("POST", "/commands/restore", large, token=READER).status == 413
+    assert server.http("POST", "/commands/restore", large, token=READER).status == 403
 
     server.write_config(**{"admin.snapshot.enabled": "false", "admin.restore.enabled": "false"})
     server.restart()

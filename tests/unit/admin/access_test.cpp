@@ -302,7 +302,7 @@ TEST_CASE("what a write has to have", "[admin][access]") {
     auto asked = request("PUT", {{"authorization", std::string("Bearer ") + kOperatorToken}});
     if (!c.request_header.empty()) asked.headers["x-zabd-request"] = c.request_header;
     if (!c.content_type.empty()) asked.headers["content-type"] = c.content_type;
-    asked.body = c.body;
+    asked.body_bytes = c.body.size();
     Access access{guarded_config()};
     const auto decision = access.caller_of(asked, AccessRole::kOperator, kNow);
     if (c.status == 0) {

@@ -85,6 +85,7 @@ private:
 };
 
 asio::awaitable<Response> echo(Request request) {
+    co_await request.read_body();
     co_return text(request.method + " " + request.path + " " + request.remote_address + " " + request.body);
 }
 
@@ -339,4 +340,42 @@ TEST_CASE("an address or certificate that cannot be used is told", "[net][http]"
     REQUIRE_FALSE(no_key);
     CHECK(no_key.error().code == ErrorKind::kBadConfig);
     CHECK(no_key.error().where.starts_with("/nowhere.pem: "));
+}
+
+TEST_CASE("large reservations leave room for small ones, and tiny ones always pass", "[http][memory]") {
+    const auto pool = std::make_shared<MemoryPool>(MemoryPool{.bytes_max = 4 * Reservation::kSmallBytes});
+    Reservation small(pool), other(pool);
+    {
+        Reservation large(pool);
+        CHECK_THROWS_WITH(large.use(large.bytes_max() + 1), NoMemory(false).what());
+        REQUIRE(large.try_reserve(large.bytes_max()));
+        CHECK_THROWS_WITH(small.use(Reservation::kSmallBytes + 1), NoMemory(true).what());
+        CHECK(small.try_reserve(Reservation::kSmallBytes));
+        CHECK_FALSE(other.try_reserve(Reservation::kTinyBytes + 1));
+        CHECK(other.try_reserve(Reservation::kTinyBytes));
+        CHECK_NOTHROW(large.use(large.bytes_max()));
+    }
+    small.keep(1);
+    CHECK(pool->bytes_reserved == Reservation::kTinyBytes + 1);
+}
+
+TEST_CASE("a request waits for memory until another one is answered", "[net][http][memory]") {
+    int asked = 0, granted = 0;
+    const auto greedy = [&](Request request) -> asio::awaitable<Response> {
+        ++asked;
+        co_await request.memory->reserve(request.memory->bytes_max());
+        ++granted;
+        co_await request.read_body();
+        co_return text("done");
+    };
+    Options options;
+    options.memory_bytes_max = 1 << 20;
+    Loopback loopback{greedy, options};
+    auto first = loopback.connect("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\n");
+    REQUIRE(loopback.until([&] { return granted == 1; }));
+    auto second = loopback.connect(kGet);
+    REQUIRE(loopback.until([&] { return asked == 2; }));
+    CHECK(granted == 1);
+    asio::write(first, asio::buffer("x", 1));
+    CHECK(body_of(loopback.rest(second)) == "done");
 }

@@ -1,0 +1,65 @@
+// One bound for the memory of all requests of a server: bodies, what handlers build, and answers that wait for clients.
+//
+// Use       reserve() what the request will need, which may wait. use() counts what is built, and does not wait: beyond
+//           the reservation it gets what is free, or throws. Everything goes back when the answer is sent.
+// Fairness  Large reservations leave a quarter to small ones. Tiny ones, as of health checks, are always granted.
+// Threads   the server's thread only.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <stdexcept>
+
+namespace zabd::admin::http {
+
+struct NoMemory : std::runtime_error {
+    explicit NoMemory(bool is_transient);
+    bool transient;  // other requests have the memory. Else this one exceeds the bound by itself
+};
+
+struct MemoryPool {
+    std::size_t bytes_max = SIZE_MAX / 2;
+    std::chrono::milliseconds wait_max{0};
+    std::size_t bytes_reserved = 0;
+};
+
+/// The share of one request.
+class Reservation {
+public:
+    static constexpr std::size_t kTinyBytes = 16 << 10;
+    static constexpr std::size_t kSmallBytes = 512 << 10;
+
+    explicit Reservation(std::shared_ptr<MemoryPool> pool = std::make_shared<MemoryPool>()) : pool_(std::move(pool)) {}
+    ~Reservation() { reset(0); }
+    Reservation(const Reservation&) = delete;
+    Reservation& operator=(const Reservation&) = delete;
+
+    /// Makes room for `bytes` beyond those in use. False: there is none now.
+    [[nodiscard]] bool try_reserve(std::size_t bytes);
+    /// The same, but throws NoMemory.
+    void reserve_now(std::size_t bytes);
+    /// The same, after waiting for up to MemoryPool::wait_max. Meanwhile it keeps only what is in use.
+    boost::asio::awaitable<void> reserve(std::size_t bytes);
+    void use(std::size_t bytes) { reserve_now(bytes), used_ += bytes; }
+    /// From now on the request has exactly `bytes`. Throws NoMemory.
+    void keep(std::size_t bytes) { used_ = 0, reserve_now(bytes), reset(bytes); }
+    /// The same, even if that exceeds the bound.
+    void reset(std::size_t bytes) { resize(used_ = bytes); }
+
+    /// The most that one request can have.
+    [[nodiscard]] std::size_t bytes_max() const { return pool_->bytes_max / 4 * 3; }
+
+private:
+    [[nodiscard]] bool could_fit(std::size_t bytes) const { return used_ + bytes <= bytes_max(); }
+    void resize(std::size_t bytes);
+
+    std::shared_ptr<MemoryPool> pool_;
+    std::size_t reserved_ = 0;
+    std::size_t used_ = 0;  // of these
+};
+
+}  // namespace zabd::admin::http
