@@ -270,6 +270,9 @@ Result<void> Runtime::Impl::recover(Start start) {
         });
     };
     const auto on_state = [&](core::Recovered recovered) {
+        // Makes this thread the owner of what the loading threads have allocated. Else threads that start later adopt
+        // that memory, and what the core frees there is not reused while they sleep.
+        release_free_memory();
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
         share_memory(memory_.budget(), options);

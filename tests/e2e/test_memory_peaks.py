@@ -85,7 +85,7 @@ def test_a_full_member_gets_a_snapshot_that_breaks_off_once(tmp_path: pathlib.Pa
         member.write_config(**admin_config(member.admin_port))
         member.add_environment(LD_PRELOAD=os.environ["ZABD_STALLING_SHIM"], ZABD_STALL_FILE=str(stall))
         ensemble.launch(away)
-        with staying_below(LIMIT_MIB, member, ensemble[other]):
+        with staying_below(LIMIT_MIB * 7 // 10, member, ensemble[other]):     # two trees take over 80%
             member.await_in_log("the snapshot does not fit beside our tree")
             eventually(stall.with_suffix(".reached").exists)
             assert member.http("GET", "/api/v1/raw/large").status == 503
@@ -103,7 +103,8 @@ def test_a_full_server_is_restored_and_rewrites_its_files(tmp_path: pathlib.Path
         eventually(lambda: server.http("GET", "/readyz").status == 200)
         assert figure(server, "zk_znode_count") == nodes
 
-    with admin_server(tmp_path, SETTINGS | {"zabd.memoryMaxMiB": LIMIT_MIB // 2, "zabd.backup.MiBPerSecond": 0}) as server:
+    settings = SETTINGS | {"zabd.memoryMaxMiB": LIMIT_MIB // 2, "zabd.backup.MiBPerSecond": 0}
+    with admin_server(tmp_path, settings) as server:
         fill(server)
         nodes = figure(server, "zk_znode_count")
         with staying_below(LIMIT_MIB // 2, server):
