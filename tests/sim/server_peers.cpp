@@ -142,6 +142,12 @@ void Server::stream_slice(LinkId link, std::string rest) {
         const auto found = peers_.find(link);
         if (found == peers_.end()) return;
         const auto size = std::min<std::size_t>(rest.size(), 1 + stage_.random.below(kSliceBytesMax));
+        // Other faults seldom hit a learner while it is without its tree.
+        if (options_.core.two_states_bytes_max == 0 && size == rest.size() && stage_.random.per_mille(200)) {
+            note_trouble(Duration(0));
+            mesh_.close(link);
+            return on_peer_closed(link);
+        }
         mesh_.send(link, std::string_view(rest).substr(0, size));
         if (size < rest.size()) return stream_slice(link, rest.substr(size));
         found->second.streaming = false;
