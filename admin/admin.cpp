@@ -19,6 +19,7 @@
 #include "base/text.hpp"
 #include "server/config/budgets.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/memory_shell.hpp"
 #include "server/process.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -129,7 +130,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
             auto handler = [this](http::Request request) { return dispatch(router, access, std::move(request)); };
             auto options = admin_options(config);
             options.body_bytes_max = SIZE_MAX;  // each route has its own limit
-            options.memory_bytes_max = server::memory_budget(config, server::memory_limit()).http;
+            const auto memory = server::memory_budget(config, server::memory_limit()).limit;
+            options.memory_bytes_max = std::bind_front(server::measure_buffer_bytes_max, memory.bytes);
             endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);
             const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);

@@ -17,23 +17,25 @@ std::string_view body_of(std::string_view frame) {
 
 }  // namespace
 
-void Audit::report(const Client& client, const Audited& what, Outputs& out) {
-    auto audited = what;
-    audited.time = core_.now.wall;
-    audited.session = client.session;
-    audited.address = client.status.address;
+Audited Audit::asked_by(const Client& client, Audited what) const {
+    auto identities = std::make_shared<std::vector<wire::Id>>();
     for (const auto& identity : client.identities)
-        if (!znode::is_other_spelling(identity, client.identities)) audited.identities.push_back(identity);
-    out.items.emplace_back(std::move(audited));
+        if (!znode::is_other_spelling(identity, client.identities)) identities->push_back(identity);
+    what.time = core_.now.wall;
+    what.session = client.session;
+    what.address = client.status.address;
+    what.identities = std::move(identities);
+    return what;
 }
 
 void Audit::report_each(const Client& client, wire::OpCode op, std::string_view body, Audited what, Outputs& out) {
     auto operations = operations_of(op, body);
     if (operations.empty()) operations.push_back({op, {}});
+    what = asked_by(client, std::move(what));
     for (const auto& [each, path, bytes] : operations) {
         what.op = each;
         what.path = path;
-        report(client, what, out);
+        out.items.emplace_back(what);
     }
 }
 
@@ -47,6 +49,7 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
     auto operations = operations_of(done.op, body_of(done.frame));
     if (operations.empty()) operations.push_back({done.op, {}});
     const bool failed = std::ranges::any_of(results, [](const auto& one) { return one.error != wire::ErrorCode::kOk; });
+    auto audited = asked_by(client, {.zxid = header.zxid});
     for (std::size_t i = 0; i < operations.size(); ++i) {
         const auto& [op, path, bytes] = operations[i];
         // A multi that failed as a whole has one result for all; the beginning and end of a session may have none.
@@ -55,8 +58,10 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
         // Operations before the one that failed a multi did not happen either, though its reply says 0 for them.
         if (failed && error == wire::ErrorCode::kOk) error = wire::ErrorCode::kRuntimeInconsistency;
         const bool named = error == wire::ErrorCode::kOk && result && !result->path.empty();
-        report(client,
-               {.op = op, .path = std::string(named ? result->path : path), .result = error, .zxid = header.zxid}, out);
+        audited.op = op;
+        audited.path = named ? result->path : path;
+        audited.result = error;
+        out.items.emplace_back(audited);
     }
 }
 

@@ -31,7 +31,8 @@ public:
     void own(const Applied& applied, OwnAct act, Outputs& out);
 
 private:
-    void report(const Client& client, const Audited& what, Outputs& out);
+    /// `what`, with the time and with who asks.
+    [[nodiscard]] Audited asked_by(const Client& client, Audited what) const;
     void report_each(const Client& client, wire::OpCode op, std::string_view body, Audited what, Outputs& out);
 
     CoreContext core_;

@@ -7,6 +7,7 @@
 #include "core/status.hpp"
 #include "core/work.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace zabd::core {
@@ -20,6 +21,13 @@ struct CoreContext {
 
     [[nodiscard]] Zxid zxid_applied() const { return pipeline.zxid_applied(); }
     [[nodiscard]] const zab::Participant& zab() const { return pipeline.zab(); }
+    /// These two are the options of their names, or less if memory is short.
+    [[nodiscard]] std::uint64_t event_bytes_max() const {
+        return std::min<std::uint64_t>(options.event_bytes_max, pipeline.memory().queue_bytes);
+    }
+    [[nodiscard]] std::uint64_t in_flight_bytes_max() const {
+        return std::min(options.in_flight_bytes_max, pipeline.memory().queue_bytes);
+    }
     [[nodiscard]] std::uint64_t ms_since(Instant then) const {
         return static_cast<std::uint64_t>((now.monotonic - then).count());
     }

@@ -220,7 +220,7 @@ void Core::Impl::on(const PeerBytes& bytes, Outputs& out) {
     pipeline_.make_whole(out);
     pipeline_.evict_tree();
     clients_.tree_evicted(out);
-    out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, pipeline_.zxid_applied(),
+    out.items.emplace_back(Event{Event::Kind::kPeer, SessionId::kNone, pipeline_.zxid_applied(),
                                  "the snapshot does not fit beside our tree, which is now only on disk"});
 }
 

@@ -84,7 +84,7 @@ public:
     [[nodiscard]] Status status() const;
     // Some of them, for callers that need them at every turn.
     [[nodiscard]] std::size_t outstanding() const;
-    [[nodiscard]] std::size_t write_bytes() const;  // of writes that are in flight, or wait for credit
+    [[nodiscard]] std::size_t write_bytes() const;  // of writes in flight, and of large requests that wait
     [[nodiscard]] Zxid zxid_applied() const;
     /// The log must keep its records behind here: a learner is to be sent them. The highest zxid: none is.
     [[nodiscard]] Zxid log_needed() const;

@@ -35,6 +35,8 @@ struct Core::Impl {
     void on(const FlushImages&, Outputs& out) { pipeline_.make_whole(out), pipeline_.put_checkpoint(out); }
     void on(const LogDurable& durable, Outputs& out) { pipeline_.on(durable, out); }
     void on(const PeerBytes& bytes, Outputs& out);
+    void on(const MemoryLeft& left, Outputs&) { pipeline_.on(left); }
+    void on(const Compact& slice, Outputs& out) { pipeline_.on(slice, out); }
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const RenewKey& renew, Outputs& out);
     /// Everything else concerns one part alone.

@@ -40,6 +40,20 @@ struct TimeSpent {
 /// Does a part of what has been put off. Give it while Core::has_work(), but only after all other inputs that wait.
 struct GoOn {};
 
+// --- memory ----------------------------------------------------------------------------------------------------------
+
+/// What the shell has measured. The defaults hold until the first one comes.
+struct MemoryLeft {
+    static constexpr std::uint64_t kPlenty = std::uint64_t{1} << 62;
+    std::uint64_t free_bytes = kPlenty;
+    std::uint64_t queue_bytes = kPlenty;     // for each kind of queue, of all clients together
+    std::uint64_t client_bytes = 128 << 10;  // of one client's waiting requests; the shell reads no more at once
+};
+/// Does a slice of a compaction (znode/compaction.hpp). Once begun, give it until Event::Kind::kCompacted comes.
+struct Compact {
+    std::size_t nodes = 1;
+};
+
 // --- clients ---------------------------------------------------------------------------------------------------------
 
 struct ClientOpened {
@@ -114,9 +128,9 @@ struct LogRoom {
     bool has_next_segment = false;  // so the log cannot allocate more
 };
 
-/// The checkpoint or the audit log falls behind, and writes shall slow down (write_window.hpp).
+/// The checkpoint or the audit log falls behind, or memory is short, and writes shall slow down (write_window.hpp).
 struct Backpressure {
-    int percent = 0;  // 0: both keep up. 100: the queue of one is full
+    int percent = 0;  // 0: none of them. 100: one is at its limit
 };
 /// Asks for the PutCheckpoint of all that is applied.
 struct FlushImages {};
@@ -179,6 +193,6 @@ using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFul
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
-                           ResetStatistics, RenewKey, StepDown>;
+                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown>;
 
 }  // namespace zabd::core

@@ -66,7 +66,6 @@ struct Options {
     std::uint64_t in_flight_bytes_max = 256 << 20;  // of a member's window, and of writes that wait for its credit
     std::uint64_t state_bytes_max = 0;              // that this server has memory for; 0: any. See state_room.hpp
     std::uint64_t watch_bytes_reserved = 0;         // watches may take these, and what the state leaves of its share
-    std::uint64_t compaction_bytes_min = 16 << 20;  // see znode::Compaction
     znode::LimitRules limit_rules;                  // a rule of the same name in znode::kLimitsPath replaces one here
 
     // The ensemble. Without other members this server is standalone, and leads.

@@ -12,6 +12,7 @@
 #include "zab/events.hpp"
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -149,7 +150,7 @@ struct Audited {
     WallTime time{};
     SessionId session = SessionId::kNone;
     std::string address{};  // of the client, without the port. Empty: the server acted by itself
-    std::vector<wire::Id> identities{};
+    std::shared_ptr<const std::vector<wire::Id>> identities{};  // with each address. The parts of a multi share them
     wire::OpCode op = wire::OpCode::kNotification;
     std::string path{};  // empty: the operation has none
     wire::ErrorCode result = wire::ErrorCode::kOk;

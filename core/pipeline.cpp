@@ -197,10 +197,9 @@ void Pipeline::set_config(WallTime time) {
 
 void Pipeline::look_after_memory(Outputs& out) {
     constexpr Millis kPause{20};
-    if (now_ < memory_due_ || !machine_.may_compact()) return;
+    if (now_ < memory_due_) return;
     memory_due_ = now_ + kPause;
     proposer_.follow_memory(zab_, out);
-    machine_.compact(out);
 }
 
 DigestSample Pipeline::durable_state() const {

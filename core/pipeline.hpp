@@ -82,8 +82,11 @@ public:
     /// Sets /zookeeper/config to the committed members. Not all of them come from a transaction, so every server does
     /// this for itself, and the node is no part of the digest.
     void set_config(WallTime time);
-    /// Follows the memory of the voters and of the state, and gives back what the tree no longer needs.
+    /// Follows the memory of the voters and of the state.
     void look_after_memory(Outputs& out);
+    void on(const MemoryLeft& left) { memory_ = left, proposer_.on(left); }
+    void on(const Compact& slice, Outputs& out) { machine_.compact(slice.nodes, out); }
+    [[nodiscard]] const MemoryLeft& memory() const { return memory_; }
     /// The last state that was applied and is durable in our log.
     [[nodiscard]] DigestSample durable_state() const;
     [[nodiscard]] const StateMachine& machine() const { return machine_; }
@@ -144,6 +147,7 @@ private:
     OnOutput on_output_;
     Instant now_{};
     Instant memory_due_{};
+    MemoryLeft memory_;
     LogTimes log_times_;
     Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out

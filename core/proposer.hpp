@@ -100,6 +100,7 @@ public:
     }
     [[nodiscard]] bool awaits_log_space() const { return log_space_.lacks_allocation(batched_log_bytes()); }
     [[nodiscard]] bool wants_log_segment() const { return log_space_.wants_next_segment(batched_log_bytes()); }
+    void on(const MemoryLeft& left) { state_room_.set_own_reach(machine_.memory_bytes() + left.free_bytes); }
     /// Follows the memory of the voters, and warns if the state comes close to it.
     void follow_memory(const zab::Participant& zab, Outputs& out);
     [[nodiscard]] const StateRoom& state_room() const { return state_room_; }

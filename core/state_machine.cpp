@@ -23,8 +23,7 @@ StateMachine::StateMachine(const Options& options, Work& work, Replacement first
       state_(std::move(first.state)),
       sessions_(std::move(first.sessions)),
       zxid_applied_(first.zxid),
-      images_(fresh ? state_.images() : StateImages{}),
-      compaction_(options.compaction_bytes_min) {}
+      images_(fresh ? state_.images() : StateImages{}) {}
 
 // --- transactions ----------------------------------------------------------------------------------------------------
 
@@ -140,10 +139,10 @@ void StateMachine::set_config(std::string_view text, WallTime time) {
     images_.add(znode::NodeChange{&changed, changed.id, znode::NodeChange::Of::kData});
 }
 
-void StateMachine::compact(Outputs& out) {
-    ZABD_ASSERT(may_compact());
-    auto& tree = state_.tree;
-    if (compaction_.due(tree.store(), tree.inventory()) && tree.compact(compaction_, 4 * nodes_per_slice()))
+void StateMachine::compact(std::size_t nodes, Outputs& out) {
+    if (!is_whole()) return;
+    images_.image_nodes(state_.tree);  // marked nodes must not move
+    if (state_.tree.compact(compaction_, nodes))
         out.items.emplace_back(Event{Event::Kind::kCompacted, SessionId::kNone, zxid_applied_, {}});
 }
 
@@ -159,6 +158,7 @@ void StateMachine::evict_tree() {
     evicted_ = figures();
     images_.clear();
     state_ = znode::State();
+    compaction_ = {};
 }
 
 void StateMachine::begin_replacement(Replacement replacement, Outputs& out) {
@@ -178,7 +178,7 @@ void StateMachine::finish_replacement() {
     evicted_.reset();
     ++replacements_;
     images_.clear();
-    compaction_ = znode::Compaction(options_.compaction_bytes_min);
+    compaction_ = {};
     digests_.forget_samples();
 }
 

@@ -71,10 +71,8 @@ public:
     void accept_zookeeper_passwords();
     /// Sets /zookeeper/config, if it exists and has another text.
     void set_config(std::string_view text, WallTime time);
-    /// Nodes can move only while no change of theirs waits for its image.
-    [[nodiscard]] bool may_compact() const { return is_whole() && !evicted() && !images_.has_marked_nodes(); }
-    /// Gives back a slice of the memory that the tree no longer needs. Requires may_compact().
-    void compact(Outputs& out);
+    /// See Compact. Does nothing while the state is not whole.
+    void compact(std::size_t nodes, Outputs& out);
 
     // --- the checkpoint ---
     /// The changes since the last call, if there are any and the state may be put.

@@ -1,7 +1,6 @@
 #include "core/state_room.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <string>
 
 namespace zabd::core {
@@ -9,8 +8,10 @@ namespace zabd::core {
 void StateRoom::follow(const zab::Participant& zab) {
     smallest_ = self_;
     bytes_max_ = own_bytes_max_;
+    others_reach_ = MemoryLeft::kPlenty;
     for (const auto voter : zab.members().joint().voters()) {
         if (voter == self_) continue;
+        if (const auto bytes = zab.review().memory_reach_of(voter)) others_reach_ = std::min(others_reach_, bytes);
         const auto theirs = zab.review().state_bytes_max_of(voter);
         if (theirs == 0 || (bytes_max_ != 0 && theirs >= bytes_max_)) continue;
         smallest_ = voter;
@@ -19,14 +20,15 @@ void StateRoom::follow(const zab::Participant& zab) {
 }
 
 std::uint64_t StateRoom::left(std::uint64_t state_bytes) const {
-    if (bytes_max_ == 0) return std::numeric_limits<std::uint64_t>::max();
-    return bytes_max_ - std::min(state_bytes, bytes_max_);
+    const auto max = bytes_max_ == 0 ? reach() : std::min(bytes_max_, reach());
+    return max - std::min(state_bytes, max);
 }
 
 wire::MemoryShares StateRoom::shares() const {
     return {.own = static_cast<std::int64_t>(own_bytes_max_),
             .smallest_voter = static_cast<std::int64_t>(smallest_),
-            .smallest = static_cast<std::int64_t>(bytes_max_)};
+            .smallest = static_cast<std::int64_t>(bytes_max_),
+            .reach = static_cast<std::int64_t>(own_reach_)};
 }
 
 void StateRoom::warn_if_short(std::uint64_t state_bytes, Outputs& out) {

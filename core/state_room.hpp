@@ -4,14 +4,18 @@
 //           writes that would take it beyond that. Sessions open and nodes go regardless, and then there is room again.
 // Voters    tell each other what they have memory for (zab/member_review.hpp). ZooKeeper and zabd 0.2.0 do not, and do
 //           not count. Nor do observers, because the ensemble can do without them.
+// Reach     A share is fixed. A voter's reach is measured: the size of its state plus its free memory. It is the lower
+//           bound only if something else has taken the share's memory, and counts only while the voter serves.
 // Warning   once when 80% of the room are in use, on every member; again only after that has fallen below 70%.
 #pragma once
 
 #include "base/ids.hpp"
+#include "core/inputs.hpp"
 #include "core/outputs.hpp"
 #include "wire/member_report.hpp"
 #include "zab/participant.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace zabd::core {
@@ -24,7 +28,9 @@ public:
 
     /// Finds the smallest voter anew.
     void follow(const zab::Participant& zab);
-    /// 0: any.
+    void set_own_reach(std::uint64_t bytes) { own_reach_ = bytes; }
+    [[nodiscard]] std::uint64_t reach() const { return std::min(own_reach_, others_reach_); }
+    /// The smallest share. 0: any.
     [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
     [[nodiscard]] std::uint64_t left(std::uint64_t state_bytes) const;
     [[nodiscard]] wire::MemoryShares shares() const;
@@ -35,6 +41,8 @@ private:
     std::uint64_t own_bytes_max_;
     ServerId smallest_;
     std::uint64_t bytes_max_;
+    std::uint64_t own_reach_ = MemoryLeft::kPlenty;
+    std::uint64_t others_reach_ = MemoryLeft::kPlenty;
     bool warned_ = false;
 };
 

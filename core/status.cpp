@@ -51,6 +51,8 @@ Status Core::status() const {
     status.watches = clients.watches().count();
     status.approximate_bytes = tree.approximate_bytes;
     status.state_bytes = pipeline.state_bytes();
+    const auto& store = pipeline.state().tree.store();
+    status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
     status.state_bytes_max = pipeline.proposer().state_room().bytes_max();
     status.watch_bytes = clients.watches().memory_bytes();
     const auto fullest = pipeline.state().tree.inventory().fullest_sequence();

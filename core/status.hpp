@@ -97,6 +97,7 @@ struct Status {
     std::size_t watches = 0;
     std::uint64_t approximate_bytes = 0;  // of paths and data
     std::uint64_t state_bytes = 0;        // what tree, ACLs and sessions take in memory, roughly
+    std::uint64_t free_slot_bytes = 0;    // what the slots of deleted nodes take besides
     std::uint64_t state_bytes_max = 0;    // that the smallest voter has memory for; 0: any
     std::uint64_t watch_bytes = 0;        // what the watches take in memory, roughly
     unsigned sequence_used_percent = 0;   // of the fullest sequence counter

@@ -69,7 +69,7 @@ bool Connection::on_readable() {
     if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
     if (!socket_.encrypted()) return true;
     error_code failure;
-    const auto size = socket_.stream().read_some(std::span(server_.read_buffer).first(kBytesPerReadMax), failure);
+    const auto size = socket_.stream().read_some(std::span(server_.read_buffer).first(read_bytes_max()), failure);
     on_read({server_.read_buffer.data(), size}, failure);
     return false;
 }
@@ -127,11 +127,16 @@ void Connection::end_handshake() {
 
 bool Connection::has_frame_room() {
     const auto bytes = splitter_.unfinished_frame_bytes();
-    if (state_ != State::kOpen || room_bytes_ != 0 || bytes <= FrameRoom::kFreeBytes) return true;
+    if (state_ != State::kOpen || room_bytes_ != 0 || bytes <= server_.read_bytes_each / 2) return true;
     awaits_room_ = true;
     server_.frame_room.ask({id_, bytes});
     server_.grant_frame_room();
     return !awaits_room_;
+}
+
+std::size_t Connection::read_bytes_max() const {
+    const auto reserved = room_bytes_ - std::min(splitter_.unfinished().size(), room_bytes_);
+    return std::min(reserved + server_.read_bytes_each, kBytesPerReadMax);
 }
 
 void Connection::take_frame_room(std::size_t bytes) {

@@ -119,7 +119,8 @@ void Connections::read_together(const Batched& connections) {
     const auto share = std::min(kBytesPerReadMax, read_buffer.size() / std::bit_ceil(connections.size()));
     std::array<SocketBatch::Read, SocketBatch::kTransfersMax> reads;
     for (std::size_t i = 0; i < connections.size(); ++i)
-        reads[i] = {connections[i]->descriptor(), std::span(read_buffer).subspan(i * share, share)};
+        reads[i] = {connections[i]->descriptor(),
+                    std::span(read_buffer).subspan(i * share, std::min(share, connections[i]->read_bytes_max()))};
     batch.run(std::span(reads).first(connections.size()));
     for (std::size_t i = 0; i < connections.size(); ++i) {
         const auto result = reads[i].result;
@@ -327,6 +328,12 @@ void ClientServer::set_reading(ConnectionId id, bool reading) {
     if (const auto connection = connections_->find(id)) connection->set_reading(reading);
 }
 
+void ClientServer::limit_buffers(const BufferLimits& limits) {
+    connections_->read_bytes_each = limits.read_each;
+    connections_->frame_room.resize(limits.read_total);
+    connections_->options.write_bytes_total_max = limits.write_total;
+}
+
 void ClientServer::flush() { connections_->flush(); }
 
 void ClientServer::stop_accepting() {
@@ -383,6 +390,7 @@ std::size_t ClientServer::queued_bytes(ConnectionId id) const {
 }
 
 std::size_t ClientServer::queued_bytes_total() const { return connections_->queued_total; }
+std::size_t ClientServer::queued_bytes_max() const { return connections_->options.write_bytes_total_max; }
 
 bool ClientServer::uses_io_uring() const { return connections_->batch.way() == SocketBatch::Way::kIoUring; }
 

@@ -166,6 +166,12 @@ public:
     /// False: stops reading from the connection, so the peer is slowed down by TCP flow control. Frames that were
     /// already read are still delivered, and a reset still closes the connection.
     void set_reading(ConnectionId connection, bool reading);
+    struct BufferLimits {
+        std::size_t read_each = 0;    // at once from a connection. A frame above half of it is large
+        std::size_t read_total = 0;   // replaces read_bytes_total_max
+        std::size_t write_total = 0;  // replaces write_bytes_total_max
+    };
+    void limit_buffers(const BufferLimits& limits);
 
     /// Writes queued bytes now instead of at the end of the turn. Must not be called from within on_open, on_frame or
     /// on_word.
@@ -196,6 +202,7 @@ public:
     /// Bytes queued for this connection.
     [[nodiscard]] std::size_t queued_bytes(ConnectionId connection) const;
     [[nodiscard]] std::size_t queued_bytes_total() const;
+    [[nodiscard]] std::size_t queued_bytes_max() const;
     [[nodiscard]] bool uses_io_uring() const;
     [[nodiscard]] std::size_t connection_count() const;
     [[nodiscard]] std::uint64_t rejected_count() const;  // refused because of a limit

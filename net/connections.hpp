@@ -75,7 +75,7 @@ public:
     }
 
     boost::asio::io_context& io;
-    const ServerOptions options;
+    ServerOptions options;
     ConnectionEvents& events;
     Admission admission;
     boost::asio::posix::stream_descriptor epoll;                               // of all their sockets
@@ -95,6 +95,7 @@ public:
     std::vector<ConnectionId> flushing;                         // `dirty` during a flush
     std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
     std::array<char, SocketBatch::kTransfersMax * (32 << 10)> read_buffer;  // the reads of a batch share it
+    std::size_t read_bytes_each = kBytesPerReadMax;                         // frames up to half of it need no room
     FrameRoom frame_room{options.read_bytes_total_max};
     std::size_t queued_total = 0;
     bool buffers_full = false;  // as the owner was last told
@@ -141,6 +142,8 @@ public:
     void mark_clean() { dirty_ = false; }
     void write();
     void await_sent();
+    /// How much the next read may take.
+    [[nodiscard]] std::size_t read_bytes_max() const;
     void take_frame_room(std::size_t bytes);
     void set_reading(bool reading);
     /// The server reads and writes again.

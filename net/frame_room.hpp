@@ -16,9 +16,8 @@ namespace zabd::net {
 
 class FrameRoom {
 public:
-    static constexpr std::size_t kFreeBytes = 64 << 10;  // frames up to this size need no room
-
     explicit FrameRoom(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+    void resize(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
     struct Share {
         ConnectionId connection;

@@ -1,11 +1,9 @@
 zabd_folder(zabd_server LINK zabd_core zabd_storage zabd_backup zabd_net spdlog::spdlog fmt::fmt re2::re2)
 
-if(NOT ZABD_SANITIZE)
-    # Blobs are allocated on one thread and freed on another. With glibc's malloc the threads then contend for its
-    # arenas. The sanitizers have an allocator of their own.
-    find_package(mimalloc REQUIRED)
-    target_link_libraries(zabd_server PUBLIC mimalloc)
-    target_compile_definitions(zabd_server PRIVATE ZABD_MIMALLOC)
+if(NOT ZABD_SANITIZE)       # see allocator.hpp
+    zabd_import_library(jemalloc::jemalloc jemalloc jemalloc/jemalloc.h)
+    target_link_libraries(zabd_server PUBLIC jemalloc::jemalloc)
+    set_source_files_properties(allocator.cpp PROPERTIES COMPILE_DEFINITIONS ZABD_JEMALLOC)
 endif()
 
 # What `zabd --version` prints. The commit is empty in a source archive, also one inside another repository.

@@ -8,9 +8,8 @@ namespace zabd::server {
 void ClientShell::open(const net::ServerOptions& options) {
     ZABD_ASSERT(!server_);
     server_.emplace(parts_.io, options, *this);
-    parts_.core.follow_send_buffers([this, max = options.write_bytes_total_max] {
-        return core::SendBufferUse{server_->queued_bytes_total(), max};
-    });
+    parts_.core.follow_send_buffers(
+        [this] { return core::SendBufferUse{server_->queued_bytes_total(), server_->queued_bytes_max()}; });
     listings_.emplace(parts_.io, parts_.core, *server_);
 }
 

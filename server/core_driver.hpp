@@ -9,6 +9,7 @@
 #include "base/assert.hpp"
 #include "base/time.hpp"
 #include "core/core.hpp"
+#include "server/allocator.hpp"
 #include "server/monitor/stage_sampler.hpp"
 #include "server/monitor/turn_meter.hpp"
 #include "server/process.hpp"

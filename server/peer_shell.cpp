@@ -202,7 +202,7 @@ void PeerShell::on_election_link(ServerId peer, bool up) {
 }
 
 void PeerShell::on_peer_opened(LinkId link, bool dialled) {
-    if (dialled) leader_link_ = link, backlog_.end();
+    if (dialled) leader_link_ = link, backlog_.begin();
     feed_.give(core::PeerOpened{link, dialled, links_->exposed(link)});
 }
 

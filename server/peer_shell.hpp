@@ -1,5 +1,5 @@
 // Connects the core with the other servers: carries out its outputs for links, and passes what happens on the links to
-// it. Also streams snapshots to learners, and reads one from the leader no faster than the disk takes it.
+// it. Also streams snapshots to learners, and synchronises with a leader no faster than the disk takes it.
 //
 // Threads   All calls come on the io thread. Each snapshot is read on a thread of its own.
 #pragma once
@@ -9,9 +9,9 @@
 #include "server/core_feed.hpp"
 #include "server/member_messages.hpp"
 #include "server/monitor/recurring_log.hpp"
-#include "server/snapshot_backlog.hpp"
 #include "server/snapshot_reader.hpp"
 #include "server/storage_shell.hpp"
+#include "server/sync_backlog.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -40,7 +40,7 @@ public:
     void send(LinkId link, std::string_view bytes);
     void send_election(const core::SendElection& output, std::string_view payload);
     [[nodiscard]] MemberMessages& messages() { return messages_; }
-    [[nodiscard]] SnapshotBacklog& backlog() { return backlog_; }
+    [[nodiscard]] SyncBacklog& backlog() { return backlog_; }
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -83,7 +83,7 @@ private:
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
     std::map<LinkId, Snapshot> snapshots_;
-    SnapshotBacklog backlog_;
+    SyncBacklog backlog_;
     LinkId leader_link_ = LinkId::kNone;
     std::optional<std::chrono::steady_clock::time_point> held_since_;  // the leader's link is not read
     boost::asio::steady_timer hold_timer_{io_};

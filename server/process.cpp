@@ -1,10 +1,5 @@
 #include "server/process.hpp"
 
-#include "base/assert.hpp"
-
-#ifdef ZABD_MIMALLOC
-#include <mimalloc.h>
-#endif
 #include <pwd.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
@@ -12,12 +7,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <limits>
-#include <new>
 #include <string>
 
 namespace zabd::server {
@@ -54,21 +47,32 @@ std::uint64_t lowest_in(const std::filesystem::path& top, std::filesystem::path 
     }
 }
 
-std::uint64_t cgroup_limit() {
-    constexpr std::string_view kVersion1 = ":memory:", kVersion2 = "0::";
-    auto lowest = kNoLimit;
-    std::ifstream groups("/proc/self/cgroup");
-    for (std::string line; std::getline(groups, line);) {
-        if (line.starts_with(kVersion2))
-            lowest = std::min(lowest, lowest_in("/sys/fs/cgroup", line.substr(kVersion2.size()), "memory.max"));
-        if (const auto at = line.find(kVersion1); at != std::string::npos)
-            lowest = std::min(lowest, lowest_in("/sys/fs/cgroup/memory", line.substr(at + kVersion1.size()),
-                                                "memory.limit_in_bytes"));
-    }
-    return lowest;
+/// Version 1 also shows the limits of ancestors that a container cannot see.
+std::uint64_t inherited_limit(const std::filesystem::path& group) {
+    std::ifstream statistics(group / "memory.stat");
+    std::string name;
+    for (std::uint64_t bytes = 0; statistics >> name >> bytes;)
+        if (name == "hierarchical_memory_limit") return bytes;
+    return kNoLimit;
 }
 
 }  // namespace
+
+std::uint64_t cgroup_memory_limit(const std::filesystem::path& root) {
+    const auto top = root / "sys/fs/cgroup";
+    auto lowest = kNoLimit;
+    std::ifstream groups(root / "proc/self/cgroup");
+    for (std::string id, controllers, group;
+         std::getline(groups, id, ':') && std::getline(groups, controllers, ':') && std::getline(groups, group);) {
+        if (controllers.empty()) {
+            lowest = std::min({lowest, lowest_in(top, group, "memory.max"), lowest_in(top, group, "memory.high")});
+        } else if (controllers.contains("memory")) {
+            lowest = std::min({lowest, lowest_in(top / controllers, group, "memory.limit_in_bytes"),
+                               inherited_limit(top / controllers)});
+        }
+    }
+    return lowest;
+}
 
 std::uint64_t resident_bytes() { return resident().all; }
 
@@ -84,7 +88,7 @@ MemoryLimit memory_limit() {
     };
     if (struct sysinfo machine{}; ::sysinfo(&machine) == 0)
         consider(std::uint64_t{machine.totalram} * machine.mem_unit, "machine");
-    consider(cgroup_limit(), "cgroup");
+    consider(cgroup_memory_limit("/"), "cgroup");
     // These count addresses. Each thread's stack and heap take some that it never uses, and the checkpoint is mapped.
     const auto usable = [](std::uint64_t limit) {
         return std::max(limit - std::min(limit, 512 * kMegabyte), limit / 4);
@@ -92,14 +96,6 @@ MemoryLimit memory_limit() {
     if (const auto data = soft_limit(RLIMIT_DATA); data != kNoLimit) consider(usable(data), "ulimit -d");
     if (const auto space = soft_limit(RLIMIT_AS); space != kNoLimit) consider(usable(space) / 4, "ulimit -v");
     return lowest;
-}
-
-void explain_failed_allocations() {
-    std::set_new_handler(out_of_memory);
-#ifdef ZABD_MIMALLOC
-    // Its operator new aborts without a word, and without asking that handler.
-    mi_register_error([](int error, void*) { error == ENOMEM ? out_of_memory() : void(); }, nullptr);
-#endif
 }
 
 std::size_t descriptor_limit() { return std::min<std::uint64_t>(soft_limit(RLIMIT_NOFILE), std::uint64_t{1} << 30); }
@@ -148,24 +144,6 @@ Environment environment() {
     }
     environment.memory_total_mb = resident_bytes() / kMegabyte;
     return environment;
-}
-
-void release_free_memory() {
-#ifdef ZABD_MIMALLOC
-    mi_collect(true);
-#endif
-}
-
-void keep_freed_memory([[maybe_unused]] bool keep) {
-#ifdef ZABD_MIMALLOC
-#if MI_MALLOC_VERSION >= 212
-    constexpr auto kDelay = mi_option_purge_delay;
-#else
-    constexpr auto kDelay = mi_option_decommit_delay;
-#endif
-    static const auto usual_ms = mi_option_get(kDelay);
-    mi_option_set(kDelay, keep ? usual_ms : 0);
-#endif
 }
 
 }  // namespace zabd::server

@@ -5,6 +5,8 @@
 #include "server/config/budgets.hpp"
 #include "server/monitor/four_letter_words.hpp"
 
+#include <filesystem>
+
 namespace zabd::server {
 
 /// The time of day, which may jump.
@@ -12,21 +14,16 @@ namespace zabd::server {
 /// Raises the limit of open file descriptors to the hard limit.
 void raise_descriptor_limit();
 [[nodiscard]] std::size_t descriptor_limit();
+/// The lowest limit of the process's cgroups and their ancestors, by the files in proc and sys below `root`.
+[[nodiscard]] std::uint64_t cgroup_memory_limit(const std::filesystem::path& root);
 /// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
 [[nodiscard]] MemoryLimit memory_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
 /// The same without pages of files, which the kernel takes back when it needs them.
 [[nodiscard]] std::uint64_t private_bytes();
-/// From now on, an allocation that fails ends the process with a line that says so.
-void explain_failed_allocations();
 /// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.
 void count_descriptors(ServerFigures& figures);
 [[nodiscard]] Environment environment();
-/// Returns the free memory in the calling thread's heap to the system. Takes milliseconds if there is much.
-void release_free_memory();
-/// Whether memory that is freed from now on is kept for a moment, to be used again. If nothing is allocated afterwards,
-/// some of it is kept for good, and release_free_memory() does not find it.
-void keep_freed_memory(bool keep);
 
 }  // namespace zabd::server

@@ -11,8 +11,8 @@
 #include "server/core_feed.hpp"
 #include "server/data_access.hpp"
 #include "server/members_shell.hpp"
+#include "server/memory_shell.hpp"
 #include "server/monitor/event_log.hpp"
-#include "server/monitor/memory_watch.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/monitor/recurring_log.hpp"
 #include "server/monitor/server_log.hpp"
@@ -114,7 +114,6 @@ private:
     void send_now();
     void update_time();
     void report_pressure();
-    void lend_memory_to_checkpoint();
     template <class Output>
     void carry_out(Output& output);
     void carry_out(core::LimitHit& output) { event_log_.write(output); }
@@ -127,7 +126,6 @@ private:
         });
     }
     void carry_out(core::AppendToLog& output);
-    void carry_out(core::PutInstall& output) { peers_->backlog().note_images(), storage_.carry_out(output); }
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
     void move_client_port();
@@ -160,9 +158,9 @@ private:
     QueryQueue queries_{io_, [this] { return core_->is_whole(); }, [this](Queries::Query& query) { run_query(query); }};
     WordAnswers words_{config_, context_, [this](bool connections_only) { reset_statistics(connections_only); }};
     RuntimeObserver* observer_ = nullptr;
-    MemoryWatch memory_{config_};
     RecurringLog recurring_;
     std::set<std::string> name_warnings_;  // that were logged
+    MemoryShell memory_{config_, core_, recurring_};
     EventLog event_log_{recurring_, config_.ensemble.has_value()};
     SecurityShell security_{io_, config_, *this, recurring_};
     ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
@@ -200,8 +198,6 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
     auto options = net_options(config_);
     options.descriptors_max = descriptors.clients;
-    options.read_bytes_total_max = memory_.budget().in_flight;
-    options.write_bytes_total_max = memory_.budget().send_buffers;
     options.tls = security_.client_tls();
     clients_.open(options);
     auto& server = clients_.server();
@@ -270,9 +266,6 @@ Result<void> Runtime::Impl::recover(Start start) {
         });
     };
     const auto on_state = [&](core::Recovered recovered) {
-        // Makes this thread the owner of what the loading threads have allocated. Else threads that start later adopt
-        // that memory, and what the core frees there is not reused while they sleep.
-        release_free_memory();
         loaded = steady_clock::now();
         auto options = core_options(config_, wall_now());
         share_memory(memory_.budget(), options);
@@ -338,11 +331,10 @@ void Runtime::Impl::start_ticking() {
         if (storage_.watch().alarmed() && reopen({}))
             spdlog::error("{}. This server pauses to save its state: do not kill it. Find what changes its files",
                           storage_.watch().finding());
-        lend_memory_to_checkpoint();
+        storage_.set_spare_memory(memory_.spare_bytes());
         if (core_->residence() == core::Residence::kAbandoned && reopen({}))
             spdlog::warn("the snapshot broke off, so this member loads its own tree from disk again");
         storage_.on_tick();
-        memory_.check(recurring_);
         warn_of_own_name();
         move_client_port();
         recurring_.log_counts();
@@ -353,18 +345,13 @@ void Runtime::Impl::start_ticking() {
 // --- the core --------------------------------------------------------------------------------------------------------
 
 void Runtime::Impl::report_pressure() {
-    const auto percent = std::max(storage_.pressure_percent(), observer_ ? observer_->audit_pressure_percent() : 0);
+    const auto percent = std::max({storage_.pressure_percent(), memory_.account().pressure_percent(),
+                                   observer_ ? observer_->audit_pressure_percent() : 0});
     if (std::exchange(pressure_percent_, percent) != percent) give(core::Backpressure{percent});
 }
 
-/// Half of what tree and watches leave of the tree's share, because they may grow while a batch is written.
-void Runtime::Impl::lend_memory_to_checkpoint() {
-    const auto status = core_->status();
-    const auto share = memory_.budget().state;
-    storage_.set_spare_memory((share - std::min(share, status.state_bytes + status.watch_bytes)) / 2);
-}
-
 void Runtime::Impl::settle() {
+    memory_.measure_if_due(clients_.server());
     report_pressure();
     carry_out_batch();
     if (core_->wants_log_segment()) storage_.request_log_segment();
@@ -384,7 +371,7 @@ void Runtime::Impl::carry_out_batch() {
     core_.end_batch();
     if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
     take_over_->on_batch_end();
-    if (core_->has_work()) go_on_soon();
+    if (core_->has_work() || memory_.has_work()) go_on_soon();
 }
 
 /// Sockets, timers and the disk's reports are served before a handler that is posted now.
@@ -393,6 +380,7 @@ void Runtime::Impl::go_on_soon() {
     asio::post(io_, [this] {
         goes_on_ = false;
         give(core::GoOn{});
+        memory_.go_on();
         settle();
     });
 }
@@ -423,7 +411,7 @@ void Runtime::Impl::carry_out(core::Event& output) {
     if (observer_) observer_->on_event(output, wall_now());
     if (output.kind == core::Event::Kind::kUnserved)
         service_manager_.status("clients are not served: " + output.detail);
-    if (output.kind == core::Event::Kind::kCompacted) release_free_memory();
+    if (output.kind == core::Event::Kind::kCompacted) memory_.on_compacted();
     if (output.kind != core::Event::Kind::kRole) return;
     if (peers_ && output.role && output.role->leader) peers_->backlog().end();
     service_manager_.status(output.detail);
@@ -475,7 +463,9 @@ ServerFigures Runtime::Impl::figures() const {
     figures.recovery = recovery_;
     figures.proposals = proposals_;
     figures.limit_hits = event_log_.limit_hits();
-    figures.memory_bytes_max = memory_.limit_bytes();
+    figures.memory_bytes_max = memory_.budget().limit.bytes;
+    figures.memory_bytes = memory_.account().usage().held_bytes;
+    figures.memory_waste_bytes = memory_.account().usage().waste_bytes;
     figures.longest_turn_cpu_us = core_.turns().longest_us();
     figures.server_log_lines_dropped = log_lines_dropped();
     figures.time_in_role = std::chrono::duration_cast<milliseconds>(steady_clock::now() - role_since_);
@@ -566,8 +556,8 @@ void Runtime::Impl::finish() {
 Result<void> Runtime::Impl::save_only_copy() {
     const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
     if (done) reservation_.reset();
-    // The next runtime loads its tree without waiting for the end of this one, which may hang.
-    if (done && shutdown_.reopens()) core_.abandon();
+    // The next runtime or process loads its tree without waiting for the end of this one, which may hang.
+    if (done && (shutdown_.reopens() || succession_)) core_.abandon();
     // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }

@@ -118,12 +118,7 @@ void StorageShell::start() {
 
 void StorageShell::start_log_and_checkpoint() {
     if (const auto warning = large_nodes_.warning()) spdlog::warn("{}", *warning);
-    storage_.checkpoint->start(
-        [report = checkpoint_signal_.begin_source(), zxid = Zxid{}](const auto& progress) mutable {
-            // The checkpoint's thread has just freed a batch.
-            if (std::exchange(zxid, progress.zxid_durable) != progress.zxid_durable) release_free_memory();
-            report(progress);
-        });
+    storage_.checkpoint->start(checkpoint_signal_.begin_source());
     const auto report = log_signal_.begin_source();
     report(storage_.log->progress());  // the first write needs allocated space too
     storage_.log->start(report);
@@ -285,7 +280,6 @@ void StorageShell::on_checkpoint_progress(const storage::CheckpointProgress& pro
         checkpoint_at_ = static_cast<std::int64_t>(wall_now());
         discard_log();
         warn_of_checkpoint();
-        idle_ticks_ = 0;  // the checkpoint's thread has just freed memory that this thread had allocated
     }
     report_progress();
 }
@@ -338,8 +332,6 @@ void StorageShell::warn_of_log_or_checkpoint_space() const {
 }
 
 void StorageShell::on_tick() {
-    constexpr int kIdleTicks = 10;
-    constexpr std::uint64_t kBurstBytes = 16 << 20;
     if (watch().alarmed()) return;
     const auto now = storage_.log->figures();
     const auto before = std::exchange(log_figures_last_, now);
@@ -354,15 +346,6 @@ void StorageShell::on_tick() {
     warn_of_checkpoint_damage();
     log_rewrites(rewrites_logged_, storage_.checkpoint->figures().rewrites);
     if (now.reads_failed != before.reads_failed) spdlog::error("cannot read the log: {}", now.read_error);
-    // After a burst of requests much memory is free. Return it to the system when nothing was logged or checkpointed
-    // for kIdleTicks.
-    idle_ticks_ = now.records == before.records ? idle_ticks_ + 1 : 0;
-    if (idle_ticks_ != 0 && storage_.checkpoint->figures().pending_bytes > kBurstBytes) {
-        keep_freed_memory(false);
-    } else if (idle_ticks_ == 0 || idle_ticks_ > kIdleTicks) {
-        keep_freed_memory(true);
-    }
-    if (idle_ticks_ == kIdleTicks) release_free_memory();
 }
 
 void StorageShell::warn_of_fast_syncs() const {
@@ -397,8 +380,7 @@ void StorageShell::warn_of_pressure() {
     pressure_warning_due_ = now + std::chrono::minutes(1);
     spdlog::warn(
         "writes are throttled because the checkpoint is behind pending_mib={} pressure_percent={}: give the server "
-        "more "
-        "memory, or a faster disk for directory={}",
+        "more memory, or a faster disk for directory={}",
         storage_.checkpoint->figures().pending_bytes >> 20, pressure_percent_, config_.data_dir.string());
 }
 

@@ -160,7 +160,6 @@ private:
     FullDisk full_disk_;
     std::uint64_t slow_syncs_ = 0;    // ticks in which a slow sync ended
     std::int64_t checkpoint_at_ = 0;  // wall ms: when its last batch was written; 0: there is no checkpoint
-    int idle_ticks_ = 0;              // in a row: nothing was logged or checkpointed
 
     storage::Log::Figures log_figures_last_;              // at the last tick
     storage::CheckpointFigures checkpoint_figures_last_;  // after the last batch

@@ -24,6 +24,7 @@ struct MemoryShares {
     std::int64_t own = 0;
     std::int64_t smallest_voter = 0;  // that the sender knows of, and its share
     std::int64_t smallest = 0;
+    std::int64_t reach = 0;  // by the memory that the sender has free now. Ends the report, where 0.3.0 does not read
 
     static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;

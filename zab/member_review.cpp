@@ -73,6 +73,12 @@ std::uint64_t MemberReview::state_bytes_max_of(ServerId server) const {
     return said == hearsay_.end() ? 0 : said->second;
 }
 
+std::uint64_t MemberReview::memory_reach_of(ServerId server) const {
+    const auto peer = peers_.find(server);
+    if (peer == peers_.end() || !serves_with_us(peer->second)) return 0;
+    return static_cast<std::uint64_t>(peer->second.report.memory.reach);
+}
+
 std::size_t MemberReview::count(bool agreeing) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(peers_, [&](const auto& entry) { return entry.second.agrees == agreeing; }));

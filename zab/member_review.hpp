@@ -43,6 +43,8 @@ public:
     /// What the server has last said of its memory, however long ago: it must be able to come back. If this
     /// process has never heard it: what others say of it. 0: nothing.
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
+    /// See wire::MemoryShares. 0 unless the server serves with this one.
+    [[nodiscard]] std::uint64_t memory_reach_of(ServerId server) const;
     /// This member is damaged or the odd one, and a majority without it is well.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 

@@ -2,6 +2,7 @@
 
 #include "admin/admin.hpp"
 #include "base/text.hpp"
+#include "server/allocator.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/convert/adoption.hpp"
 #include "server/held_signals.hpp"
@@ -140,7 +141,7 @@ Life::End Life::serve_once() {
         runtime.reset();
     });
     if (end) return end;
-    if (leftovers_.await(kLeftoversMax)) server::release_free_memory();  // the tree is about to be loaded again
+    if (leftovers_.await(kLeftoversMax)) server::release_free_memory();
     return succession ? hand_over(std::move(*succession)) : std::nullopt;
 }
 

@@ -2,36 +2,24 @@
 
 #include "base/assert.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace zabd::znode {
 
 namespace {
 
-constexpr std::size_t kSlotsPerNode = 32;  // so many free slots are passed in the time that one node takes
-constexpr std::size_t kBytesPerSlot = 64;  // so many bytes are copied in the time of one slot
+constexpr std::size_t kSlotsPerNode = 32;     // so many free slots are passed in the time that one node takes
+constexpr std::size_t kBytesPerSlot = 64;     // so many bytes are copied in the time of one slot
+constexpr std::size_t kPathBytesPerSlot = 4;  // a path may have a level for every two bytes
 /// Larger data have pages of their own, which went back when they were freed.
-constexpr std::size_t kRenewedBytesMax = 256 << 10;
+constexpr std::size_t kRenewedBytesMax = 16 << 10;
 
 }  // namespace
-
-bool Compaction::due(const NodeStore& store, const Inventory& inventory) {
-    if (running_) return true;
-    // Large data may take the place of many small nodes, and leave their slots free.
-    nodes_max_ = std::max(nodes_max_, store.size());
-    const auto now = inventory.memory_bytes();
-    memory_bytes_max_ = std::max(memory_bytes_max_, now);
-    const auto gain = std::max(memory_bytes_max_ - now, std::uint64_t{(nodes_max_ - store.size()) * kNodeBytes});
-    return gain >= gain_bytes_min_ && gain * 3 > now * 2;
-}
 
 bool Compaction::advance(NodeStore& store, Inventory& inventory, std::size_t nodes) {
     if (!std::exchange(running_, true)) {
         store.first_free_ = kNoSlot;
         store.unlinked_from_ = 0;
-        memory_bytes_max_ = inventory.memory_bytes();
-        nodes_max_ = store.size();
     }
     for (std::size_t effort = 0; effort < nodes * kSlotsPerNode;) {
         if (store.unlinked_from_ != kNoSlot) {
@@ -85,7 +73,7 @@ std::size_t Compaction::move(NodeStore& store, Inventory& inventory, Slot from, 
     store.index_.remove(hash, from);
     store.index_.add(hash, to);
     inventory.add(node, to, path);
-    return kSlotsPerNode + node.child_count();
+    return kSlotsPerNode + node.child_count() + path.size() / kPathBytesPerSlot;
 }
 
 /// Whatever has named the node's former slot names the new one.
@@ -106,14 +94,16 @@ std::size_t Compaction::renew(NodeStore& store, Inventory& inventory, Slot slot)
     Node& node = store.at(slot);
     if (node.node_name.heap_bytes() != 0) node.node_name = NodeName(node.name());
     if (!node.plain()) delete std::exchange(node.details_, new NodeDetails(*node.details_));
+    auto effort = kSlotsPerNode / 2;
     if (node.owner() != 0) {  // it has an entry in a map, too
         const auto path = store.path_of(node);
         inventory.remove(node, path);
         inventory.add(node, slot, path);
+        effort += path.size() / kPathBytesPerSlot;
     }
-    if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return kSlotsPerNode / 2;
+    if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return effort;
     node.data = Bytes::copy_of(node.data.view());
-    return kSlotsPerNode / 2 + node.data.size() / kBytesPerSlot;
+    return effort + node.data.size() / kBytesPerSlot;
 }
 
 }  // namespace zabd::znode

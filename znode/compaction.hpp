@@ -1,12 +1,10 @@
-// Gives memory back after a tree has shrunk. Nothing that clients can see changes.
+// Defragments a tree's memory. Nothing that clients can see changes.
 //
-// Why       the nodes that are left lie scattered over the slots, and their data over the heap, so hardly a page of
-//           either is free.
+// Why       after deletes and changes of size, the nodes lie scattered over the slots, and their data over the heap, so
+//           hardly a page of either is free.
 // How       one pass over the slots, in slices. The last node moves into each free slot, until the pass meets the end.
 //           Each node that it passes gets a new copy of what it has on the heap, which the allocator puts close
 //           together. Then the index shrinks.
-// When      once the tree takes less than 3/5 of the most that it has taken since the last pass. So all passes together
-//           cost no more than the deletions did.
 // Contract  the tree may change between two slices. During a slice nobody may hold a pointer to a node, or a slot.
 #pragma once
 
@@ -15,17 +13,11 @@
 #include "znode/node_store.hpp"
 
 #include <cstddef>
-#include <cstdint>
 
 namespace zabd::znode {
 
 class Compaction {
 public:
-    /// No pass begins unless it would give back `gain_bytes_min`.
-    explicit Compaction(std::uint64_t gain_bytes_min) : gain_bytes_min_(gain_bytes_min) {}
-
-    /// Call it often, with the parts of the same tree each time. True: advance() has work.
-    [[nodiscard]] bool due(const NodeStore& store, const Inventory& inventory);
     /// Does about as much as it takes to move so many nodes. True: the pass is over. See Tree::compact().
     bool advance(NodeStore& store, Inventory& inventory, std::size_t nodes);
 
@@ -36,9 +28,6 @@ private:
     static std::size_t renew(NodeStore& store, Inventory& inventory, Slot slot);
     static void relink(NodeStore& store, Slot from, Slot to);
 
-    std::uint64_t gain_bytes_min_;
-    std::uint64_t memory_bytes_max_ = 0;  // since the last pass
-    std::size_t nodes_max_ = 0;
     bool running_ = false;
 };
 

@@ -171,6 +171,7 @@ private:
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
     /// False: there is no room for so many bytes more.
+    [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
     [[nodiscard]] bool may_change(std::string_view path);
     void hit(Limit limit, std::string_view path) { prepared_.limit = limit, prepared_.path = path; }
@@ -294,6 +295,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetDataRequest& request, std::str
     const auto bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     if (over_quota(request.path, {.bytes = bytes - node->data_bytes})) return ErrorCode::kQuotaExceeded;
     if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
+    if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
         return ErrorCode::kSystemError;
     node->version = successor(node->version);
@@ -312,6 +314,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetAclRequest& request, std::stri
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kAdmin, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     if (!version_matches(request.version, node->aversion)) return ErrorCode::kBadVersion;
+    if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (!open(*acl) && !grow(request.path, AclTable::memory_bytes_of(*acl))) return ErrorCode::kSystemError;
     node->aversion = successor(node->aversion);
     put(wire::SetAclTxn{request.path, *acl, node->aversion}, body);
@@ -360,6 +363,12 @@ bool Checker::over_quota(std::string_view path, QuotaDelta delta) {
     const bool refused = excess == QuotaExcess::kHard && options_.enforce_quota;
     if (excess != QuotaExcess::kNone) hit(refused ? Limit::kHardQuota : Limit::kSoftQuota, path);
     return refused;
+}
+
+/// A tree at the end of its share stays writable, as long as there is memory.
+bool Checker::may_add_details(std::string_view path, const PendingNode& node) {
+    const bool plain = node.owner == kPersistentOwner && node.version == 0 && node.aversion == 0 && node.creations == 0;
+    return !context_.memory_exhausted || !plain || grow(path, sizeof(NodeDetails));
 }
 
 /// The operator may need a limit for a tenant just when that has filled the memory.

@@ -44,6 +44,8 @@ struct WriteContext {
     Zxid zxid;
     WallTime time{};
     Identities identities;
+    /// Then the first change of a node fails too, because it adds NodeDetails.
+    bool memory_exhausted = false;
     /// By so many bytes of memory the state may grow. An operation that needs more fails with SystemError.
     std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
     /// Lowers PrepareOptions::txn_bytes_max, for servers that take less.

@@ -102,7 +102,7 @@ public:
     const Node& set_acl(std::string_view path, AclId acl, std::int32_t aversion);
     /// For the usage text of a quota: changes the data and no field of the stat.
     const Node& refresh_data(std::string_view path, std::string_view data);
-    /// Advances a compaction that is due, which moves nodes. True: its pass is over.
+    /// Advances a compaction, which moves nodes. True: its pass is over.
     bool compact(Compaction& compaction, std::size_t nodes) { return compaction.advance(store_, inventory_, nodes); }
 
     /// Recovery, optional: so many nodes will follow.

@@ -207,7 +207,7 @@ void audit_close(AuditLog& audit, const Call& call, SessionId id) {
     record.time = server::wall_now();
     record.session = id;
     record.address = call.request.remote_address;
-    record.identities = {identity_of(call.caller.user)};
+    record.identities = std::make_shared<std::vector<wire::Id>>(1, identity_of(call.caller.user));
     record.op = wire::OpCode::kCloseSession;
     audit.write(std::move(record));
 }

@@ -227,8 +227,11 @@ void AuditLog::write(core::Audited audited) {
     {
         const std::lock_guard lock(named_mutex_);
         const auto named = std::ranges::find(named_, audited.session, &std::pair<SessionId, wire::Id>::first);
-        if (named != named_.end() && !audited.address.empty())
-            audited.identities.insert(audited.identities.begin(), named->second);
+        if (named != named_.end() && !audited.address.empty()) {
+            auto identities = std::make_shared<std::vector<wire::Id>>(*audited.identities);
+            identities->insert(identities->begin(), named->second);
+            audited.identities = std::move(identities);
+        }
     }
     worker_->push(AuditGroup(audited));
 }

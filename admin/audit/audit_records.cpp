@@ -87,7 +87,7 @@ std::string user_of(const core::Audited& audited) {
     };
     std::string names;
     for (const int wanted : {0, 1, 2}) {
-        for (const auto& identity : audited.identities) {
+        for (const auto& identity : *audited.identities) {
             if (rank(identity) != wanted) continue;
             names.append(names.empty() ? "" : ",").append(identity.scheme);
             if (const auto name = znode::public_id(identity); !name.empty()) names.append(":").append(name);

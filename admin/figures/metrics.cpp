@@ -183,6 +183,10 @@ void add_server(Families& out, const core::Status& status) {
 void add_limits(Families& out, const core::Status& status, const server::ServerFigures& figures) {
     out.gauge("zabd_memory_max_bytes", "The memory limit that this server goes by",
               static_cast<double>(figures.memory_bytes_max));
+    out.gauge("zabd_memory_used_bytes", "Anonymous memory of the process, which counts against that limit",
+              static_cast<double>(figures.memory_bytes));
+    out.gauge("zabd_memory_fragmented_bytes", "The part of it that is unused and lies between objects in use",
+              static_cast<double>(figures.memory_waste_bytes));
     out.gauge("zabd_tree_memory_bytes", "Memory of tree, ACLs and sessions, by estimate",
               static_cast<double>(status.state_bytes));
     out.gauge("zabd_tree_memory_max_bytes",

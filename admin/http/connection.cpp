@@ -100,6 +100,7 @@ Request Connection::take_request() {
         return self && self->transport_.peer_has_closed();
     };
     request.read_more = [this](std::string& body) { return read_more(body); };
+    shared_->memory->bytes_max = shared_->options.memory_bytes_max(shared_->memory->bytes_reserved);
     request.memory = std::make_shared<Reservation>(shared_->memory);
     return request;
 }

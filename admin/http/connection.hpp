@@ -23,8 +23,7 @@ struct Shared {
     Options options;
     Handler handler;
     std::set<Connection*> connections{};
-    std::shared_ptr<MemoryPool> memory =
-        std::make_shared<MemoryPool>(MemoryPool{options.memory_bytes_max, options.request_timeout});
+    std::shared_ptr<MemoryPool> memory = std::make_shared<MemoryPool>(MemoryPool{.wait_max = options.request_timeout});
 };
 
 class Connection final : public Stream, public std::enable_shared_from_this<Connection> {

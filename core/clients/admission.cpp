@@ -8,13 +8,8 @@ namespace zabd::core {
 namespace {
 
 constexpr std::size_t kHeldMax = 128;
-constexpr std::size_t kHeldBytesMax = 128 << 10;
 /// Turns divides each cost by the number of clients, and that must not round to nothing.
 constexpr std::uint64_t kUnitsPerByte = 1024;
-
-/// A pause takes effect one read late. If that much counted too, many clients with small writes would use up the memory
-/// that the shell needs to read a large one.
-std::size_t excess_of(std::size_t held_bytes) { return held_bytes - std::min(held_bytes, 3 * kHeldBytesMax); }
 
 bool takes_frames(const Client& client) {
     return (client.phase == Client::Phase::kOpen || client.phase == Client::Phase::kNew) && !client.pending.has_lost();
@@ -46,7 +41,7 @@ std::optional<Held> Admission::admit_held(Client& client, Outputs& out) {
 }
 
 void Admission::release(Client& client) {
-    set_awaits_credit(client, false);
+    set_held_bytes(client.held, 0);
     frames_held_ -= client.held.size();
     client.held = {};
     paused_.erase(client.id);
@@ -117,23 +112,20 @@ void Admission::await_credit(Client& client, std::uint64_t cost) {
     } else if (!client.held.awaits_credit_) {
         credit_line_.add(client.id, client.held.credit_finish_, cost * kUnitsPerByte);
     }
-    set_awaits_credit(client, true);
+    client.held.awaits_credit_ = true;
 }
 
-void Admission::set_awaits_credit(Client& client, bool awaits) {
-    if (std::exchange(client.held.awaits_credit_, awaits)) bytes_awaiting_credit_ -= excess_of(client.held.bytes_);
-    if (awaits) bytes_awaiting_credit_ += excess_of(client.held.bytes_);
-}
-
+/// A pause takes effect one read late. If that much counted too, many clients with small writes would use up the memory
+/// that the shell needs to read a large one.
 void Admission::set_held_bytes(HeldFrames& held, std::size_t bytes) {
-    if (held.awaits_credit_)
-        bytes_awaiting_credit_ = bytes_awaiting_credit_ - excess_of(held.bytes_) + excess_of(bytes);
+    const auto excess = bytes - std::min<std::size_t>(bytes, 3 * core_.pipeline.memory().client_bytes);
+    excess_bytes_ = excess_bytes_ - std::exchange(held.excess_bytes_, excess) + excess;
     held.bytes_ = bytes;
 }
 
 /// A share has several writes, which saves system calls. All shares together are less than the smallest window.
 void Admission::begin_grant(Client& client) {
-    set_awaits_credit(client, false);
+    client.held.awaits_credit_ = false;
     grant_ = Grant{.share = core_.options.write_window_bytes / 4 / (credit_line_.size() + 1)};
 }
 
@@ -149,9 +141,9 @@ void Admission::end_grant(Client& client, const Turns::Turn& turn) {
 bool Admission::has_too_much(const Client& client) const {
     const auto& options = core_.options;
     const auto& held = client.held;
-    const bool reads_on = held.awaits_credit_ && bytes_awaiting_credit_ < options.in_flight_bytes_max / 2;
+    const bool reads_on = held.awaits_credit_ && excess_bytes_ < core_.in_flight_bytes_max() / 2;
     return client.queued() > options.outstanding_max || held.size() > kHeldMax ||
-           (held.bytes_ > kHeldBytesMax && !reads_on) ||
+           (held.bytes_ > core_.pipeline.memory().client_bytes && !reads_on) ||
            held.bytes_ + client.pending.frame_bytes() > options.client_queue_bytes_max;
 }
 

@@ -71,8 +71,8 @@ public:
 
     [[nodiscard]] std::size_t frames_held() const { return frames_held_; }
     [[nodiscard]] bool any_awaits_credit() const { return !credit_line_.empty(); }
-    /// Of the frames of those clients, beyond what any client may have waiting.
-    [[nodiscard]] std::size_t bytes_awaiting_credit() const { return bytes_awaiting_credit_; }
+    /// Of all held frames, beyond what any client may have waiting.
+    [[nodiscard]] std::size_t excess_bytes() const { return excess_bytes_; }
     [[nodiscard]] const std::set<ConnectionId>& paused() const { return paused_; }
 
 private:
@@ -85,7 +85,6 @@ private:
     [[nodiscard]] bool has_too_much(const Client& client) const;
 
     void await_credit(Client& client, std::uint64_t cost);
-    void set_awaits_credit(Client& client, bool awaits);
     void set_held_bytes(HeldFrames& held, std::size_t bytes);
 
     CoreContext core_;
@@ -105,7 +104,7 @@ private:
     };
     std::optional<Grant> grant_;
     std::size_t frames_held_ = 0;
-    std::size_t bytes_awaiting_credit_ = 0;
+    std::size_t excess_bytes_ = 0;
     bool handing_over_ = false;
     std::set<ConnectionId> paused_;
 };

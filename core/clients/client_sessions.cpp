@@ -70,7 +70,7 @@ void ClientSessions::execute(Client& client, std::string_view frame, Instant sin
 /// If events come about faster than we can send them, transactions are applied more slowly, which narrows the window.
 /// That does not happen for a client that reads slowly: it has no room, and so it has no turn.
 void ClientSessions::take_turns(Outputs& out) {
-    const bool crowded = replies_.events().bytes() > core_.options.event_bytes_max / 2;
+    const bool crowded = replies_.events().bytes() > core_.event_bytes_max() / 2;
     const auto serve = [&](Client& client) {
         if (client.unsent.has_events() && replies_.has_room(client))
             events_late_ =
@@ -295,7 +295,7 @@ void ClientSessions::time_passed(Outputs& out) {
 }
 
 std::size_t ClientSessions::write_bytes() const {
-    return std::max(order_.pending_bytes(), member_.window().bytes()) + admission_.bytes_awaiting_credit();
+    return std::max(order_.pending_bytes(), member_.window().bytes()) + admission_.excess_bytes();
 }
 
 Unfinished ClientSessions::unfinished() const {

@@ -42,6 +42,7 @@ private:
     friend class Admission;
     Ring<Held, 0> queue_;
     std::size_t bytes_ = 0;
+    std::size_t excess_bytes_ = 0;  // its part of Admission::excess_bytes()
     bool paused_ = false;
     bool awaits_credit_ = false;
     std::uint64_t credit_finish_ = 0;  // see Turns

@@ -136,7 +136,7 @@ void Replies::disconnect(SessionId session, Outputs& out) {
 }
 
 void Replies::close_slowest_reader(Outputs& out) {
-    if (events_.bytes() <= core_.options.event_bytes_max) return;
+    if (events_.bytes() <= core_.event_bytes_max()) return;
     auto* client = events_.furthest_behind();
     if (!client || client->turn.scheduled() ||
         core_.now.monotonic - client->unsent.oldest_events().since <= kEventsLate)

@@ -86,7 +86,7 @@ public:
     [[nodiscard]] std::size_t pending() const { return pending_; }
     [[nodiscard]] std::size_t pending_bytes() const { return pending_bytes_; }
     [[nodiscard]] bool is_full() const {
-        return pending_ >= core_.options.outstanding_max || pending_bytes_ >= core_.options.in_flight_bytes_max;
+        return pending_ >= core_.options.outstanding_max || pending_bytes_ >= core_.in_flight_bytes_max();
     }
 
 private:

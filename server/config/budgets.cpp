@@ -7,8 +7,6 @@
 namespace zabd::server {
 namespace {
 
-constexpr std::uint64_t kMiB = 1 << 20;
-
 /// Unless the operator has chosen its memory.
 storage::CheckpointTriggers fitted(storage::CheckpointTriggers triggers, std::uint64_t bytes_max) {
     if (triggers.bytes_max != storage::CheckpointTriggers{}.bytes_max) return triggers;
@@ -25,15 +23,11 @@ MemoryBudget memory_budget(const Config& config, const MemoryLimit& found) {
     const auto all = limit.bytes;
     MemoryBudget budget{.limit = limit,
                         .watches = all / 32,
-                        .events = std::min(all / 16, 256 * kMiB),
-                        .send_buffers = std::min(all / 8, 512 * kMiB),
-                        .in_flight = std::clamp(all / 32, 8 * kMiB, 256 * kMiB),
                         .window = std::min(all / 32, 32 * kMiB),
-                        .checkpoint = fitted(config.checkpoint, all / 8),
-                        .http = std::clamp(all / 16, 16 * kMiB, 1024 * kMiB)};
-    const auto rest = 24 * kMiB + all / 16 + config.event_history_bytes_max;
-    const auto others = budget.watches + budget.events + budget.send_buffers + budget.in_flight + budget.window +
-                        budget.checkpoint.bytes_reserved() + rest;
+                        .checkpoint = fitted(config.checkpoint, all / 8)};
+    const auto program = 24 * kMiB + config.event_history_bytes_max;
+    const auto headroom = std::min(all / 16 * 5, 896 * kMiB + all / 32 * 3);
+    const auto others = program + budget.window + budget.checkpoint.bytes_reserved() + headroom;
     budget.state = std::max(all - std::min(others, all), all / 8);
     return budget;
 }

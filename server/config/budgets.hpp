@@ -11,22 +11,21 @@
 
 namespace zabd::server {
 
+inline constexpr std::uint64_t kMiB = 1 << 20;
+
 struct MemoryLimit {
     std::uint64_t bytes = 0;
     std::string source;  // for the log, such as "cgroup"
 };
 
-/// In bytes. What is not listed is left to the program itself, the connections and the allocator.
+/// In bytes: the bounds that must not vary, as other members or clients rely on them, and those of two caches. All
+/// other bounds follow what is free (server/memory_account.hpp).
 struct MemoryBudget {
     MemoryLimit limit;
-    std::uint64_t state = 0;         // tree, ACLs and sessions
-    std::uint64_t watches = 0;       // they may also take what the state leaves
-    std::uint64_t events = 0;        // that wait for their clients
-    std::uint64_t send_buffers = 0;  // of all clients
-    std::uint64_t in_flight = 0;     // proposals
-    std::uint64_t window = 0;        // records for learners that lag a little
+    std::uint64_t state = 0;    // tree, ACLs and sessions
+    std::uint64_t watches = 0;  // they may also take what the state leaves
+    std::uint64_t window = 0;   // records for learners that lag a little
     storage::CheckpointTriggers checkpoint;
-    std::uint64_t http = 0;  // bodies and answers of the admin port
 };
 /// `found` counts unless the configuration has a limit.
 [[nodiscard]] MemoryBudget memory_budget(const Config& config, const MemoryLimit& found);

@@ -82,8 +82,6 @@ core::Options core_options(const Config& config, WallTime start) {
 void share_memory(const MemoryBudget& budget, core::Options& options) {
     options.state_bytes_max = budget.state;
     options.watch_bytes_reserved = budget.watches;
-    options.event_bytes_max = budget.events;
-    options.in_flight_bytes_max = budget.in_flight;
     options.window_bytes_max = budget.window;
     options.two_states_bytes_max = budget.state;
 }

@@ -37,9 +37,7 @@ void log_event(const core::Event& event) {
         case kAuthenticationRefused: return;  // at a limited rate
         case kEpochAdvanced: return spdlog::info("epoch advanced zxid={}", hex(event.zxid));
         case kReaped: return spdlog::debug("reaped zxid={} path={}", hex(event.zxid), detail);
-        case kCompacted:
-            if (!event.detail.empty()) return spdlog::info("{}", detail);
-            return spdlog::info("the tree has shrunk, and its free memory goes back to the system");
+        case kCompacted: return spdlog::info("compacted the tree: its free memory goes back to the system");
         case kSlowRequest:
             return spdlog::warn("slow request session={} zxid={} {}", hex(event.session), hex(event.zxid), detail);
         case kRole:

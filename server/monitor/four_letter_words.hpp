@@ -91,9 +91,11 @@ struct ServerFigures {
     CheckFigures checks{};
     Recovery recovery{};
     ProposalSizes proposals{};
-    milliseconds time_in_role{0};           // since this server became leader, follower, ...
-    LimitHits limit_hits{};                 // since start
-    std::uint64_t memory_bytes_max = 0;     // of the process
+    milliseconds time_in_role{0};        // since this server became leader, follower, ...
+    LimitHits limit_hits{};              // since start
+    std::uint64_t memory_bytes_max = 0;  // of the process
+    std::uint64_t memory_bytes = 0;      // this and the next: see MemoryAccount
+    std::uint64_t memory_waste_bytes = 0;
     std::uint64_t longest_turn_cpu_us = 0;  // since start or srst; see turn_meter.hpp
     std::uint64_t descriptors_open = 0;
     std::uint64_t descriptors_max = 0;

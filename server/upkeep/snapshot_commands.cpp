@@ -3,6 +3,7 @@
 #include "backup/new_history.hpp"
 #include "backup/zookeeper_snapshot.hpp"
 #include "base/text.hpp"
+#include "server/allocator.hpp"
 #include "server/process.hpp"
 #include "wire/ensemble_key.hpp"
 

@@ -98,6 +98,18 @@ def test_many_large_requests_at_once_take_turns_for_memory(tmp_path: pathlib.Pat
         server.kill()
 
 
+def test_nodes_that_are_replaced_by_larger_ones_stay_inside_the_limit(tmp_path: pathlib.Path) -> None:
+    """Every eighth node stays, so few pages become free by themselves."""
+    with harness.zabd(tmp_path, config={**SETTINGS, "zabd.memoryMaxMiB": 128}) as server, wire.open_session(server) as link:
+        for size in 1200, 1700, 2500, 3500, 5000, 7000:
+            room = figure(server, "zk_zabd_tree_memory_max_bytes") - figure(server, "zk_zabd_tree_memory_bytes")
+            paths = [f"/{size}-{number}" for number in range(room * 3 // 4 // size)]
+            in_multis(link, Op.CREATE, [wire.create(path, bytes(size)) for path in paths], each=100)
+            assert private_bytes(server) < 128 * MEBIBYTE
+            in_multis(link, Op.DELETE, [wire.delete(path) for number, path in enumerate(paths) if number % 8])
+        server.await_in_log("compacted the tree")
+
+
 def test_a_server_that_is_full_by_the_process_s_limit_starts_again(tmp_path: pathlib.Path) -> None:
     server = harness.zabd(tmp_path, config=SETTINGS)
     server.use_limits(f"--data={700 * MEBIBYTE}")
@@ -129,7 +141,7 @@ def test_memory_returns_when_every_tenth_node_stays(tmp_path: pathlib.Path) -> N
             in_multis(link, Op.CREATE, [wire.create(f"/n{number}", data) for number in range(nodes)])
             in_multis(link, Op.DELETE, [wire.delete(f"/n{number}") for number in range(nodes) if number % 10])
             digest = figure(server, "zk_zabd_digest")
-            server.await_in_log("the tree has shrunk")
+            server.await_in_log("compacted the tree")
             # Not a share of the peak, which depends on how far the checkpoint lags.
             eventually(lambda: private_bytes(server) < nodes * len(data) * 2 / 3, lambda: private_bytes(server))
             kept = call_all(link, Op.GET_DATA, [wire.get_data(f"/n{number}") for number in range(0, nodes, 10)])

@@ -133,17 +133,24 @@ def status_on(connection: socket.socket) -> int:
 
 
 def test_http_refuses_before_it_buffers_or_builds(tmp_path: pathlib.Path) -> None:
-    with admin_server(tmp_path, {"zabd.memoryMaxMiB": 256}) as server:
+    with admin_server(tmp_path, {"zabd.memoryMaxMiB": 96}) as server:
         assert status_on(begun(server, "PUT /api/v1/raw/a", "wrong", 2_000_000)) == 401
         assert status_on(begun(server, "PUT /api/v1/raw/a", READER, 2_000_000)) == 403
         for path in ("/api/v1/multi", "/api/v1/import/a"):
             answer = server.http("POST", path, body=b'{"operations":[' + b"{}," * 600_000 + b"{}]}")
             assert (answer.status, answer.error) == (413, "TooLarge")
         assert server.http("POST", "/api/v1/import/a", {"Content-Length": str(60 << 20)}, b"").error == "TooLarge"
-        for number in range(8):
+        for number in range(15):
             assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
         assert server.http("POST", "/api/v1/copy/a", body={"to": "/b"}).error == "TooLarge"
-        assert server.http("GET", "/api/v1/tree/a?recursive=true&data=true").lines()[-1] == {"end": True, "nodes": 9}
+        assert server.http("GET", "/api/v1/tree/a?recursive=true&data=true").lines()[-1] == {"end": True, "nodes": 16}
+
+
+def test_http_may_use_the_memory_that_the_tree_leaves_free(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, {"zabd.memoryMaxMiB": 512}) as server:
+        for number in range(60):
+            assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
+        assert server.http("POST", "/api/v1/copy/a", body={"to": "/b"}).json()["nodes"] == 61
 
 
 def test_http_requests_take_turns_for_memory(tmp_path: pathlib.Path) -> None:

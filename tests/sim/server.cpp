@@ -150,6 +150,7 @@ void Server::tick() {
         input([this] {
             begin_batch();
             if (!progress_.report()) step(core::LogReportsDelayed{});
+            step(core::Compact{.nodes = 4});
             if (buffers_full_ || (options_.slow_readers && stage_.random.per_mille(100)))
                 step(core::SendBuffersFull{buffers_full_ = !buffers_full_});
         });
@@ -499,6 +500,7 @@ void Server::carry_out(core::DistrustData& output) {
 }
 
 void Server::carry_out(core::Event& output) {
+    if (output.kind == core::Event::Kind::kCompacted) return;  // one follows the other
     stage_.trace.event("server {} event {} session {:#x} zxid {:#x} {}", number(id()), static_cast<int>(output.kind),
                        number(output.session), output.zxid.value, Message{output.detail});
     if (on_event) on_event(output);

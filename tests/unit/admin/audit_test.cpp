@@ -38,12 +38,14 @@ private:
     fs::path path_;
 };
 
+auto shared_ids(std::vector<wire::Id> ids) { return std::make_shared<const std::vector<wire::Id>>(std::move(ids)); }
+
 core::Audited set_data(const std::string& path, std::int64_t at_ms = 1'700'000'000'123) {
     core::Audited audited;
     audited.time = WallTime{at_ms};
     audited.session = SessionId{0x100000a};
     audited.address = "10.0.0.7";
-    audited.identities = {{"world", "anyone"}, {"ip", "10.0.0.7"}, {"digest", "ben:Zm9vYmFyaGFzaA=="}};
+    audited.identities = shared_ids({{"world", "anyone"}, {"ip", "10.0.0.7"}, {"digest", "ben:Zm9vYmFyaGFzaA=="}});
     audited.op = OpCode::kSetData;
     audited.path = path;
     audited.zxid = Zxid{0x10000002a};
@@ -134,7 +136,7 @@ TEST_CASE("no text makes a second line, or anything else than text", "[admin][au
     const auto path = GENERATE(as<std::string>{}, "/a\n{\"user\":\"root\"}", "/a\"},{\"x\":\"", "/\xff\xfe", "/\x1b[2J",
                                "/\xe2\x80\xa8", "/a\r\n\t\\");
     auto audited = set_data(path);
-    audited.identities = {{"digest", path + ":hash"}};
+    audited.identities = shared_ids({{"digest", path + ":hash"}});
     const auto line = audit_line(audited);
     CHECK(line.find('\n') == line.size() - 1);
     CHECK(std::ranges::all_of(line.substr(0, line.size() - 1), [](char one) { return one >= ' ' && one <= '~'; }));
@@ -215,7 +217,7 @@ TEST_CASE("a search finds what fits all that is given", "[admin][audit]") {
     const Directory directory;
     const auto config = config_in(directory.path());
     auto other = set_data("/app/x");
-    other.identities = {{"digest", "eve:hash"}};
+    other.identities = shared_ids({{"digest", "eve:hash"}});
     other.session = SessionId{0x2};
     other.result = ErrorCode::kNoAuth;
     auto created = set_data("/app", 1'700'000'001'000);
@@ -340,7 +342,7 @@ TEST_CASE("records that wait together keep their own fields", "[admin][audit]") 
     records[11].session = SessionId{7};
     records[13].unknown = true;
     records[15].address = "10.0.0.8";
-    records[17].identities.pop_back();
+    records[17].identities = shared_ids({{"world", "anyone"}, {"ip", "10.0.0.7"}});
     std::vector<AuditGroup> groups;
     std::string expected, lines;
     for (const auto& record : records) {

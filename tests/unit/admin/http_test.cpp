@@ -369,7 +369,7 @@ TEST_CASE("a request waits for memory until another one is answered", "[net][htt
         co_return text("done");
     };
     Options options;
-    options.memory_bytes_max = 1 << 20;
+    options.memory_bytes_max = [](std::size_t) { return std::size_t{1} << 20; };
     Loopback loopback{greedy, options};
     auto first = loopback.connect("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\n");
     REQUIRE(loopback.until([&] { return granted == 1; }));

@@ -48,7 +48,7 @@ TEST_CASE("what clients change is told with who did and what became of it", "[co
     for (const auto& one : server.audited()) {
         CHECK(one.session == session.id);
         CHECK(one.address == "127.0.0.1");
-        CHECK(one.identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}});
+        CHECK(*one.identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}});
         CHECK(one.zxid > Zxid{});
     }
 }

@@ -339,6 +339,32 @@ TEST_CASE("the smallest voter's memory stops the tree from growing, and nothing 
     CHECK(ensemble.same_state());
 }
 
+TEST_CASE("a voter without free memory stops all growth, while it serves", "[core][memory]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    REQUIRE(ensemble.leader() != 1);
+    auto& leader = ensemble[ensemble.leader()];
+    const auto session = leader.connect(40'000);
+    const auto set = [&](std::string_view path) {
+        leader.ask(session, 1, OpCode::kSetData, wire::SetDataRequest{path, "", -1});
+        return leader.next_reply(session).header.error;
+    };
+    for (const auto* path : {"/plain", "/changed"}) REQUIRE(leader.create(session, path) == ErrorCode::kOk);
+    REQUIRE(set("/changed") == ErrorCode::kOk);
+    ensemble.pass(100ms);
+    ensemble[1].step(core::MemoryLeft{.free_bytes = 0});
+    ensemble.pass(1500ms);
+    CHECK(leader.create(session, "/more") == ErrorCode::kSystemError);
+    CHECK(set("/plain") == ErrorCode::kSystemError);
+    CHECK(set("/changed") == ErrorCode::kOk);
+
+    SECTION("it has memory again") { ensemble[1].step(core::MemoryLeft{.free_bytes = 1000}); }
+    SECTION("it is gone") { ensemble.isolate(1); }
+    ensemble.pass(4s);
+    CHECK(leader.create(session, "/more") == ErrorCode::kOk);
+    CHECK(set("/plain") == ErrorCode::kOk);
+}
+
 TEST_CASE("writes in flight count against the memory", "[core][memory]") {
     auto options = default_options();
     options.state_bytes_max = 100'000;

@@ -29,23 +29,16 @@ std::size_t slots_of(const Tree& tree) {
     return highest + 1;
 }
 
-bool is_due(Compaction& compaction, const Tree& tree) { return compaction.due(tree.store(), tree.inventory()); }
-
 }  // namespace
 
-TEST_CASE("a compaction is due when two fifths of the memory are free", "[znode][compaction]") {
+TEST_CASE("a compaction leaves no free slot", "[znode][compaction]") {
     Replica replica;
-    Compaction compaction(10'000);
+    Compaction compaction;
     for (int i = 0; i < 1000; ++i) replica.create("/n" + std::to_string(i), "data");
-    CHECK_FALSE(is_due(compaction, replica.state.tree));
-    for (int i = 0; i < 350; ++i) replica.remove("/n" + std::to_string(i));
-    CHECK_FALSE(is_due(compaction, replica.state.tree));
-    for (int i = 350; i < 450; ++i) replica.remove("/n" + std::to_string(i));
-    REQUIRE(is_due(compaction, replica.state.tree));
+    for (int i = 0; i < 450; ++i) replica.remove("/n" + std::to_string(i));
     (void)replica.take_images();
     REQUIRE(replica.state.tree.compact(compaction, 10'000));
     CHECK(slots_of(replica.state.tree) == replica.state.tree.node_count());
-    CHECK_FALSE(is_due(compaction, replica.state.tree));
 }
 
 TEST_CASE("a compaction changes nothing that can be seen, while the tree goes on changing", "[znode][compaction]") {
@@ -69,14 +62,13 @@ TEST_CASE("a compaction changes nothing that can be seen, while the tree goes on
             paths.erase(paths.begin() + static_cast<std::ptrdiff_t>(at));
         }
     };
-    Compaction compaction(1);
+    Compaction compaction;
     int passes = 0;
     for (const auto creations_in_ten : {9U, 0U, 0U, 8U, 0U, 0U}) {
         for (int i = 0; i < 1500; ++i) {
             change(creations_in_ten);
             (void)compacted.take_images();
-            if (i % 5 == 0 && is_due(compaction, compacted.state.tree) && compacted.state.tree.compact(compaction, 5))
-                ++passes;
+            if (i % 5 == 0 && compacted.state.tree.compact(compaction, 5)) ++passes;
         }
         compacted.state.check_invariants();
         REQUIRE(records_of(compacted.state.tree) == records_of(plain.state.tree));

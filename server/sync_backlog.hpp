@@ -1,5 +1,5 @@
-// What a learner has received of a snapshot, and of the transactions after it, and has not written yet. Its leader sends
-// these as fast as the link allows, so the learner stops reading while they are too many.
+// What a learner has received while it synchronises, and has not written yet. Its leader sends snapshot and transactions
+// as fast as the link allows, so the learner stops reading while they are too many.
 //
 // Effects   none.
 #pragma once
@@ -11,21 +11,21 @@
 
 namespace zabd::server {
 
-class SnapshotBacklog {
+class SyncBacklog {
 public:
     static constexpr std::uint64_t kBytesMax = 8 << 20;
 
-    /// A part of a snapshot has arrived.
-    void note_images() { record_bytes_ = 0; }
+    /// A link to a leader has opened.
+    void begin() { record_bytes_ = 0; }
     void note_record(Zxid zxid, std::uint64_t bytes) {
         if (!record_bytes_) return;
         *record_bytes_ += bytes;
         zxid_last_ = zxid;
     }
-    /// The learner serves, or has another link.
+    /// The learner serves.
     void end() { record_bytes_.reset(); }
 
-    /// `image_bytes` wait for the installer, and the new log is `durable` so far.
+    /// `image_bytes` wait for the installer, and the log is `durable` so far.
     [[nodiscard]] bool is_full(std::uint64_t image_bytes, Zxid durable) {
         if (!record_bytes_) return false;
         if (durable >= zxid_last_) record_bytes_ = 0;
@@ -33,7 +33,7 @@ public:
     }
 
 private:
-    std::optional<std::uint64_t> record_bytes_;  // since the log last had them all. nullopt: there is no snapshot
+    std::optional<std::uint64_t> record_bytes_;  // since the log last had them all. nullopt: it does not synchronise
     Zxid zxid_last_;
 };
 

@@ -1,14 +1,14 @@
-#include "server/snapshot_backlog.hpp"
+#include "server/sync_backlog.hpp"
 
 #include "tests/catch.hpp"
 
 using namespace zabd;
 using namespace zabd::server;
 
-TEST_CASE("a snapshot and the records after it are a backlog until they are written", "[server][snapshot_backlog]") {
-    constexpr auto kMany = SnapshotBacklog::kBytesMax;
-    SnapshotBacklog backlog;
-    backlog.note_images();
+TEST_CASE("a snapshot and the records after it are a backlog until they are written", "[server][sync_backlog]") {
+    constexpr auto kMany = SyncBacklog::kBytesMax;
+    SyncBacklog backlog;
+    backlog.begin();
     CHECK_FALSE(backlog.is_full(kMany - 1, {}));
     CHECK(backlog.is_full(kMany, {}));
 

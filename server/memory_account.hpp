@@ -1,0 +1,53 @@
+// The one account of the process's memory. It is told what the process holds, and says what may be done with the rest.
+//
+// Free      is the limit, less what is held, less a margin for what happens between two measurements.
+// Queues    Each kind may hold a fraction of what is free, like the queues of a shared-buffer switch with dynamic
+//           thresholds. Whatever takes memory shrinks all of them, so nobody has to estimate it.
+// Writes    slow down as the last two margins are used up. With nothing free, the state may not grow.
+// Waste     is memory that a compaction may free. One is due when waste has grown by 2/3 of the state, or by half of
+//           what is free. What a compaction leaves does not count, so they do not follow each other in vain.
+// Pure      memory_shell.hpp measures.
+#pragma once
+
+#include "base/time.hpp"
+#include "core/inputs.hpp"
+
+#include <cstddef>
+#include <cstdint>
+
+namespace zabd::server {
+
+class MemoryAccount {
+public:
+    struct Usage {
+        std::uint64_t held_bytes = 0;  // anonymous memory of the process, which includes the next two
+        std::uint64_t state_bytes = 0;
+        std::uint64_t waste_bytes = 0;
+        std::size_t connections = 0;
+    };
+
+    explicit MemoryAccount(std::uint64_t limit_bytes);
+
+    void update(const Usage& usage);
+    /// The last update was made after a compaction.
+    void note_compaction() { lasting_waste_bytes_ = usage_.waste_bytes; }
+
+    [[nodiscard]] const Usage& usage() const { return usage_; }
+    [[nodiscard]] core::MemoryLeft left() const;
+    /// For the unsent answers of all clients, and likewise for HTTP. What the buffers have already counts as free, so
+    /// that a large answer does not push itself out.
+    [[nodiscard]] std::uint64_t buffer_bytes_max(std::uint64_t buffered_bytes) const;
+    /// See core::Backpressure.
+    [[nodiscard]] int pressure_percent() const;
+    [[nodiscard]] bool compaction_due() const;
+    /// Until the next update: the process cannot take much of what is free in that time.
+    [[nodiscard]] Millis interval() const;
+
+private:
+    std::uint64_t margin_bytes_;
+    std::uint64_t usable_bytes_;
+    Usage usage_;
+    std::uint64_t lasting_waste_bytes_ = 0;
+};
+
+}  // namespace zabd::server

@@ -1,0 +1,49 @@
+// Measures the process's memory for the account (memory_account.hpp), and carries out what that says: it tells the core
+// and the client port what is left, and has the core compact its tree.
+//
+// Threads   MemoryShell is for the io thread only.
+#pragma once
+
+#include "net/connection.hpp"
+#include "server/config/budgets.hpp"
+#include "server/core_driver.hpp"
+#include "server/memory_account.hpp"
+#include "server/monitor/recurring_log.hpp"
+
+#include <chrono>
+
+namespace zabd::server {
+
+/// MemoryAccount::buffer_bytes_max() by a measurement of its own, for another thread.
+[[nodiscard]] std::uint64_t measure_buffer_bytes_max(std::uint64_t limit_bytes, std::uint64_t buffered_bytes);
+
+class MemoryShell {
+public:
+    /// `core` and `log` outlive this.
+    MemoryShell(const Config& config, CoreDriver& core, RecurringLog& log);
+
+    [[nodiscard]] const MemoryBudget& budget() const { return budget_; }
+    [[nodiscard]] const MemoryAccount& account() const { return account_; }
+    /// What the checkpoint may borrow for a larger batch.
+    [[nodiscard]] std::uint64_t spare_bytes() const;
+    void log_limit() const;
+
+    /// Call it before each batch ends.
+    void measure_if_due(net::ClientServer& clients);
+    /// A compaction is under way, and needs calls of go_on().
+    [[nodiscard]] bool has_work() const { return compacting_; }
+    void go_on();
+    void on_compacted();
+
+private:
+    void measure();
+
+    MemoryBudget budget_;
+    MemoryAccount account_;
+    CoreDriver& core_;
+    RecurringLog& log_;
+    std::chrono::steady_clock::time_point due_;
+    bool compacting_ = false;
+};
+
+}  // namespace zabd::server
