@@ -131,7 +131,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
             auto options = admin_options(config);
             options.body_bytes_max = SIZE_MAX;  // each route has its own limit
             const auto memory = server::memory_budget(config, server::memory_limit()).limit;
-            options.memory_bytes_max = std::bind_front(server::measure_buffer_bytes_max, memory.bytes);
+            options.memory_bytes_max = [memory](std::size_t reserved) {
+                return server::measured_account(memory).buffer_bytes_max(reserved);
+            };
             endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);
             const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);

@@ -9,8 +9,8 @@
 #ifdef ZABD_JEMALLOC
 #include <jemalloc/jemalloc.h>
 
-// One arena, because a tree is loaded, changed and freed by different threads. No extra page for each large object.
-const char* malloc_conf = "narenas:1,background_thread:true,dirty_decay_ms:1000,cache_oblivious:false";
+// One arena, because a tree is loaded, changed and freed by different threads.
+const char* malloc_conf = "narenas:1,background_thread:true,dirty_decay_ms:1000";
 #else
 static int mallctl(const char*, void*, std::size_t*, void*, std::size_t) { return -1; }
 #endif

@@ -10,10 +10,10 @@
 
 namespace zabd::server {
 
-std::uint64_t measure_buffer_bytes_max(std::uint64_t limit_bytes, std::uint64_t buffered_bytes) {
-    MemoryAccount account(limit_bytes);
+MemoryAccount measured_account(const MemoryLimit& limit) {
+    MemoryAccount account(limit.bytes);
     account.update({.held_bytes = private_bytes()});
-    return account.buffer_bytes_max(buffered_bytes);
+    return account;
 }
 
 MemoryShell::MemoryShell(const Config& config, CoreDriver& core, RecurringLog& log)

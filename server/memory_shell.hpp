@@ -14,8 +14,8 @@
 
 namespace zabd::server {
 
-/// MemoryAccount::buffer_bytes_max() by a measurement of its own, for another thread.
-[[nodiscard]] std::uint64_t measure_buffer_bytes_max(std::uint64_t limit_bytes, std::uint64_t buffered_bytes);
+/// By a measurement of its own, for any thread.
+[[nodiscard]] MemoryAccount measured_account(const MemoryLimit& limit);
 
 class MemoryShell {
 public:

@@ -101,7 +101,12 @@ void PeerShell::carry_out(const core::CloseLink& output) {
     if (!output.reason.empty())
         spdlog::info("closed link={}: {}", static_cast<std::uint64_t>(output.link), printable(output.reason));
     links_->close(output.link);
-    drop_snapshot(output.link);
+    forget(output.link);
+}
+
+void PeerShell::forget(LinkId link) {
+    drop_snapshot(link);
+    if (link == leader_link_) leader_link_ = LinkId::kNone;
 }
 
 void PeerShell::carry_out(const core::OpenSnapshot& output) {
@@ -161,7 +166,11 @@ void PeerShell::snapshot_streamed(LinkId link) {
     feed_.settle();
 }
 
-bool PeerShell::backlog_is_full() { return backlog_.is_full(storage_.install_queue_bytes(), storage_.zxid_durable()); }
+bool PeerShell::backlog_is_full() {
+    if (leader_link_ == LinkId::kNone) return false;
+    backlog_.note_durable(storage_.zxid_durable());
+    return backlog_.bytes() + storage_.install_queue_bytes() >= backlog_bytes_max_;
+}
 
 /// It is not the leader that is silent, so the core hears of the link meanwhile. But a disk that stays full or hangs
 /// must not keep the leader's snapshot and log for ever.
@@ -174,7 +183,7 @@ void PeerShell::await_disk() {
     hold_timer_.expires_after(kLookInterval);
     hold_timer_.async_wait([this](const boost::system::error_code& error) {
         if (error || !links_) return;
-        if (std::chrono::steady_clock::now() - *held_since_ < kExcusedMax) {
+        if (leader_link_ != LinkId::kNone && std::chrono::steady_clock::now() - *held_since_ < kExcusedMax) {
             feed_.give(core::PeerBytes{leader_link_, ""});
             feed_.settle();
         }
@@ -202,7 +211,7 @@ void PeerShell::on_election_link(ServerId peer, bool up) {
 }
 
 void PeerShell::on_peer_opened(LinkId link, bool dialled) {
-    if (dialled) leader_link_ = link, backlog_.begin();
+    if (dialled) leader_link_ = link, backlog_ = {};
     feed_.give(core::PeerOpened{link, dialled, links_->exposed(link)});
 }
 
@@ -211,7 +220,7 @@ void PeerShell::on_peer_unreachable() { feed_.give(core::DialFailed{}); }
 void PeerShell::on_peer_bytes(LinkId link, std::string_view bytes) { feed_.give(core::PeerBytes{link, bytes}); }
 
 void PeerShell::on_peer_closed(LinkId link) {
-    drop_snapshot(link);
+    forget(link);
     feed_.give(core::PeerClosed{link});
 }
 

@@ -1,5 +1,5 @@
 // Connects the core with the other servers: carries out its outputs for links, and passes what happens on the links to
-// it. Also streams snapshots to learners, and synchronises with a leader no faster than the disk takes it.
+// it. Also streams snapshots to learners, and reads from a leader no faster than the disk takes it.
 //
 // Threads   All calls come on the io thread. Each snapshot is read on a thread of its own.
 #pragma once
@@ -7,11 +7,11 @@
 #include "net/peer_links.hpp"
 #include "server/config/config.hpp"
 #include "server/core_feed.hpp"
+#include "server/learner_backlog.hpp"
 #include "server/member_messages.hpp"
 #include "server/monitor/recurring_log.hpp"
 #include "server/snapshot_reader.hpp"
 #include "server/storage_shell.hpp"
-#include "server/sync_backlog.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 
@@ -40,7 +40,10 @@ public:
     void send(LinkId link, std::string_view bytes);
     void send_election(const core::SendElection& output, std::string_view payload);
     [[nodiscard]] MemberMessages& messages() { return messages_; }
-    [[nodiscard]] SyncBacklog& backlog() { return backlog_; }
+    void note_record(const core::AppendToLog& record) {
+        if (leader_link_ != LinkId::kNone) backlog_.note_record(record.zxid, record.txn.size());
+    }
+    void limit_backlog(std::uint64_t bytes) { backlog_bytes_max_ = bytes; }
     /// Writes queued bytes now instead of at the end of the turn.
     void flush();
     /// Why the other members cannot connect to this one yet; empty: they can.
@@ -66,6 +69,7 @@ private:
 
     [[nodiscard]] bool backlog_is_full();
     void await_disk();
+    void forget(LinkId link);
 
     /// A snapshot for a learner. Both pointers are empty until it is open; `reader` is set while it is streamed.
     struct Snapshot {
@@ -83,7 +87,8 @@ private:
     std::optional<net::PeerLinks> links_;  // empty after stop()
     MemberMessages messages_;
     std::map<LinkId, Snapshot> snapshots_;
-    SyncBacklog backlog_;
+    LearnerBacklog backlog_;
+    std::uint64_t backlog_bytes_max_ = UINT64_MAX;  // with the images of a snapshot
     LinkId leader_link_ = LinkId::kNone;
     std::optional<std::chrono::steady_clock::time_point> held_since_;  // the leader's link is not read
     boost::asio::steady_timer hold_timer_{io_};

@@ -352,6 +352,7 @@ void Runtime::Impl::report_pressure() {
 
 void Runtime::Impl::settle() {
     memory_.measure_if_due(clients_.server());
+    if (peers_) peers_->limit_backlog(memory_.account().left().queue_bytes);
     report_pressure();
     carry_out_batch();
     if (core_->wants_log_segment()) storage_.request_log_segment();
@@ -401,7 +402,7 @@ void Runtime::Impl::update_time() {
 void Runtime::Impl::carry_out(core::AppendToLog& output) {
     proposals_.add(static_cast<std::int64_t>(output.txn.size()));
     if (core_.stages().measuring()) core_.stages().on_append(output);
-    if (peers_) peers_->backlog().note_record(output.zxid, output.txn.size());
+    if (peers_) peers_->note_record(output);
     storage_.carry_out(output);
 }
 
@@ -413,7 +414,6 @@ void Runtime::Impl::carry_out(core::Event& output) {
         service_manager_.status("clients are not served: " + output.detail);
     if (output.kind == core::Event::Kind::kCompacted) memory_.on_compacted();
     if (output.kind != core::Event::Kind::kRole) return;
-    if (peers_ && output.role && output.role->leader) peers_->backlog().end();
     service_manager_.status(output.detail);
     core_.stages().cancel();
     proposals_ = {};

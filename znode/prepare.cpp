@@ -170,8 +170,8 @@ private:
                                         const Creation& creation);
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
-    /// False: there is no room for so many bytes more.
     [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
+    /// False: there is no room for so many bytes more.
     [[nodiscard]] bool grow(std::string_view path, std::uint64_t bytes);
     [[nodiscard]] bool may_change(std::string_view path);
     void hit(Limit limit, std::string_view path) { prepared_.limit = limit, prepared_.path = path; }

@@ -65,8 +65,10 @@ void ClientWatches::maintain() {
 }
 
 /// A sixteenth more is borne, so that a client that is refused a watch does not lose the others too.
+bool ClientWatches::overfull() const { return table_.memory_bytes() > bytes_max() + bytes_max() / 16; }
+
 Client* ClientWatches::one_too_many(Clients& clients) const {
-    if (!dropped_.empty() || table_.memory_bytes() <= bytes_max() + bytes_max() / 16) return nullptr;
+    if (!dropped_.empty() || !overfull()) return nullptr;
     const auto rank = [&](const auto& entry) { return std::tuple(table_.count_of(entry.first), entry.first); };
     const auto most = std::ranges::max_element(clients, {}, rank);
     return most == clients.end() ? nullptr : &most->second;

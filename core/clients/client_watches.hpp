@@ -45,7 +45,9 @@ public:
     [[nodiscard]] bool has_work() const { return !dropped_.empty() || table_.subtrees().is_behind(); }
     /// Removes dropped watches, and counts for new rules of subtrees, while work is left.
     void maintain();
-    /// The client with the most watches, if they take more memory than there is; else nullptr.
+    /// The watches take more memory than there is.
+    [[nodiscard]] bool overfull() const;
+    /// The client with the most watches, if overfull(); else nullptr.
     [[nodiscard]] Client* one_too_many(Clients& clients) const;
 
 private:

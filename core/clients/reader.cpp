@@ -14,7 +14,8 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     ZABD_ASSERT(!client.unsent.has_events());
     const auto op = request.header.op;
     const auto room = replies_.answer_room(client);
-    if (room == 0) return close_for_room(client, op, out);
+    const auto too_large = [&] { return client.hit(Limit::kAnswerBytes, wire::name_of(op)); };
+    if (room == 0) return close_at(too_large(), client, out);
     znode::Permissions permissions(client.identities);
     const ReadContext context{core_.pipeline.state(),          watches_, client, permissions, core_.work, out, room,
                               core_.options.prepare.check_acls};
@@ -23,6 +24,8 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     core_.work.add(Work::of_bytes(request.frame.size()));
     ReadOutcome outcome;
     if (op == OpCode::kSetWatches || op == OpCode::kSetWatches2) {
+        // Clients take no notice of an error here, and would miss events.
+        if (watches_.overfull()) return close_at(client.hit(Limit::kWatchMemory), client, out);
         outcome.error = set_watches(op, request.body, context, event_history_,
                                     [&](Zxid zxid, wire::EventType type, std::string_view path) {
                                         replies_.send_missed_event(client, zxid, type, path, out);
@@ -39,9 +42,9 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     if (outcome.refused_bytes != 0 && op == OpCode::kMultiRead) {
         out.items.emplace_back(client.hit(Limit::kMultiReadBytes));
     } else if (outcome.refused_bytes > replies_.buffers().answer_bytes_max()) {
-        out.items.emplace_back(client.hit(Limit::kAnswerBytes, wire::name_of(op)));
+        out.items.emplace_back(too_large());
     } else if (outcome.refused_bytes != 0) {
-        return close_for_room(client, op, out);
+        return close_at(too_large(), client, out);
     }
     replies_.send_reply(
         client, writer,
@@ -49,8 +52,8 @@ void Reader::answer(Client& client, const Request& request, Outputs& out) {
     loads_.note(client, request, {out.bytes.size() - bytes_before, core_.work.counted() - work_before});
 }
 
-void Reader::close_for_room(Client& client, OpCode op, Outputs& out) {
-    out.items.emplace_back(client.hit(Limit::kAnswerBytes, wire::name_of(op)));
+void Reader::close_at(LimitHit hit, Client& client, Outputs& out) {
+    out.items.emplace_back(std::move(hit));
     replies_.close(client, out);
 }
 

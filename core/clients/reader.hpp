@@ -23,7 +23,7 @@ public:
     void answer(Client& client, const Request& request, Outputs& out);
 
 private:
-    void close_for_room(Client& client, wire::OpCode op, Outputs& out);
+    void close_at(LimitHit hit, Client& client, Outputs& out);
 
     CoreContext core_;
     ClientWatches& watches_;

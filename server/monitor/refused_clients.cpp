@@ -74,7 +74,7 @@ std::string consequence_of(Limit limit, const std::string& detail) {
                 "Delete nodes, or raise zabd.memoryMaxMiB",
                 detail);
         case kWatchMemory:
-            return detail.empty() ? "it has the most watches, and its connection is closed, because memory is short"
+            return detail.empty() ? "its connection is closed, because watches take too much memory"
                                   : fmt::format("its watch on {} is refused, because memory is short", detail);
         case kDisk: return "it is refused, because the disk is full";
         case kInFlight: break;

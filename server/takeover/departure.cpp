@@ -1,10 +1,13 @@
 #include "server/takeover/departure.hpp"
 
 #include "base/assert.hpp"
+#include "server/memory_shell.hpp"
+#include "server/process.hpp"
 #include "server/takeover/protocol.hpp"
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::server::takeover {
@@ -49,14 +52,21 @@ Departure::State Departure::refuse(const std::string& why) {
     return State::kDeclined;
 }
 
+/// Each process has the clients twice, as images and as bytes. Those that do not fit must connect again.
 Succession Departure::collect() && {
     ZABD_ASSERT(!listening_.empty());
     Handover handover{std::move(listening_), core_.zxid_applied(), {}, core_.bequest().recorded};
     const auto connections = server_.connections();
+    auto room = std::max(measured_account(memory_budget(config_, memory_limit()).limit).left().free_bytes / 4, kMiB);
     for (const auto id : connections) {
         auto client = core_.inspect().image_of(id);
-        if (auto connection = client ? server_.take_image(id) : std::nullopt)
-            handover.clients.push_back({std::move(*connection), std::move(*client)});
+        if (!client) continue;
+        auto bytes = server_.queued_bytes(id);
+        for (const auto& watch : client->watches) bytes += sizeof watch + watch.path.size();
+        auto connection = bytes <= room ? server_.take_image(id) : std::nullopt;
+        if (!connection) continue;
+        room -= bytes;
+        handover.clients.push_back({std::move(*connection), std::move(*client)});
     }
     if (const auto others = connections.size() - handover.clients.size(); others != 0)
         spdlog::info("clients={} cannot be handed over, and have to connect again", others);

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Whether three members stay inside their memory limit, in a seeded soak of requests, sizes, snapshots and restarts.
 
-The tree is kept as large as the server allows. A member's figure is the anonymous memory of its processes, sampled every
-few milliseconds. The exit code is 1 if that exceeds the limit.
+The tree is kept as large as the server allows. A member's figure is the anonymous memory of its processes, sampled
+every few milliseconds. The exit code is 1 if that exceeds the limit.
 
     scripts/bench memory --limit-mib 256 --seed 7 --rounds 3
 """

@@ -127,6 +127,17 @@ class Soak:
         way = "a snapshot" if self._ensemble[leader].log_text().count("SNAP") > snapshots else "the log"
         return f"member {number} returns by {way}"
 
+    def stall(self, random: Random) -> str:
+        _, followers = self._ensemble.await_roles()
+        number = random.choice(sorted(followers))
+        with self._session() as link:
+            self._ensemble.pause(number)
+            for _ in range(random.choice((60, 300))):
+                link.result(Op.SET_DATA, wire.set_data("/large", LARGE))
+        self._ensemble.resume(number)
+        self._ensemble.await_converged(node_by_node=False)
+        return f"member {number} stalls, and catches up"
+
     def hot_restart(self, random: Random) -> str:
         number = self._any(random)
         self._ensemble[number].replace()
@@ -147,4 +158,5 @@ class Soak:
 
 
 LOADS: dict[str, Callable[[Soak, Random], str]] = {load.__name__: load for load in (
-    Soak.replace, Soak.resize, Soak.readers, Soak.writers, Soak.watches, Soak.uploads, Soak.snapshot, Soak.hot_restart)}
+    Soak.replace, Soak.resize, Soak.readers, Soak.writers, Soak.watches, Soak.uploads, Soak.snapshot, Soak.stall,
+    Soak.hot_restart)}

@@ -18,8 +18,8 @@ class Clock:
     def __init__(self, server):
         self._file = server.directory / "clock"
         self.set("+0")
-        # jemalloc reads the clock while it starts, and libfaketime calls malloc while it starts. So that must be libc's.
-        libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0] + " libc.so.6"
+        # jemalloc reads the clock while it starts, and a starting libfaketime calls malloc, so that must be libc's.
+        libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0] + " libstdc++.so.6 libc.so.6"
         server.add_environment(LD_PRELOAD=libraries, FAKETIME_NO_CACHE="1",
                                FAKETIME_TIMESTAMP_FILE=str(self._file), FAKETIME_DONT_FAKE_MONOTONIC="1")
 

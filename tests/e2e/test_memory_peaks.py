@@ -118,6 +118,17 @@ def test_a_full_server_is_restored_and_rewrites_its_files(tmp_path: pathlib.Path
             await_start(3)
 
 
+def test_a_hot_restart_hands_over_as_many_watches_as_fit(tmp_path: pathlib.Path) -> None:
+    """The table has each path once, but a handover has it for each client."""
+    watches = wire.set_watches(0, exist=[f"/{index:01000}" for index in range(1000)])
+    with harness.zabd(tmp_path, config=SETTINGS | {"zabd.memoryMaxMiB": 128}) as server:
+        links = [wire.open_session(server) for _ in range(50)]
+        for link in links:
+            link.call(Op.SET_WATCHES, watches)
+        server.replace()
+        assert 5_000 <= figure(server, "zk_watch_count") <= 30_000
+
+
 def begun(server: WithAdmin, request: str, token: str = OPERATOR, body_bytes: int = 0) -> socket.socket:
     connection = socket.create_connection((harness.HOST, server.admin_port), SECONDS)
     connection.sendall(f"{request} HTTP/1.1\r\nHost: {harness.HOST}\r\nAuthorization: Bearer {token}\r\n"

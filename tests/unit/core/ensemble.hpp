@@ -79,6 +79,7 @@ public:
     /// It reaches nobody, and nobody reaches it: links break.
     void isolate(Number n) {
         isolated_.insert(n);
+        std::erase_if(election_links_, [n](const auto& ends) { return ends.first == n || ends.second == n; });
         for (auto link = links_.begin(); link != links_.end();) {
             const auto& [id, end] = *link;
             const bool cut = end.owner == n || end.peer == n;
@@ -212,7 +213,8 @@ private:
     void carry_out(Number from, SendElection& sent, const std::string& bytes) {
         const auto to = number_of(sent.to);
         const bool reached = reach(from, to);
-        due_.push_back({from, [id = sent.to, reached](Server& server) { server.step(ElectionLink{id, reached}); }});
+        if (!reached || election_links_.emplace(from, to).second)
+            due_.push_back({from, [id = sent.to, reached](Server& server) { server.step(ElectionLink{id, reached}); }});
         if (!reached) return;
         due_.push_back({to,
                         [id = id_of(from), payload = bytes.substr(sent.begin, sent.size)](Server& server) {
@@ -242,6 +244,7 @@ private:
     std::deque<Due> due_;
     std::set<Number> isolated_;
     std::set<std::pair<Number, Number>> delayed_;
+    std::set<std::pair<Number, Number>> election_links_;  // that the first of the two knows to be up
     bool running_ = false;
     bool cuts_snapshots_ = false;
 };

@@ -404,3 +404,15 @@ TEST_CASE("watches get the memory that the tree leaves, and give way when it gro
     CHECK_FALSE(server.closed(modest));
     CHECK(server.hits(Limit::kWatchMemory) == 2);
 }
+
+TEST_CASE("no watches are set again while they exceed their memory", "[core][memory]") {
+    auto options = default_options();
+    options.state_bytes_max = 100'000;
+    Server server(options);
+    const auto first = server.connect(), second = server.connect();
+    const auto path = "/" + std::string(200'000, 'w');
+    for (const auto& session : {first, second})
+        server.ask(session, 1, OpCode::kSetWatches, wire::SetWatchesRequest{{}, {}, {path}, {}});
+    CHECK_FALSE(server.closed(first));
+    CHECK(server.closed(second));
+}
