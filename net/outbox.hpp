@@ -1,6 +1,7 @@
 // Send buffer of a connection: bytes are appended at the end and removed from the front as the socket accepts them.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -22,7 +23,13 @@ public:
     [[nodiscard]] std::size_t size() const { return content_.size() - consumed_; }
     [[nodiscard]] std::size_t capacity() const { return content_.capacity(); }
     [[nodiscard]] bool empty() const { return size() == 0; }
-    void consume(std::size_t bytes) { consumed_ += bytes; }
+    /// Invalidates waiting(). Limits go by size(), so a small rest must not keep a large buffer.
+    void consume(std::size_t bytes) {
+        consumed_ += bytes;
+        if (empty() || consumed_ < std::max(size(), kSentBytesKept) || size() > kCopiedBytesMax) return;
+        std::string(waiting()).swap(content_);
+        consumed_ = 0;
+    }
 
     /// For an empty outbox only. adopt() takes over the memory of `buffer`; release() hands out this outbox's memory,
     /// so that idle connections own none.
@@ -32,6 +39,9 @@ public:
     void clear() { content_.clear(), consumed_ = 0; }
 
 private:
+    static constexpr std::size_t kSentBytesKept = 8 << 10;
+    static constexpr std::size_t kCopiedBytesMax = 8 << 20;  // more would hold up other connections
+
     std::string content_;
     std::size_t consumed_ = 0;
 };

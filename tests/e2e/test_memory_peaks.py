@@ -161,7 +161,8 @@ def test_http_may_use_the_memory_that_the_tree_leaves_free(tmp_path: pathlib.Pat
     with admin_server(tmp_path, {"zabd.memoryMaxMiB": 512}) as server:
         for number in range(60):
             assert server.http("PUT", f"/api/v1/raw/a/{number}?parents=true", body=MEGABYTE).status == 201
-        assert server.http("POST", "/api/v1/copy/a", body={"to": "/b"}).json()["nodes"] == 61
+        assert server.http("POST", "/api/v1/copy/a", body={"to": "/b"}).status == 200
+        assert server.http("GET", "/api/v1/raw/b/59").body == MEGABYTE
 
 
 def test_http_requests_take_turns_for_memory(tmp_path: pathlib.Path) -> None:

@@ -35,3 +35,11 @@ TEST_CASE("an empty outbox hands its buffer to another outbox", "[net]") {
     two.append("y");
     CHECK(two.waiting() == "y");
 }
+
+TEST_CASE("the rest of a large answer does not keep its buffer", "[net][outbox]") {
+    zabd::net::Outbox outbox;
+    outbox.append(std::string(1 << 20, 'x') + "rest");
+    outbox.consume(1 << 20);
+    CHECK(outbox.waiting() == "rest");
+    CHECK(outbox.capacity() < 100);
+}
