@@ -101,7 +101,7 @@ int Life::live() {
 
 Life::End Life::take_over() {
     // Before the running server closes anything: if a certificate is broken by now, it could not go on either.
-    const auto check = check_start(config_);
+    const auto check = check_start(config_, true);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     const server::ServiceManager::Patience patience(options_.service_manager);

@@ -50,12 +50,12 @@ std::vector<Listener> listeners_of(const server::Config& config) {
     return listeners;
 }
 
-Result<void> check_listening(const server::Config& config, std::vector<std::string>& obstacles) {
+Result<void> check_listening(const server::Config& config, bool takes_over, std::vector<std::string>& obstacles) {
     for (const auto& listener : listeners_of(config)) {
         const auto possible = net::check_listening(listener.address, listener.port);
         if (possible.error.empty()) continue;
         const auto text = listener.prefix + possible.error;
-        const bool starts = possible.in_use || (possible.name_fails && listener.waits_for_name);
+        const bool starts = possible.in_use || (possible.name_fails && listener.waits_for_name && !takes_over);
         if (listener.required && !starts) return failure(ErrorKind::kIo, text);
         obstacles.push_back(text);
     }
@@ -103,10 +103,10 @@ bool client_port_is_used(const server::Config& config) {
     return net::check_listening(config.client_address, config.client_port).in_use;
 }
 
-StartCheck check_start(const server::Config& config) {
+StartCheck check_start(const server::Config& config, bool takes_over) {
     StartCheck check;
     check.data = check_data(config, check.obstacles);
-    check.listening = check_listening(config, check.obstacles);
+    check.listening = check_listening(config, takes_over, check.obstacles);
     return check;
 }
 

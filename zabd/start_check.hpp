@@ -15,7 +15,8 @@ struct StartCheck {
     Result<void> data;                   // the data directories. An error means exit code 3, or 2 for kBadConfig
     Result<void> listening;              // addresses and certificates. An error means exit code 1, or 2 for kBadConfig
 };
-[[nodiscard]] StartCheck check_start(const server::Config& config);
+/// `takes_over`: clients wait, so the server cannot wait for its own name.
+[[nodiscard]] StartCheck check_start(const server::Config& config, bool takes_over = false);
 /// Part of that: the certificates of all ports, and what logins need.
 Result<void> check_key_files(const server::Config& config);
 /// Comes first. An error means exit code 1, so that a service manager retries. A wait in this process might never end:

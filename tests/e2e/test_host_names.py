@@ -127,6 +127,17 @@ def test_a_hot_restart_follows_the_addresses_of_the_name(name, tmp_path):
             assert addresses_of(server) == set(addresses)
 
 
+def test_a_successor_without_its_name_does_not_disturb_the_member(name, tmp_path):
+    for number in (1, 2, 3):
+        name(f"zoo{number}.test", harness.HOST)
+    with NamedEnsemble(tmp_path) as ensemble:
+        name("zoo1.test", "failing")
+        ended = subprocess.run([harness.zabd_binary(), "--take-over", ensemble[1].config_file], capture_output=True,
+                               text=True, timeout=SECONDS, check=False)
+        assert ended.returncode == 1 and "cannot listen on zoo1.test" in ended.stderr
+        assert "asks to take" not in ensemble[1].log_text()
+
+
 @pytest.mark.full
 def test_hot_restarts_to_and_from_a_release_with_one_socket(name, tmp_path):
     earlier = releases.program_of("0.3.0", tmp_path)
