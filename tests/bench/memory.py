@@ -57,7 +57,7 @@ class Peaks(threading.Thread):
 
 def play(limit_mib: int, arguments: argparse.Namespace) -> float:
     """Prints a line for each load. Returns the highest peak."""
-    config = {**SETTINGS, "zabd.memoryMaxMiB": limit_mib}
+    config = SETTINGS | {"zabd.memoryMaxMiB": limit_mib}
     choices, highest = random.Random(arguments.seed), 0.0
     names = [name for _ in range(arguments.rounds) for name in choices.sample(arguments.loads, len(arguments.loads))]
     with tempfile.TemporaryDirectory() as directory, AdminEnsemble(pathlib.Path(directory), config=config) as ensemble:

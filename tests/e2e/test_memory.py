@@ -100,7 +100,7 @@ def test_many_large_requests_at_once_take_turns_for_memory(tmp_path: pathlib.Pat
 
 def test_nodes_that_are_replaced_by_larger_ones_stay_inside_the_limit(tmp_path: pathlib.Path) -> None:
     """Every eighth node stays, so few pages become free by themselves."""
-    config = {**SETTINGS, "zabd.memoryMaxMiB": 128}
+    config = SETTINGS | {"zabd.memoryMaxMiB": 128}
     with harness.zabd(tmp_path, config=config) as server, wire.open_session(server) as link:
         for size in 1200, 1700, 2500, 3500, 5000, 7000:
             room = figure(server, "zk_zabd_tree_memory_max_bytes") - figure(server, "zk_zabd_tree_memory_bytes")
