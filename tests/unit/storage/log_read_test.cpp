@@ -137,8 +137,8 @@ TEST_CASE("of what a checkpoint covers, the newest part is kept for readers", "[
 TEST_CASE("S-15: damage that a read meets is told with file and offset", "[storage][log]") {
     MemoryFileSystem files;
     const auto options = options_for(files);
-    const auto log = open_log(options);
     Heard heard;
+    const auto log = open_log(options);
     log->start(heard.callback());
     for (auto& record : records_of(entries(0, 1, 20))) log->append(record.zxid, record.txn);
     (void)log->flush(false);
@@ -157,8 +157,8 @@ TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was re
     const TemporaryDirectory directory;
     const LogOptions options{.directory = directory.path(), .segment_bytes = 64 << 10, .retain_bytes = 128 << 10};
     constexpr Counter kRecords = 20'000;
-    const auto log = open_log(options);
     Heard heard;
+    const auto log = open_log(options);
     log->start(heard.callback());
     Zxid at;
     for (Counter next = 1; at < Zxid::of(0, kRecords);) {
@@ -184,8 +184,8 @@ TEST_CASE("Z-22: one who lags reads all of a log that goes on, while what was re
 TEST_CASE("a read that was asked for behind a truncation sees nothing of what was cut", "[storage][log]") {
     MemoryFileSystem files;
     const auto options = options_for(files);
-    const auto log = open_log(options);
     Heard heard;
+    const auto log = open_log(options);
     log->start(heard.callback());
     History expected;
     for (Epoch epoch = 1; epoch <= 30; ++epoch) {
