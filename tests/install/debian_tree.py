@@ -125,7 +125,8 @@ class DebianTree:
 
     def fetch(self, *packages: str | os.PathLike[str]) -> None:
         """Gets what these packages depend on, so that a machine without a network can install them."""
-        self._apt("install --download-only", *packages)
+        for one in packages:        # of several versions in one call, apt would look only at the newest
+            self._apt("install --download-only", one)
 
     def write(self, path: str, text: str) -> None:
         """A file of the tree; `path` without a slash at its begin."""
