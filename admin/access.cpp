@@ -99,6 +99,12 @@ Caller named(AccessRole role, std::string user) {
     return caller;
 }
 
+Caller token_holder(AccessRole role, const std::string& name) {
+    auto caller = named(role, "token:" + name);
+    caller.identities.push_back({"token", name});
+    return caller;
+}
+
 /// Refuses writes without the headers that protect against requests of other sites.
 std::optional<Refused> check_write(const http::Request& request, bool takes_file) {
     // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
@@ -119,6 +125,7 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
 Access::Access(const server::Config& config)
     : config_(config.admin),
       super_digest_(config.super_digest),
+      super_certificate_(config.super_certificate),
       digest_algorithm_(config.digest_algorithm),
       digest_identities_(config.digest_enabled),
       login_limit_(config.failed_logins_max) {
@@ -202,7 +209,19 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
     if (!is_read(request)) {
         if (auto refusal = check_write(request, takes_file)) return std::move(*refusal);
     }
+    add_connection_identities(caller, request);
     return caller;
+}
+
+/// Beside other credentials, a certificate may be that of a proxy, and so it does not count.
+void Access::add_connection_identities(Caller& caller, const http::Request& request) const {
+    caller.address = request.remote_address;
+    caller.identities.insert(caller.identities.begin(), {"ip", caller.address});
+    if (!request.header("authorization").empty()) return;
+    for (const auto& subject : request.certificate) {
+        if (same_secret(super_certificate_, subject)) caller.identities.push_back({"super", subject});
+        caller.identities.push_back({"x509", subject});
+    }
 }
 
 /// nullopt: wrong credentials.
@@ -213,8 +232,8 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
     if (equal_but_for_case("bearer", scheme)) {
         const bool is_operator = same_secret(config_.operator_token, given);
         const bool is_reader = same_secret(config_.reader_token, given);
-        if (is_operator) return named(AccessRole::kOperator, "token:operator");
-        if (is_reader) return named(AccessRole::kReader, "token:reader");
+        if (is_operator) return token_holder(AccessRole::kOperator, "operator");
+        if (is_reader) return token_holder(AccessRole::kReader, "reader");
         return std::nullopt;
     }
     const bool plain = scheme == "digest";  // ZooKeeper's form: user:password as it is
@@ -231,9 +250,10 @@ std::optional<Caller> Access::authenticated(std::string_view authorization) cons
 
 Caller Access::user_of(const std::string& digest, AccessRole role) const {
     const auto identity = znode::digest_identity(digest, digest_algorithm_);
-    auto caller = named(role, "digest:" + digest.substr(0, digest.find(':')));
-    if (!digest_identities_) return caller;  // digest authentication is off for ZooKeeper clients too
-    caller.digest = digest;
+    const auto name = digest.substr(0, digest.find(':'));
+    auto caller = named(role, "digest:" + name);
+    // If digest authentication is off for ZooKeeper clients, the name is only for the audit log: no ACL has this scheme.
+    if (!digest_identities_) return caller.identities.push_back({"user", name}), caller;
     if (same_secret(super_digest_, identity)) caller.identities.push_back({"super", ""});
     caller.identities.push_back({"digest", identity});
     return caller;

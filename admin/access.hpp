@@ -58,10 +58,12 @@ private:
     [[nodiscard]] bool is_own_host(std::string_view host) const;
     [[nodiscard]] std::optional<Caller> authenticated(std::string_view authorization) const;
     [[nodiscard]] Caller user_of(const std::string& digest, AccessRole role) const;
+    void add_connection_identities(Caller& caller, const http::Request& request) const;
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     server::AdminConfig config_;
     std::string super_digest_;
+    std::string super_certificate_;
     std::string digest_algorithm_;  // of ACLs and the super user. The lists of users always have SHA-1
     bool digest_identities_;
     core::LoginLimit login_limit_;

@@ -2,6 +2,7 @@
 
 #include "admin/access.hpp"
 #include "admin/audit/audit_log.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/dispatch.hpp"
 #include "admin/figures/metrics.hpp"
 #include "admin/figures/role_changes.hpp"
@@ -10,8 +11,6 @@
 #include "admin/figures/stages.hpp"
 #include "admin/http/http.hpp"
 #include "admin/member_queries.hpp"
-#include "admin/own_clients.hpp"
-#include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/waiting_room.hpp"
@@ -84,13 +83,13 @@ struct Admin::Impl final : public server::RuntimeObserver {
          std::unique_ptr<AuditLog> audit_log)
         : config(given),
           audit(std::move(audit_log)),
-          clients(io, config.client_address, config.client_port),
+          sessions(io, config, queries, admin_options(config).connections_max * 5 / 8),
           figures_file(config.data_dir / "zabd" / "figures", disk_jobs),
           slow_requests(config.data_dir / "zabd" / "slow-requests", disk_jobs),
           sampler(io, queries, figures_file, stages),
           member_queries(io, queries, config),
-          services{io,      config,       queries,       data,   clients, owned_sessions, waiting_locks, waiting_reads,
-                   sampler, role_changes, slow_requests, stages, *audit,  member_queries},
+          services{io,      config,       queries,       data,   sessions, waiting_locks, waiting_reads,
+                   sampler, role_changes, slow_requests, stages, *audit,   member_queries},
           access(config),
           provider_access(metrics_access(config)) {}
 
@@ -191,7 +190,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         if (provider) provider->stop();
         if (secure_provider) secure_provider->stop();
         sampler.stop();
-        clients.stop();
+        sessions.stop();
         work.reset();
         io.restart();
         run_some([this] { io.run_for(kStopMax); });
@@ -205,10 +204,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
         }
     }
 
-    void start(std::uint16_t client_port) {
+    void start() {
         const bool answers_members = config.admin.enabled && config.ensemble;  // also if its own port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members) return;
-        clients.set_port(client_port);
         asio::post(io, [this] {
             slow_requests.open();
             sampler.start();
@@ -236,10 +234,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {
-        asio::post(io, [this, members] {
-            config.set_members(members);
-            if (config.client_port != 0) clients.move_to(config.client_address, config.client_port);
-        });
+        asio::post(io, [this, members] { config.set_members(members); });
     }
     void on_message(wire::MemberMessage message) override { member_queries.receive(std::move(message)); }
     void on_hangup() override { audit->reopen(); }
@@ -251,8 +246,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     StageHistograms stages;
     asio::io_context io{1};
     std::optional<asio::executor_work_guard<asio::io_context::executor_type>> work{asio::make_work_guard(io)};
-    OwnClients clients;
-    OwnedSessions owned_sessions{services};
+    CallerSessions sessions;  // has more places than waiting_locks, whose requests keep one
     WaitingRoom waiting_locks{admin_options(config).connections_max / 2};
     WaitingRoom waiting_reads{admin_options(config).connections_max / 4};
     FiguresFile figures_file;
@@ -285,7 +279,7 @@ Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server:
 }
 
 server::RuntimeObserver& Admin::observer() { return *impl_; }
-void Admin::start(std::uint16_t client_port) { impl_->start(client_port); }
+void Admin::start() { impl_->start(); }
 void Admin::stop() { impl_->stop(); }
 std::uint16_t Admin::port() const { return impl_->endpoint ? impl_->endpoint->port() : 0; }
 std::uint16_t Admin::metrics_port() const { return impl_->provider ? impl_->provider->port() : 0; }

@@ -34,8 +34,8 @@ public:
 
     /// Receives the events of the runtime without blocking. Valid as long as this object exists.
     [[nodiscard]] server::RuntimeObserver& observer();
-    /// Call once. `client_port`: the port for ZooKeeper clients on this server, through which the API writes.
-    void start(std::uint16_t client_port);
+    /// Call once.
+    void start();
     /// Closes all connections and joins the thread, in less than a second.
     void stop();
 

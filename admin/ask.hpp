@@ -16,22 +16,33 @@
 
 namespace zabd::admin {
 
-/// Runs `query(context)` on the io thread and returns its result; the coroutine continues on its own executor.
-///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().status(); });
-template <class Query, class Answer = std::invoke_result_t<Query&, server::QueryContext&>>
-boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
+/// Runs `begin(context, done)` on the io thread, and returns what `done` is called with, then or later. The coroutine
+/// continues on its own executor.
+template <class Answer, class Begin>
+boost::asio::awaitable<Answer> ask_and_wait(server::Queries& queries, Begin begin) {
     namespace asio = boost::asio;
     auto executor = co_await asio::this_coro::executor;
-    auto initiation = [&queries, &query, &executor](auto handler) {
-        queries.ask([query = std::move(query), executor, handler = std::move(handler),
-                     work = asio::make_work_guard(executor)](server::QueryContext& context) mutable {
-            asio::post(executor, [handler = std::move(handler), answer = query(context)]() mutable {
+    auto initiation = [&queries, &begin, &executor](auto handler) {
+        auto done = [handler = std::move(handler), work = asio::make_work_guard(executor)](Answer answer) mutable {
+            asio::post(work.get_executor(), [handler = std::move(handler), answer = std::move(answer)]() mutable {
                 std::move(handler)(std::move(answer));
             });
+        };
+        queries.ask([begin = std::move(begin), done = std::move(done)](server::QueryContext& context) mutable {
+            begin(context, std::move(done));
         });
     };
     co_return co_await asio::async_initiate<const asio::use_awaitable_t<>, void(Answer)>(std::move(initiation),
                                                                                          asio::use_awaitable);
+}
+
+/// Returns the result of `query(context)`.
+///     const auto status = co_await ask(queries, [](QueryContext& context) { return context.core().status(); });
+template <class Query, class Answer = std::invoke_result_t<Query&, server::QueryContext&>>
+boost::asio::awaitable<Answer> ask(server::Queries& queries, Query query) {
+    return ask_and_wait<Answer>(queries, [query = std::move(query)](server::QueryContext& context, auto done) mutable {
+        done(query(context));
+    });
 }
 
 }  // namespace zabd::admin

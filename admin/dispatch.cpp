@@ -51,7 +51,7 @@ asio::awaitable<http::Response> refuse(Refused refused) {
     co_return std::move(refused.response);
 }
 
-/// A body is there up to four times: as it came, parsed, decoded, and as a request to the client port.
+/// A body is there up to four times: as it came, parsed, decoded, and as a request to the core.
 asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     constexpr std::size_t kValuesBytes = 8 << 10;  // of a usual JSON body, besides its text
     co_await request.memory->reserve(4 * request.body_bytes + kValuesBytes);
@@ -96,6 +96,8 @@ asio::awaitable<http::Response> answer(const Router& router, Access& access, htt
         co_return co_await std::move(task);
     } catch (const BadRequest& wrong) {
         co_return error_reply(400, "BadArguments", wrong.message);
+    } catch (const RequestFailed& failed) {
+        co_return failed.response;
     } catch (const http::NoMemory& lack) {
         co_return error_reply(lack.transient ? 503 : 413, lack.transient ? "Busy" : "TooLarge", lack.what());
     }

@@ -1,5 +1,7 @@
 #include "admin/reply.hpp"
 
+#include "client/error.hpp"
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -69,6 +71,22 @@ http::Response error_reply(wire::ErrorCode error, std::string_view path) {
     }
     if (path.empty()) return error_reply(refusal.status, refusal.code, refusal.message);
     return error_reply(refusal.status, refusal.code, fmt::format("{}: {}", path, refusal.message));
+}
+
+http::Response failure_reply(const std::error_code& error, std::string_view path) {
+    using enum client::Errc;
+    if (error == kNotSent || error == kTooManyRequests)
+        return error_reply(503, "NotServing", "the server accepts no writes at the moment; nothing was changed");
+    if (error == kRequestTooLarge)
+        return error_reply(413, "TooLarge", "the request is larger than the server allows (jute.maxbuffer)");
+    if (client::may_have_been_applied(error) || error.category() != client::category())
+        return error_reply(504, "Timeout", "no answer in time; the change may have been made nevertheless");
+    return error_reply(static_cast<wire::ErrorCode>(error.value()), path);
+}
+
+http::Response creation_failure_reply(const std::error_code& error, const std::string& path) {
+    if (error != client::Errc::kNoNode) return failure_reply(error, path);
+    return error_reply(404, "NoNode", path + ": the parent does not exist; the parameter parents=true creates it");
 }
 
 }  // namespace zabd::admin

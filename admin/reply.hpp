@@ -10,6 +10,7 @@
 
 #include <string>
 #include <string_view>
+#include <system_error>
 
 namespace zabd::admin {
 
@@ -20,5 +21,14 @@ namespace zabd::admin {
 /// The response to a request that the core or a server answered with an error: 404 NoNode; 403 NoAuth; 409 BadVersion,
 /// NodeExists, NotEmpty, NoChildrenForEphemerals; 400 BadArguments, InvalidACL; 503 or 504 if there was no answer.
 [[nodiscard]] http::Response error_reply(wire::ErrorCode error, std::string_view path);
+/// For an operation of the client library.
+[[nodiscard]] http::Response failure_reply(const std::error_code& error, std::string_view path);
+/// For a create that takes the parameter parents.
+[[nodiscard]] http::Response creation_failure_reply(const std::error_code& error, const std::string& path);
+
+/// Thrown by a handler: this is the answer.
+struct RequestFailed {
+    http::Response response;
+};
 
 }  // namespace zabd::admin

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "admin/http/http.hpp"
-#include "wire/acl.hpp"
+#include "server/local_client.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -20,11 +20,9 @@ namespace zabd::admin {
 enum class AccessRole { kNobody, kReader, kOperator };
 
 /// The authenticated caller of a request.
-struct Caller {
+struct Caller : server::LocalClient {
     AccessRole role = AccessRole::kNobody;
-    std::string user;                  // as in the audit log: "digest:ben", "token:operator", "anonymous"
-    std::string digest;                // "user:password" for addauth in ZooKeeper sessions; empty: none. Secret.
-    std::vector<wire::Id> identities;  // the caller's identities for ACLs, including "super" for the super user
+    std::string user;  // as in the audit log: "digest:ben", "token:operator", "anonymous"
 };
 
 struct Call {

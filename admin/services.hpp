@@ -17,9 +17,8 @@ class DataAccess;
 namespace zabd::admin {
 
 class AuditLog;         // audit_log.hpp
-class OwnClients;       // own_clients.hpp: client sessions with this server, used for writes
+class CallerSessions;   // caller_sessions.hpp
 class MemberQueries;    // member_queries.hpp
-class OwnedSessions;    // owned_sessions.hpp: the sessions of POST /api/v1/sessions
 class RoleChanges;      // role_changes.hpp
 class Sampler;          // sampler.hpp: figures of the last hour and month
 class SlowRequests;     // slow_requests.hpp
@@ -31,8 +30,7 @@ struct Services {
     const server::Config& config;
     server::Queries& queries;
     server::DataAccess& data;
-    OwnClients& clients;
-    OwnedSessions& owned_sessions;
+    CallerSessions& sessions;
     WaitingRoom& waiting_locks;
     WaitingRoom& waiting_reads;
     Sampler& sampler;

@@ -55,6 +55,11 @@ asio::awaitable<std::optional<Login>> Dialer::prepare_login(const Host& host) {
 }
 
 asio::awaitable<bool> Dialer::connect(const Host& host, std::size_t round, const std::shared_ptr<void>& owner) {
+    if (options_.open_socket) {
+        const auto refused = channel_.open(options_.open_socket);
+        if (refused) report_failure(host, refused.message());
+        co_return !refused;
+    }
     auto lookup = resolve(host, [this] { return protocol_.over(); }, options_.connect_timeout);
     auto found = co_await std::move(lookup);
     if (found.error) report_failure(host, found.cause);

@@ -62,6 +62,9 @@ struct Options {
     /// Gets an exception that leaves `log` or a completion handler of a BlockingClient, on that callback's thread.
     /// If empty, the exception is logged to standard error.
     std::function<void(std::exception_ptr)> on_callback_error{};
+    /// If set, it makes each connection, in place of TCP and TLS. It returns a connected stream socket, which the
+    /// client then owns, or -1 with errno set. It must neither block nor fork.
+    std::function<int()> open_socket{};
 };
 
 }  // namespace zabd::client

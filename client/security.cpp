@@ -36,9 +36,9 @@ constexpr const char* kLeftOut = "this program was built without it: set zabd_SE
 
 }  // namespace
 
-boost::system::error_code Channel::open(const asio::ip::tcp& protocol) {
+boost::system::error_code Channel::open(const std::function<int()>& open_socket, const asio::ip::tcp& protocol) {
     close();
-    const int descriptor = open_private([&] { return ::socket(protocol.family(), SOCK_STREAM | SOCK_CLOEXEC, 0); });
+    const int descriptor = open_private(open_socket);
     if (descriptor < 0) return {errno, boost::system::system_category()};
     boost::system::error_code error;
     socket_.assign(protocol, descriptor, error);
@@ -47,7 +47,7 @@ boost::system::error_code Channel::open(const asio::ip::tcp& protocol) {
         ::close(descriptor);
         return error;
     }
-    socket_.set_option(asio::ip::tcp::no_delay(true), error);
+    socket_.set_option(asio::ip::tcp::no_delay(true), error);  // fails for a local socket
     socket_.non_blocking(true, error);
     return error;
 }
@@ -55,7 +55,8 @@ boost::system::error_code Channel::open(const asio::ip::tcp& protocol) {
 asio::awaitable<boost::system::error_code> Channel::connect(std::vector<asio::ip::tcp::endpoint> endpoints) {
     boost::system::error_code error = asio::error::host_not_found;
     for (const auto& endpoint : endpoints) {
-        error = open(endpoint.protocol());
+        error = open([&] { return ::socket(endpoint.protocol().family(), SOCK_STREAM | SOCK_CLOEXEC, 0); },
+                     endpoint.protocol());
         if (error) continue;
         const auto [result] = co_await socket_.async_connect(endpoint, kAsValue);
         error = socket_.is_open() ? result : asio::error::operation_aborted;

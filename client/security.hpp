@@ -32,6 +32,9 @@ public:
 
     /// Tries the addresses in their order. close() ends it early, with operation_aborted.
     boost::asio::awaitable<boost::system::error_code> connect(std::vector<boost::asio::ip::tcp::endpoint> endpoints);
+    /// In place of connect(): see Options::open_socket.
+    boost::system::error_code open(const std::function<int()>& open_socket,
+                                   const boost::asio::ip::tcp& protocol = boost::asio::ip::tcp::v4());
     /// To wait. It must be non-blocking for all that follows, as it is after connect().
     [[nodiscard]] boost::asio::ip::tcp::socket& socket() { return socket_; }
     /// Reads the files, unless they are unchanged since the last call.
@@ -49,7 +52,6 @@ public:
     [[nodiscard]] std::string explain(const boost::system::error_code& error);
 
 private:
-    boost::system::error_code open(const boost::asio::ip::tcp& protocol);
     Result<void> begin_tls(const Tls& options, const std::string& host);
 
     boost::asio::ip::tcp::socket socket_;

@@ -5,12 +5,14 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "core/clients/client_image.hpp"
+#include "core/inspect/tree_query.hpp"
 #include "zab/events.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <span>
 #include <string_view>
 #include <variant>
 
@@ -60,6 +62,14 @@ struct ClientOpened {
     ConnectionId connection;
     std::string_view address;  // without the port
     std::uint16_t port = 0;
+    /// Of a client inside this process, which the shell has authenticated. Empty: it has only its address so far.
+    std::span<const wire::Id> identities{};
+};
+/// A client without a session that makes one read (clients/lookups.hpp). LookupAnswered ends it: no other input may
+/// name its connection.
+struct Lookup {
+    ClientOpened client;
+    TreeQuery query;
 };
 /// The client has shown a certificate that this server trusts. Before the client's first frame, once for each spelling
 /// of the subject. The first spelling is its name, and the others only match ACLs.
@@ -188,7 +198,7 @@ using zab::StepDown;
 
 using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFull, HandingOver,           //
                            ClientOpened, ClientCertificate, ClientFrame, ClientClosed, ClientTakenOver,   //
-                           Inherited, SaslTokenChecked, ClientUnread, Backpressure,                       //
+                           Inherited, SaslTokenChecked, ClientUnread, Lookup, Backpressure,               //
                            LogRecovered, LogRoom, DiskFull, LogDurable, LogTruncated, LogReportsDelayed,  //
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //

@@ -5,6 +5,7 @@
 #include "base/limit.hpp"
 #include "base/state_images.hpp"
 #include "base/time.hpp"
+#include "core/inspect/tree_query.hpp"
 #include "core/status.hpp"
 #include "wire/acl.hpp"
 #include "wire/error_codes.hpp"
@@ -22,6 +23,11 @@ namespace zabd::core {
 
 // --- clients ---------------------------------------------------------------------------------------------------------
 
+/// Comes once for each Lookup.
+struct LookupAnswered {
+    ConnectionId connection;
+    std::shared_ptr<TreeAnswer> answer;  // not inline, which would make every output larger
+};
 /// Whole frames with their prefixes. Several clients may share one range.
 struct SendToClient {
     ConnectionId connection;
@@ -162,7 +168,7 @@ using Output = std::variant<SendToClient, CloseClient, PauseClient, AwaitSent, C
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
                             SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            DistrustData, Event, LimitHit, Audited>;
+                            LookupAnswered, DistrustData, Event, LimitHit, Audited>;
 
 struct Outputs {
     std::vector<Output> items;

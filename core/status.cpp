@@ -43,6 +43,7 @@ Status Core::status() const {
     status.zxid_logged = pipeline.durable_state().zxid;
     status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
+    status.connected_sessions = clients.connections().owner_count();
     status.outstanding = clients.outstanding();
     status.write_window_bytes = member.window().size();
     status.sessions = pipeline.sessions().size();

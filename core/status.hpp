@@ -88,6 +88,7 @@ struct Status {
     std::uint64_t digest_logged = 0;
     Traffic traffic;
     std::size_t connections = 0;
+    std::size_t connected_sessions = 0;    // without four-letter words, such as the probes of other members
     std::size_t outstanding = 0;           // requests received and not yet answered
     std::uint64_t write_window_bytes = 0;  // see WriteWindow
     std::size_t syncs_pending = 0;         // leader: syncs of its clients and learners that are not answered yet

@@ -377,6 +377,8 @@ ConnectionId ClientServer::adopt(ConnectionImage image, const std::string& addre
     return connection.id();
 }
 
+bool ClientServer::accepts() const { return connections_->accepting; }
+
 void ClientServer::shut_down(std::function<void()> done) { connections_->shut_down(std::move(done)); }
 
 bool ClientServer::is_open(ConnectionId id) const {

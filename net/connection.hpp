@@ -193,6 +193,8 @@ public:
     [[nodiscard]] std::optional<ConnectionImage> take_image(ConnectionId connection);
     /// Goes on with a connection. There is no on_open for it.
     ConnectionId adopt(ConnectionImage image, const std::string& address);
+    /// False while it is paused, held or stopping.
+    [[nodiscard]] bool accepts() const;
     /// Closes all connections as close_after_send does, but does not wait for the peers' FIN. `done` is called after
     /// the last one is closed.
     void shut_down(std::function<void()> done);

@@ -80,7 +80,9 @@ boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, s
     auto question = client::ask_word(std::move(host), "srvr", timeout, std::move(tls), kProbeBytesMax);
     const auto reply = co_await std::move(question);
     if (reply.error) co_return Probe{.error = reply.message()};
-    co_return Probe{.answer = parse_srvr(reply.text)};
+    auto answer = parse_srvr(reply.text);
+    if (answer && answer->connections.value_or(0) != 0) --*answer->connections;
+    co_return Probe{.answer = std::move(answer)};
 }
 
 }  // namespace zabd::ops

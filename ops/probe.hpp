@@ -26,7 +26,7 @@ inline constexpr std::size_t kProbeBytesMax = 4096;
 struct SrvrAnswer {
     std::string role;  // "leader", "follower", "observer", "standalone", "read-only"; "looking": does not serve clients
     std::optional<Zxid> zxid{};
-    std::optional<std::uint64_t> connections{};  // includes the connection of this query
+    std::optional<std::uint64_t> connections{};  // in a Probe: without the probe's own
     std::optional<std::uint64_t> outstanding{};
     std::optional<std::uint64_t> nodes{};
     std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"

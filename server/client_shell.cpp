@@ -14,9 +14,31 @@ void ClientShell::open(const net::ServerOptions& options) {
 }
 
 void ClientShell::close() {
+    lookups_.clear();
     listings_.reset();
     parts_.core.follow_send_buffers({});
     server_.reset();
+}
+
+void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
+    if (!server_->accepts()) return;
+    net::ConnectionImage fresh;
+    fresh.socket = std::move(socket);
+    const auto connection = server_->adopt(std::move(fresh), client.address);
+    parts_.core.give(core::ClientOpened{connection, client.address, 0, client.identities});
+}
+
+void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) {
+    const ConnectionId connection{++lookup_id_last_};
+    lookups_.emplace(connection, std::move(handler));
+    parts_.core.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query)});
+    parts_.feed.settle();
+}
+
+void ClientShell::carry_out(core::LookupAnswered& output) {
+    const auto waiting = lookups_.extract(output.connection);
+    ZABD_ASSERT(!waiting.empty());
+    waiting.mapped()(std::move(*output.answer));
 }
 
 void ClientShell::carry_out(core::CheckSaslToken& output) {

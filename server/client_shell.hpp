@@ -16,11 +16,13 @@
 #include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/listings.hpp"
 #include "server/monitor/word_answers.hpp"
+#include "server/queries.hpp"
 #include "server/security_shell.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -50,11 +52,16 @@ public:
     /// For the ports, and for handing the connections over.
     [[nodiscard]] net::ClientServer& server() { return *server_; }
 
+    /// See QueryContext.
+    void connect(const LocalClient& client, net::Descriptor socket);
+    void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler);
+
     void carry_out(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
     void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }
     void carry_out(core::PauseClient& output) { server_->set_reading(output.connection, !output.paused); }
     void carry_out(core::AwaitSent& output) { server_->await_sent(output.connection); }
     void carry_out(core::CheckSaslToken& output);
+    void carry_out(core::LookupAnswered& output);
 
     /// Sets the figures of connections and words.
     void add_figures(ServerFigures& figures) const;
@@ -81,6 +88,8 @@ private:
     std::uint64_t bytes_received_ = 0;  // since start
     std::optional<net::ClientServer> server_;
     std::optional<Listings> listings_;  // uses server_
+    std::map<ConnectionId, LookupHandler> lookups_;
+    std::uint64_t lookup_id_last_ = std::uint64_t{1} << 62;  // far above the ids of sockets
 };
 
 }  // namespace zabd::server

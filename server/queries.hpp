@@ -7,12 +7,16 @@
 #pragma once
 
 #include "core/core.hpp"
+#include "net/descriptor.hpp"
+#include "server/local_client.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "wire/member_message.hpp"
 
 #include <functional>
 
 namespace zabd::server {
+
+using LookupHandler = std::move_only_function<void(core::TreeAnswer)>;
 
 /// What a query may look at and do. Valid during the query.
 class QueryContext {
@@ -26,6 +30,11 @@ public:
     virtual void reset_statistics(bool connections_only) = 0;
     /// To another member of the ensemble (member_messages.hpp). What comes back goes to the RuntimeObserver.
     virtual void send(wire::MemberMessage message) = 0;
+    /// Serves the socket like one that the client port has accepted, whatever the limits on connections. Closes it if
+    /// the server is stopping or handing over.
+    virtual void connect(const LocalClient& client, net::Descriptor socket) = 0;
+    /// See core::Lookup. The handler is called on the io thread, and must not use the server. A stop drops it.
+    virtual void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) = 0;
 
 protected:
     ~QueryContext() = default;

@@ -99,6 +99,12 @@ private:
         void send(wire::MemberMessage message) override {
             impl_.peers_->messages().send(std::move(message), core().status().leader);
         }
+        void connect(const LocalClient& client, net::Descriptor socket) override {
+            impl_.clients_.connect(client, std::move(socket));
+        }
+        void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) override {
+            impl_.clients_.look_up(client, std::move(query), std::move(handler));
+        }
 
     private:
         Impl& impl_;

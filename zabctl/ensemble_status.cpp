@@ -20,7 +20,8 @@ namespace asio = boost::asio;
 void add_mntr(ops::SrvrAnswer& told, std::string_view text) {
     auto fields = client::fields_of(text, "\t");
     if (told.role.empty()) told.role = fields["zk_server_state"];
-    if (const auto count = parse_number<std::uint64_t>(fields["zk_num_alive_connections"])) told.connections = count;
+    if (const auto count = parse_number<std::uint64_t>(fields["zk_num_alive_connections"]); count && !told.connections)
+        told.connections = *count - std::min<std::uint64_t>(*count, 1);  // ours
 }
 
 /// Whether `server` is the member. Only if neither its id nor its client port is known does the host decide.

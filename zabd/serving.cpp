@@ -153,7 +153,7 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
                               .check_reopening = [this] { return check_key_files(config_); },
                               .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
-    admin.start(runtime.port());
+    admin.start();
     const auto ran = runtime.run();
     admin.stop();
     if (!ran) return fail(ran.error(), kExitUnexpected);

@@ -146,7 +146,7 @@ void set_own_state(json& row, const core::Status& status) {
     row["role"] = role_of(status.state);
     row["zxid"] = hex(status.zxid_applied);
     row["epoch"] = status.epoch;
-    row["connections"] = status.connections;
+    row["connections"] = status.connected_sessions;
     row["outstanding"] = status.outstanding;
     row["latency_avg_ms"] = 0.0;
     if (status.traffic.requests != 0)

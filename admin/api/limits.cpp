@@ -1,8 +1,8 @@
 // GET /api/v1/limits: the limits of tenants on this server. PUT and DELETE /api/v1/limits/NAME: sets or removes a rule
 // for the whole ensemble, as `zabctl limits` does.
-#include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "base/limit.hpp"
 #include "client/as_value.hpp"
@@ -84,7 +84,7 @@ http::Response limit_change_reply(const std::error_code& error, const znode::Lim
     if (error == client::Errc::kNoAuth)
         return error_reply(403, "NoAuth",
                            "changing limits needs the permission to write /zookeeper/config: sign in as the super "
-                           "user, or as a user in that node's ACL");
+                           "user, as a user in that node's ACL, or with the operator's token");
     if (error) return failure_reply(error, znode::kLimitsPath);
     json answer{{"name", change.name}, {"fault", fault_of(znode::parse_limit_rules(lines))}};
     if (change.rule) answer["rule"] = znode::text_of(*change.rule);
@@ -117,8 +117,9 @@ asio::awaitable<std::optional<http::Response>> try_limit_change(client::Client& 
 asio::awaitable<http::Response> change_limit(Services& services, Call call) {
     const auto change = limit_change_of(call);
     if (!change) throw BadRequest{change.error().where};
-    const auto writer = co_await writer_outside_session(services, call);
-    if (!writer) co_return unable_reply();
+    // No ACL can name a token. As a super user, it is also not held up by the very rule that has to go.
+    if (call.caller.user == "token:operator") call.caller.identities.push_back({"super", ""});
+    const auto writer = co_await services.sessions.shared_only(call);
     for (int attempt = 0; attempt < znode::kLimitChangeAttemptsMax; ++attempt) {
         auto response = co_await try_limit_change(*writer, *change);
         if (response) co_return std::move(*response);

@@ -84,7 +84,7 @@ public:
     explicit LoadRanking(const LoadQuestion& question) : question_(question) {}
 
     void add(const LoadRow& row, ServerId server) {
-        const auto key = question_.by_address ? row.client.address : hex(row.client.session);
+        const auto key = question_.by_address ? row.client.address : row.client.key();
         const auto weight = question_.weight_of(row.client.usage);
         const auto [found, added] = rows_.try_emplace(key, Ranked{row, server, weight});
         if (added) return;
@@ -144,7 +144,7 @@ asio::awaitable<LoadQuestion::Answer> answer_load(Services& services, LoadQuesti
         answer.stages.push_back({number(stage.count), number(stage.sum_us / std::max<std::uint64_t>(stage.count, 1)),
                                  number(stage.quantile(0.5)), number(stage.quantile(0.99)), number(stage.max_us)});
     LoadRanking ranking(question);
-    for (const auto& client : span.clients) ranking.add({client}, {});
+    for (const auto& client : span.clients) ranking.add({client, client.session == SessionId::kNone ? 0 : 1}, {});
     answer.rows_total = ranking.size();
     for (auto& ranked : ranking.heaviest(kPageMax)) answer.rows.push_back(std::move(ranked.row));
     co_return answer;

@@ -1,9 +1,8 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request visits its session only to enter the queue. It waits
-// through the caller's shared session (own_clients.hpp).
-#include "admin/api/writer.hpp"
+// through the caller's shared session (caller_sessions.hpp).
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/locks/lock_claim.hpp"
-#include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"
 #include "client/as_value.hpp"
@@ -103,8 +102,7 @@ public:
             if (refusal) co_return refusal;
             co_await limit_.next_change(watch);
         }
-        const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
-        if (!writer) co_return unable_reply();
+        const auto writer = co_await services_.sessions.shared(call_.caller);  // anew, for the audit log's names
         co_await client::recreate_node(*writer, path_);
         co_return std::nullopt;
     }
@@ -135,7 +133,7 @@ public:
                 co_await limit_.next_change(watch);
                 continue;
             }
-            const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
+            const auto writer = co_await services_.sessions.shared(call_.caller);  // anew, for the audit log's names
             if (!writer) co_return interrupted_reply(path());
             const bool done = co_await claim_.give_up(*writer);
             if (done) co_return std::move(*refusal);
@@ -160,7 +158,7 @@ private:
     }
 
     asio::awaitable<http::Response> gone_reply() const {
-        const bool open = co_await services_.owned_sessions.is_open(session_);
+        const bool open = co_await services_.sessions.is_open(session_);
         if (!open) co_return session_ended_reply();
         co_return error_reply(409, "ContenderGone", claim_.node() + ": the node was deleted during the wait");
     }
@@ -186,13 +184,11 @@ asio::awaitable<http::Response> request_grant(Services& services, bool election,
     CounterReset reset(services, call, wanted.path, limit);
     try {
         for (int attempt = 0; attempt < kEntryAttemptsMax; ++attempt) {
-            auto visit = co_await services.owned_sessions.visit(call);
-            if (!visit) co_return visit.error();
-            const auto shared = co_await writer_for(services, call.caller);
-            if (!shared) co_return unable_reply();
-            const auto session = (*visit)->session_id();
-            auto claim = co_await LockClaim::enter(**visit, wanted);
-            visit->reset();
+            auto visit = co_await services.sessions.visit(call);
+            const auto shared = co_await services.sessions.shared(call.caller);
+            const auto session = visit->session_id();
+            auto claim = co_await LockClaim::enter(*visit, wanted);
+            visit.reset();
             if (claim) {
                 LockWait wait(services, call, std::move(*claim), session, limit);
                 co_return co_await wait.answer(*shared);
@@ -212,10 +208,9 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     Parameters parameters(call.request);
     const auto token = parameters.zxid("token");
     parameters.finish();
-    const auto visit = co_await services.owned_sessions.visit(call);
-    if (!visit) co_return visit.error();
+    const auto visit = co_await services.sessions.visit(call);
     try {
-        const bool released = co_await release_lock(**visit, path, token);
+        const bool released = co_await release_lock(*visit, path, token);
         const json answer{{"path", path}, {"released", released}};
         co_return json_reply(answer);
     } catch (const boost::system::system_error& failure) {

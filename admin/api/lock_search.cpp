@@ -39,7 +39,7 @@ public:
         : queries_(queries), reader_(queries, caller), who_(caller.identities), below_(std::move(below)) {}
 
     asio::awaitable<FoundLocks> run(std::size_t queues_max) {
-        const auto top = co_await reader_.node(below_);
+        const auto top = co_await reader_.node(below_, 0);
         found_.error = top.error;
         if (top.error != wire::ErrorCode::kOk) co_return std::move(found_);
         co_await see_ephemerals();
@@ -105,7 +105,11 @@ private:
         core::WalkQuery query{.below = std::move(path)};
         do {
             query.nodes_max = std::min(kSliceNodes, max - listed);
-            auto slice = co_await reader_.walk(query);
+            // No lookup: an open view of the locks must not use up the rates of their owners.
+            auto walk = [query, who = who_](server::QueryContext& context) {
+                return context.core().inspect().walk(query, who);
+            };
+            auto slice = co_await ask(queries_, std::move(walk));
             listed += slice.nodes.size();
             query.cursor = std::move(slice.next);
             for (auto& node : slice.nodes)

@@ -1,6 +1,6 @@
 // POST /api/v1/members: adds, removes or replaces a server, as `zabctl members` does.
-#include "admin/api/writer.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "ops/scaling/carry_out.hpp"
 #include "znode/path.hpp"
@@ -26,8 +26,7 @@ boost::asio::awaitable<http::Response> change_members(Services& services, Call c
                                             .report = [&](const std::string& line) { steps.push_back(line); }};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
-        const auto writer = co_await writer_outside_session(services, call);
-        if (!writer) co_return unable_reply();
+        const auto writer = co_await services.sessions.shared_only(call);
         auto work = carry_out(*writer, *change, options);
         const auto members = co_await std::move(work);
         const nlohmann::json answer{{"steps", steps}, {"members", members}};

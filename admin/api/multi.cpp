@@ -1,7 +1,7 @@
 // POST /api/v1/multi: several writes and checks in one transaction.
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
-#include "admin/api/writer.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -84,9 +84,8 @@ http::Response multi_failure_reply(const std::error_code& error, const std::vect
 asio::awaitable<http::Response> post_multi(Services& services, Call call) {
     client::Multi multi;
     const auto asked = read_operations(multi, call.request);
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
-    const auto [error, results] = co_await (*writer)->multi(multi, client::kAsValue);
+    const auto writer = co_await services.sessions.named_or_shared(call);
+    const auto [error, results] = co_await writer->multi(multi, client::kAsValue);
     if (error) co_return multi_failure_reply(error, asked, results);
     auto items = json::array();
     for (std::size_t i = 0; i < asked.size(); ++i) {

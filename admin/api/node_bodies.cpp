@@ -1,6 +1,6 @@
 #include "admin/api/node_bodies.hpp"
 
-#include "admin/owned_sessions.hpp"
+#include "admin/caller_sessions.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 

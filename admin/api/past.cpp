@@ -3,8 +3,8 @@
 // Access    The past is read without regard to ACLs, like a backup. An undo writes with the caller's permissions.
 #include "admin/api/audit.hpp"
 #include "admin/api/tree_reads.hpp"
-#include "admin/api/writer.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/data_jobs.hpp"
 #include "admin/node_values.hpp"
 #include "backup/live_archive.hpp"
@@ -165,8 +165,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
         shown = ops::past::plan_undo(std::move(then), was->nodes, {});
     }
 
-    const auto writer = co_await writer_outside_session(services, call);
-    if (!writer) co_return unable_reply();
+    const auto writer = co_await services.sessions.shared_only(call);
     const auto plan = co_await ops::past::prepare_undo(*writer, query.path, *past);
     if (!plan) co_return undo_failure_reply(plan.error());
     if (const auto path = shown ? plan->first_not_in(*shown) : std::nullopt)

@@ -2,7 +2,7 @@
 #include "admin/api/blocking_reads.hpp"
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
-#include "admin/api/writer.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/parents.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
@@ -80,15 +80,14 @@ asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writ
 asio::awaitable<http::Response> put_raw(Services& services, Call call) {
     constexpr int kAttemptsMax = 4;  // others may create and delete the node meanwhile
     const auto write = raw_write_of(call);
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
+    const auto writer = co_await services.sessions.named_or_shared(call);
     const client::CreateOptions options{.mode = write.ephemeral ? client::CreateMode::kEphemeral
                                                                 : client::CreateMode::kPersistent};
     for (int attempt = 1;; ++attempt) {
-        auto overwritten = co_await overwrite_raw(**writer, write);
+        auto overwritten = co_await overwrite_raw(*writer, write);
         if (overwritten) co_return std::move(*overwritten);
         const auto [error, created] =
-            co_await create_with_parents(**writer, write.path, write.data, options, write.parents);
+            co_await create_with_parents(*writer, write.path, write.data, options, write.parents);
         if (!error) co_return raw_written_reply(write.path, created.stat, 201);
         if (error != client::Errc::kNodeExists || attempt == kAttemptsMax)
             co_return creation_failure_reply(error, write.path);

@@ -1,10 +1,9 @@
 // POST /api/v1/sessions, sessions/renew and sessions/close: what the owner of a session does with it.
 #include "admin/body.hpp"
-#include "admin/owned_sessions.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "admin/session_secret.hpp"
-#include "client/as_value.hpp"
 #include "client/client.hpp"
 
 #include <nlohmann/json.hpp>
@@ -32,36 +31,24 @@ asio::awaitable<http::Response> open_owned(Services& services, Call call) {
     const auto timeout_ms = body.number("timeout_ms", 1, std::numeric_limits<std::int32_t>::max());
     body.finish();
     const auto timeout = timeout_ms ? client::Millis(*timeout_ms) : client::Options().session_timeout;
-    const auto visit = co_await services.owned_sessions.open(call, timeout);
-    co_return visit ? secret_reply(**visit, 201) : visit.error();
+    const auto visit = co_await services.sessions.open(call, timeout);
+    co_return secret_reply(*visit, 201);
 }
 
 asio::awaitable<http::Response> renew_owned(Services& services, Call call) {
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
-    const auto visit = co_await services.owned_sessions.visit(call);
-    co_return visit ? secret_reply(**visit, 200) : visit.error();
+    const auto visit = co_await services.sessions.visit(call);
+    co_return secret_reply(*visit, 200);
 }
 
-/// Client::close() does not tell whether it has succeeded. It fails if a renewal elsewhere takes the connection away.
 asio::awaitable<http::Response> close_owned(Services& services, Call call) {
-    constexpr int kAttemptsMax = 8;
     Parameters(call.request).finish();
     Body::or_empty(call.request.body).finish();
-    auto id = SessionId::kNone;
-    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
-        const auto visit = co_await services.owned_sessions.visit(call);
-        if (!visit && (attempt == 0 || visit.error().status != kSessionEndedStatus)) co_return visit.error();
-        if (visit) {
-            id = (*visit)->session_id();
-            co_await (*visit)->close(client::kAsValue);
-            const bool open = co_await services.owned_sessions.is_open(id);
-            if (open) continue;
-        }
-        const json answer{{"id", hex(id)}};
-        co_return json_reply(answer);
-    }
-    co_return error_reply(504, "Timeout", "the session has not ended yet: try again");
+    const auto secret = require_session(call.request);
+    const bool closed = co_await services.sessions.close(call, secret);
+    const json answer{{"id", hex(secret.session.id)}};
+    co_return closed ? json_reply(answer) : session_ended_reply();
 }
 
 }  // namespace

@@ -2,10 +2,9 @@
 #include "admin/api/sessions.hpp"
 
 #include "admin/ask.hpp"
-#include "admin/audit/audit_log.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/client_facts.hpp"
-#include "admin/own_clients.hpp"
 #include "admin/reply.hpp"
 #include "base/host_port.hpp"
 #include "base/number.hpp"
@@ -29,7 +28,6 @@ namespace asio = boost::asio;
 using nlohmann::json;
 
 constexpr std::size_t kSessionsSearchedMax = 20'000;  // for one page of those that match
-constexpr int kCloseAttemptsMax = 8;
 
 json session_json(const core::SessionView& session, const ClientFacts* client) {
     json object{{"id", hex(session.id)},
@@ -201,39 +199,20 @@ asio::awaitable<http::Response> show_session(Services& services, Call call) {
     co_return json_reply(body);
 }
 
-/// The core's audit record names the session's own client as the user. This second record names the caller of the API.
-void audit_close(AuditLog& audit, const Call& call, SessionId id) {
-    core::Audited record;
-    record.time = server::wall_now();
-    record.session = id;
-    record.address = call.request.remote_address;
-    record.identities = std::make_shared<std::vector<wire::Id>>(1, identity_of(call.caller.user));
-    record.op = wire::OpCode::kCloseSession;
-    audit.write(std::move(record));
-}
-
 asio::awaitable<http::Response> close_session(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto id = session_in(call);
     if (!id) co_return no_session(call.rest);
     auto query = [id = *id](server::QueryContext& context) {
-        const auto& core = context.core();
-        return core.inspect().session(id) ? std::optional(core.inspect().password_of(id)) : std::nullopt;
+        const auto inspector = context.core().inspect();
+        const auto session = inspector.session(id);
+        if (!session) return std::optional<SessionSecret>();
+        return std::optional(SessionSecret{{.id = id, .password = inspector.password_of(id)}, session->timeout});
     };
-    const auto password = co_await ask(services.queries, std::move(query));
-    if (!password) co_return no_session(call.rest);
-    // The session's client reconnects at once when it is disconnected, and may resume the session before the close
-    // arrives. Hence several attempts.
-    for (int attempt = 0; attempt < kCloseAttemptsMax; ++attempt) {
-        const bool closed = co_await services.clients.close_session(*id, *password);
-        auto is_there = [id = *id](server::QueryContext& context) {
-            return context.core().inspect().session(id).has_value();
-        };
-        if (co_await ask(services.queries, std::move(is_there))) continue;
-        if (closed) audit_close(services.audit, call, *id);  // otherwise it expired, or another client closed it
-        co_return json_reply({{"id", hex(*id)}});
-    }
-    co_return error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt");
+    const auto secret = co_await ask(services.queries, std::move(query));
+    if (!secret) co_return no_session(call.rest);
+    co_await services.sessions.close(call, *secret);  // it may just have expired, which is as good
+    co_return json_reply({{"id", hex(*id)}});
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ json json_of_node(const core::NodeView& node, const WantedChildren& wanted) {
 }
 
 asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, http::Reservation& memory) {
-    const auto read = [&] { return reader.node(wanted.path); };
+    const auto read = [&] { return reader.node(wanted.path, wanted.data_max); };
     const auto cost = [&](const core::NodeAnswer& found) {
         const auto children = std::min(wanted.limit, static_cast<std::size_t>(found.node.stat.num_children));
         return shown_bytes(found.node, wanted.data_max) + children * kItemBytes + (children == 0 ? 0 : kSliceBytes);
@@ -77,7 +77,7 @@ asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, h
     auto items = json::array();
     std::size_t total = 0;
     auto cursor = node.readable ? wanted.cursor : "";
-    bool more = node.readable;
+    bool more = node.stat.num_children != 0 || !cursor.empty();
     while (more) {
         core::WalkQuery query{.below = wanted.path, .cursor = cursor};
         query.nodes_max = std::min(kSliceNodes, wanted.limit - items.size());
@@ -111,18 +111,23 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
 
 }  // namespace
 
-asio::awaitable<core::NodeAnswer> TreeReader::node(std::string path) const {
-    auto query = [who = who_, path = std::move(path)](server::QueryContext& context) {
-        return context.core().inspect().node(path, *who);
+asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) const {
+    auto begin = [caller = caller_, query = std::move(query)](server::QueryContext& context, auto done) mutable {
+        context.look_up(caller, std::move(query), std::move(done));
     };
-    co_return co_await ask(queries_, std::move(query));
+    return ask_and_wait<core::TreeAnswer>(queries_, std::move(begin));
+}
+
+asio::awaitable<core::NodeAnswer> TreeReader::node(std::string path, std::size_t data_bytes_used) const {
+    auto lookup = look_up(core::NodeQuery{std::move(path), data_bytes_used});
+    auto answer = co_await std::move(lookup);
+    co_return std::get<core::NodeAnswer>(std::move(answer));
 }
 
 asio::awaitable<core::WalkAnswer> TreeReader::walk(core::WalkQuery query) const {
-    auto walk = [who = who_, query = std::move(query)](server::QueryContext& context) {
-        return context.core().inspect().walk(query, *who);
-    };
-    co_return co_await ask(queries_, std::move(walk));
+    auto lookup = look_up(std::move(query));
+    auto answer = co_await std::move(lookup);
+    co_return std::get<core::WalkAnswer>(std::move(answer));
 }
 
 std::size_t shown_bytes(const core::NodeView& node, std::size_t data_max) {

@@ -1,6 +1,6 @@
 // Shared by the handlers of /api/v1/tree.
 //
-// Reads     use queries to the core, in slices and with the caller's identities, and not the client port.
+// Reads     are lookups of the caller (core/clients/lookups.hpp), in slices.
 // Threads   Used on the admin thread only.
 #pragma once
 
@@ -14,28 +14,28 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include <cstddef>
-#include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace zabd::admin {
 
 inline constexpr std::size_t kSliceNodes = 256;  // nodes per query
 
-/// Reads nodes with the permissions of a caller.
+/// Reads nodes as a client of the core: within the permissions and the limits of a caller.
 class TreeReader {
 public:
-    TreeReader(server::Queries& queries, const Caller& caller)
-        : queries_(queries), who_(std::make_shared<const std::vector<wire::Id>>(caller.identities)) {}
+    TreeReader(server::Queries& queries, const Caller& caller) : queries_(queries), caller_(caller) {}
 
-    [[nodiscard]] boost::asio::awaitable<core::NodeAnswer> node(std::string path) const;
+    [[nodiscard]] boost::asio::awaitable<core::NodeAnswer> node(std::string path,
+                                                                std::size_t data_bytes_used = SIZE_MAX) const;
     /// Reads one slice of a walk.
     [[nodiscard]] boost::asio::awaitable<core::WalkAnswer> walk(core::WalkQuery query) const;
 
 private:
+    [[nodiscard]] boost::asio::awaitable<core::TreeAnswer> look_up(core::TreeQuery query) const;
+
     server::Queries& queries_;
-    std::shared_ptr<const std::vector<wire::Id>> who_;  // shared because a query may outlive the reader
+    Caller caller_;
 };
 
 inline constexpr std::size_t kSliceBytes = 256 << 10;  // of memory for a slice of usual nodes

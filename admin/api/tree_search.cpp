@@ -102,7 +102,7 @@ asio::awaitable<http::Response> size_of_tree(TreeReader reader, Call call) {
     parameters.finish();
     const auto path = znode_path(call);
     co_await call.request.memory->reserve(kSliceBytes);
-    const auto top = co_await reader.node(path);
+    const auto top = co_await reader.node(path, 0);
     if (top.error != wire::ErrorCode::kOk) co_return error_reply(top.error, path);
     std::size_t nodes = 0;
     std::uint64_t bytes = 0;

@@ -6,9 +6,9 @@
 // Bounds    The subtree is held in memory, so its size and the number of transfers at a time are limited.
 #include "admin/api/subtree_writes.hpp"
 #include "admin/api/tree_reads.hpp"
-#include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
 #include "client/client.hpp"
@@ -67,10 +67,9 @@ std::string transferable(std::string path) {
 
 /// Afterwards this server's tree has all writes that were acknowledged before.
 asio::awaitable<std::shared_ptr<client::Client>> synced_writer(Services& services, const Call& call) {
-    auto writer = co_await writer_outside_session(services, call);
-    if (!writer) throw TransferRefused{unable_reply()};
+    auto writer = co_await services.sessions.shared_only(call);
     const auto [error] = co_await writer->sync("/", kAsValue);
-    if (error) throw TransferRefused{unable_reply()};
+    if (error) throw TransferRefused{failure_reply(error, "")};
     co_return writer;
 }
 

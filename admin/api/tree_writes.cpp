@@ -1,11 +1,9 @@
-// POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
-// port (own_clients.hpp), so they get the same checks, log and audit as those of any client.
+// POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl.
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
-#include "admin/api/writer.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
-#include "admin/own_clients.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/parents.hpp"
 #include "admin/reply.hpp"
 #include "client/as_value.hpp"
@@ -44,10 +42,9 @@ asio::awaitable<http::Response> create(Services& services, Call call) {
     auto body = Body::or_empty(call.request.body);
     const auto node = NewNode::read(body, znode_path(call), call.request);
     body.finish();
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
+    const auto writer = co_await services.sessions.named_or_shared(call);
     const auto options = node.options();
-    const auto [error, created] = co_await create_with_parents(**writer, node.path, node.data, options, parents);
+    const auto [error, created] = co_await create_with_parents(*writer, node.path, node.data, options, parents);
     if (error) co_return creation_failure_reply(error, node.path);
     const json answer{{"path", created.path}, {"stat", json_of(created.stat)}};
     co_return json_reply(answer, 201);
@@ -69,9 +66,8 @@ asio::awaitable<http::Response> set(Services& services, Call call) {
         if (now.node.readable && json_of(now.node.acl) != *value.acl)
             throw BadRequest{"acl differs from the node's: leave it out, and set it with PUT /api/v1/acl"};
     }
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
-    const auto [error, stat] = co_await (*writer)->set(path, value.data, value.options, kAsValue);
+    const auto writer = co_await services.sessions.named_or_shared(call);
+    const auto [error, stat] = co_await writer->set(path, value.data, value.options, kAsValue);
     co_return stat_reply(error, path, stat);
 }
 
@@ -83,9 +79,8 @@ asio::awaitable<http::Response> set_acl(Services& services, Call call) {
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
     const auto path = valid_path_of(call);
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
-    const auto [error, stat] = co_await (*writer)->set_acl(path, *acl, options, kAsValue);
+    const auto writer = co_await services.sessions.named_or_shared(call);
+    const auto [error, stat] = co_await writer->set_acl(path, *acl, options, kAsValue);
     co_return stat_reply(error, path, stat);
 }
 
@@ -196,10 +191,9 @@ asio::awaitable<http::Response> remove(Services& services, Call call) {
     if (!version && !recursive) throw BadRequest{"the parameter version is missing; use -1 for any version"};
     if (recursive && znode::special_path(path)) throw BadRequest{path + " cannot be deleted"};
     const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion))};
-    const auto writer = co_await writer_in_session(services, call);
-    if (!writer) co_return writer.error();
-    if (recursive) co_return co_await delete_below(services, std::move(call), *writer, options);
-    const auto [error] = co_await (*writer)->remove(path, options, kAsValue);
+    const auto writer = co_await services.sessions.named_or_shared(call);
+    if (recursive) co_return co_await delete_below(services, std::move(call), writer, options);
+    const auto [error] = co_await writer->remove(path, options, kAsValue);
     if (error) co_return failure_reply(error, path);
     const json answer{{"path", path}};
     co_return json_reply(answer);

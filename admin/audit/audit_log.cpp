@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <condition_variable>
+#include <deque>
 #include <fstream>
 #include <mutex>
 #include <thread>
@@ -39,11 +40,6 @@ bool lacks_space_for(const std::filesystem::path& file) {
 }
 
 }  // namespace
-
-wire::Id identity_of(std::string_view user) {
-    const auto colon = std::min(user.find(':'), user.size());
-    return {std::string(user.substr(0, colon)), std::string(user.substr(std::min(colon + 1, user.size())))};
-}
 
 // --- the thread ------------------------------------------------------------------------------------------------------
 
@@ -223,17 +219,7 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
 }
 
 void AuditLog::write(core::Audited audited) {
-    if (!worker_) return;
-    {
-        const std::lock_guard lock(named_mutex_);
-        const auto named = std::ranges::find(named_, audited.session, &std::pair<SessionId, wire::Id>::first);
-        if (named != named_.end() && !audited.address.empty()) {
-            auto identities = std::make_shared<std::vector<wire::Id>>(*audited.identities);
-            identities->insert(identities->begin(), named->second);
-            audited.identities = std::move(identities);
-        }
-    }
-    worker_->push(AuditGroup(audited));
+    if (worker_) worker_->push(AuditGroup(audited));
 }
 
 int AuditLog::pressure_percent() const {
@@ -244,14 +230,6 @@ int AuditLog::pressure_percent() const {
 
 void AuditLog::reopen() {
     if (worker_) worker_->reopen();
-}
-
-void AuditLog::name_session(SessionId session, std::string_view user) {
-    const std::lock_guard lock(named_mutex_);
-    const auto known = std::ranges::find(named_, session, &std::pair<SessionId, wire::Id>::first);
-    if (known != named_.end()) named_.erase(known);
-    if (!user.empty()) named_.emplace_back(session, identity_of(user));
-    if (named_.size() > kSessionsNamedMax) named_.pop_front();
 }
 
 std::uint64_t AuditLog::written_count() const { return worker_ ? worker_->written.load() : 0; }

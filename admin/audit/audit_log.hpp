@@ -22,10 +22,8 @@
 
 #include <atomic>
 #include <cstdint>
-#include <deque>
 #include <filesystem>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,9 +31,6 @@
 #include <vector>
 
 namespace zabd::admin {
-
-/// Splits a Caller::user such as "token:operator" into scheme and id.
-[[nodiscard]] wire::Id identity_of(std::string_view user);
 
 /// Conditions of a search; a record must meet all that are set.
 struct AuditQuery {
@@ -75,7 +70,6 @@ struct AuditFound {
 class AuditLog {
 public:
     static constexpr std::size_t kWaitingBytesMax = 32 << 20;
-    static constexpr std::size_t kSessionsNamedMax = 256;
 
     /// Opens the file if auditing is enabled; otherwise write() does nothing. ErrorKind::kIo: the file cannot be
     /// opened.
@@ -89,9 +83,6 @@ public:
     void write(core::Audited audited);
     /// Opens the file anew after the queued records, because another program has renamed it. Does not wait.
     void reopen();
-    /// Adds `user` to the identities in this session's records. It replaces the one before; empty: nobody. Only the
-    /// kSessionsNamedMax sessions that were named last are remembered.
-    void name_session(SessionId session, std::string_view user);
 
     /// Rises as the queue fills, so that writes slow down before records are dropped.
     [[nodiscard]] int pressure_percent() const;
@@ -108,8 +99,6 @@ private:
 
     server::AuditConfig config_;
     std::unique_ptr<Worker> worker_;
-    std::mutex named_mutex_;
-    std::deque<std::pair<SessionId, wire::Id>> named_;
 };
 
 }  // namespace zabd::admin

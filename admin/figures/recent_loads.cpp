@@ -21,12 +21,12 @@ void keep_costliest(std::vector<core::ClientLoad>& clients) {
 
 SpanLoad sum_of(const std::vector<const SpanLoad*>& periods) {
     SpanLoad sum;
-    std::unordered_map<SessionId, std::size_t> places;  // in sum.clients
+    std::unordered_map<std::string, std::size_t> places;  // in sum.clients
     for (const auto* period : periods) {
         sum.total += period->total;
         for (std::size_t stage = 0; stage < kStages.size(); ++stage) sum.stages[stage] += period->stages[stage];
         for (const auto& client : period->clients) {
-            const auto [place, added] = places.try_emplace(client.session, sum.clients.size());
+            const auto [place, added] = places.try_emplace(client.key(), sum.clients.size());
             if (added) {
                 sum.clients.push_back(client);
             } else {

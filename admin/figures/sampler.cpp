@@ -69,7 +69,7 @@ Sample sample_of(const Reading& before, const Reading& now) {
     set_delays(sync(before.figures), sync(now.figures), now.figures.sync_us_max_recent, sample.sync_avg_us,
                sample.sync_max_us);
     sample.outstanding = is.outstanding;
-    sample.connections = is.connections;
+    sample.connections = is.connected_sessions;
     sample.nodes = is.nodes;
     sample.sessions = is.sessions;
     sample.watches = is.watches;

@@ -21,6 +21,7 @@ ClientSessions::ClientSessions(const CoreContext& core, Member& member)
       watches_(core, watch_table_, tenants_),
       event_history_(core.options.event_history_bytes_max, core.zxid_applied()),
       reader_(core, watches_, event_history_, loads_, replies_),
+      lookups_(core, tenants_, loads_, replies_),
       availability_(core, member),
       passwords_(core.options, core.now, core.zab().hard_state(), core.pipeline.sessions()),
       renewal_(core.options, core.now, connections_),
@@ -93,6 +94,7 @@ bool ClientSessions::take_new_turns(Outputs& out) {
 }
 
 bool ClientSessions::take_turn(Client& client, Outputs& out) {
+    if (client.lookup) return lookups_.serve(client, out), false;
     if (!client.pending.empty() && !order_.answer_turns(client, out)) return true;
     do {
         if (client.unsent.has_events()) {
@@ -119,6 +121,7 @@ void ClientSessions::release_closed(Outputs& out) {
         availability_.forget(connection);
         watches_.drop(connection);
         tenants_.leave(connection);
+        if (client.lookup) connections_.remove(client);
     }
 }
 
@@ -147,11 +150,22 @@ void ClientSessions::on(const ClientUnread& unread, Outputs& out) {
 void ClientSessions::on(const ClientOpened& opened, Outputs&) {
     auto& client = connections_.add(opened.connection);
     client.attached_at = core_.zxid_applied();
-    client.identities.push_back({"ip", std::string(opened.address)});
+    client.identities.assign(opened.identities.begin(), opened.identities.end());
+    if (client.identities.empty()) client.identities.push_back({"ip", std::string(opened.address)});
     client.status.connection = opened.connection;
     client.status.address = opened.address;
     client.status.port = opened.port;
     client.status.established = core_.now.wall;
+}
+
+void ClientSessions::on(const Lookup& lookup, Outputs& out) {
+    on(lookup.client, out);
+    ++core_.status.traffic.received;
+    auto& client = connections_.at(lookup.client.connection);
+    client.lookup = std::make_unique<TreeQuery>(lookup.query);
+    client.heard = core_.now.monotonic;
+    client.timeout = core_.options.session_timeout_max;  // Tenants wakes a client in each third of it
+    scheduler_.wake(client);
 }
 
 void ClientSessions::on(const ClientCertificate& certificate, Outputs&) {

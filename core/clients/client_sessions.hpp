@@ -13,7 +13,7 @@
 //           are answered at once.
 // Alive     A client counts as heard while this server chooses not to read from it.
 // Nesting   Submitting a write gives zab an input, so this class may be called again before the submission returns.
-//           That may close the client, but references to it stay valid: only ClientClosed removes a Client.
+//           That may close the client, but references to it stay valid: only ClientClosed and release_closed() remove one.
 #pragma once
 
 #include "core/audit.hpp"
@@ -27,6 +27,7 @@
 #include "core/clients/dispatcher.hpp"
 #include "core/clients/event_history.hpp"
 #include "core/clients/handshakes.hpp"
+#include "core/clients/lookups.hpp"
 #include "core/clients/password_renewal.hpp"
 #include "core/clients/passwords.hpp"
 #include "core/clients/reader.hpp"
@@ -57,6 +58,7 @@ public:
     ClientSessions(const ClientSessions&) = delete;
 
     void on(const ClientOpened& opened, Outputs& out);
+    void on(const Lookup& lookup, Outputs& out);
     void on(const ClientCertificate& certificate, Outputs& out);
     /// kNone: an ordinary request was answered or sent on its way, which makes nothing else possible. Most are.
     enum class Sequel : std::uint8_t { kNone, kAny };
@@ -153,6 +155,7 @@ private:
     ClientWatches watches_;
     EventHistory event_history_;
     Reader reader_;
+    Lookups lookups_;
     Availability availability_;
     Passwords passwords_;
     PasswordRenewal renewal_;

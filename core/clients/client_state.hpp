@@ -113,6 +113,7 @@ struct Client {
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token
 
+    std::unique_ptr<const TreeQuery> lookup;  // all that this client asks for (lookups.hpp). It stays kNew meanwhile
     HeldFrames held;
     PendingRequests pending;
     Unsent unsent;

@@ -71,6 +71,7 @@ public:
         owners_[client.session] = client.id;
     }
     void disown(SessionId session) { owners_.erase(session); }
+    [[nodiscard]] std::size_t owner_count() const { return owners_.size(); }
     /// nullptr: the session has no owner here.
     [[nodiscard]] Client* owner_of(SessionId session) {
         const auto found = owners_.find(session);

@@ -29,10 +29,13 @@ void Replies::send_header(Client& client, const Request& request, Zxid zxid, wir
 void Replies::send_reply(Client& client, ReplyWriter& writer, const Answered& answered, Outputs& out) {
     const auto size = writer.finish_reply(answered.header, answered.keep_body);
     send(client, writer.begin(), size, out);
+    count_reply(client, answered, size - wire::kFramePrefixBytes, out);
+}
 
+void Replies::count_reply(Client& client, const Answered& answered, std::size_t reply_bytes, Outputs& out) {
     core_.work.add(Work::kItem);
     auto& status = core_.status;
-    const auto bytes = static_cast<std::int64_t>(size - wire::kFramePrefixBytes);
+    const auto bytes = static_cast<std::int64_t>(reply_bytes);
     status.reply_bytes_last = bytes;
     status.reply_bytes_min = status.reply_bytes_min < 0 ? bytes : std::min(status.reply_bytes_min, bytes);
     status.reply_bytes_max = std::max(status.reply_bytes_max, bytes);

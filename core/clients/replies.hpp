@@ -43,6 +43,8 @@ public:
     /// The range of Outputs::bytes that begins at `begin`.
     void send(Client& client, std::size_t begin, std::size_t size, Outputs& out, std::size_t frames = 1);
     void send_reply(Client& client, ReplyWriter& writer, const Answered& answered, Outputs& out);
+    /// The statistics of send_reply(), for an answer that is no frame.
+    void count_reply(Client& client, const Answered& answered, std::size_t reply_bytes, Outputs& out);
     /// A reply without a body.
     void send_header(Client& client, const Request& request, Zxid zxid, wire::ErrorCode error, Outputs& out);
     /// One that the client missed while it was away. kZxidUnknown: its transaction is not known.

@@ -185,18 +185,24 @@ bool Tenants::lets_pass(const Client& client, const Request& request, std::size_
     return false;
 }
 
+bool Tenants::would_delay(const Client& client, const Request& request, Outputs& out) {
+    join(client);
+    return charge(client, request, std::nullopt, out) > core_.now.monotonic;
+}
+
 void Tenants::wave_through(ConnectionId connection) {
     auto& membership = memberships_[connection];
     sleepers_.erase({std::exchange(membership.wakes_at, Instant{}), connection});
     membership.passes_at.reset();
 }
 
-Instant Tenants::charge(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
+Instant Tenants::charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
+                        Outputs& out) {
     const auto now = core_.now.monotonic;
     const auto operations = operations_of(request.header.op, request.body);
     auto passes_at = now;
     const auto reserve = [&](const Account& account, Limit limit, Rate& rate, auto per_second, std::uint64_t amount) {
-        const auto due = per_second ? rate.reserve(now, amount, *per_second) : now;
+        const auto due = per_second ? rate.reserve(now, answer_bytes ? amount : 0, *per_second) : now;
         if (due > now) out.items.emplace_back(client.hit(limit, account.rule->first));
         passes_at = std::max(passes_at, due);
     };
@@ -209,7 +215,7 @@ Instant Tenants::charge(const Client& client, const Request& request, std::size_
                                                 : std::max<std::size_t>(operations.size(), 1);
         if (count == 0) return true;
         reserve(account, Limit::kRequests, account.requests, limits.requests, count);
-        reserve(account, Limit::kBytes, account.bytes, limits.bytes, request.frame.size() + answer_bytes);
+        reserve(account, Limit::kBytes, account.bytes, limits.bytes, request.frame.size() + answer_bytes.value_or(0));
         return true;
     });
     return passes_at;

@@ -55,6 +55,8 @@ public:
     /// True: the request is charged, and must be executed. False: ask again for the same request after next_woken() has
     /// returned the connection, or at any other time.
     [[nodiscard]] bool lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out);
+    /// Whether lets_pass() would say no. Charges nothing.
+    [[nodiscard]] bool would_delay(const Client& client, const Request& request, Outputs& out);
     /// Its next request is executed, whatever lets_pass() has said.
     void wave_through(ConnectionId connection);
     [[nodiscard]] std::optional<ConnectionId> next_woken();
@@ -107,7 +109,9 @@ private:
     void forget_idle_accounts();
     void join(const Client& client);
     static void count_session(Membership& membership);
-    [[nodiscard]] Instant charge(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out);
+    /// Returns when the request may pass. Without `answer_bytes` it is a trial, which uses nothing up.
+    [[nodiscard]] Instant charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
+                                 Outputs& out);
     /// Calls visit(Account&) for the client's accounts and for those of all subtrees, until it returns false.
     bool all_accounts(const Client& client, auto&& visit);
     [[nodiscard]] std::uint64_t watches_of(Account& account) const;

@@ -5,18 +5,12 @@
 #include "core/inspect/listed_nodes.hpp"
 #include "core/inspect/tree_walk.hpp"
 #include "znode/acl_rules.hpp"
-#include "znode/path.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace zabd::core {
 namespace {
-
-WalkContext walk_context(const Pipeline& pipeline, const Options& options, znode::Identities who) {
-    ZABD_ASSERT(pipeline.is_whole());
-    return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements()};
-}
 
 SessionView view_of(const Pipeline& pipeline, const ClientSessions& clients, SessionId id, Millis timeout) {
     SessionView view{.id = id, .timeout = timeout};
@@ -43,33 +37,25 @@ Inspector Core::inspect() const { return Inspector(*this); }
 // --- nodes -----------------------------------------------------------------------------------------------------------
 
 NodeAnswer Inspector::node(std::string_view path, znode::Identities who) const {
-    const auto& core = *core_.impl_;
-    if (core_.residence() != Residence::kInMemory) return {.error = kTreeEvicted};
-    if (!znode::valid_path(path)) return {.error = wire::ErrorCode::kBadArguments};
-    const auto* node = core.pipeline_.state().tree.find(path);
-    if (!node) return {.error = wire::ErrorCode::kNoNode};
-    NodeAnswer answer{.node = view_of(walk_context(core.pipeline_, core.options_, who), *node, true, true)};
-    if (!answer.node.readable) answer.error = wire::ErrorCode::kNoAuth;
-    return answer;
+    return find_node(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), path);
 }
 
 WalkAnswer Inspector::walk(const WalkQuery& query, znode::Identities who) const {
-    if (core_.residence() != Residence::kInMemory) return {.error = kTreeEvicted};
-    return core::walk(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), query);
+    return core::walk(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), query);
 }
 
 std::string Inspector::shown_path(std::string_view path, znode::Identities who) const {
-    return core::shown_path(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), path);
+    return core::shown_path(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), path);
 }
 
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                std::size_t max, znode::Identities who) const {
-    return core::ephemerals_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+    return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
 }
 
 NamedNodes<znode::Slot> Inspector::parents_of_named(NameTest test, znode::Slot from, std::size_t max,
                                                     znode::Identities who) const {
-    return core::parents_of_named(walk_context(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
+    return core::parents_of_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
 }
 
 std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) const {

@@ -8,15 +8,6 @@
 namespace zabd::core {
 namespace {
 
-/// The highest node that is not readable, of this one and those above it. nullptr: all are.
-const znode::Node* highest_unreadable(const WalkContext& context, const znode::Node& node) {
-    const znode::Node* highest = nullptr;
-    for (const auto* at = &node;; at = &context.state.tree.at(at->parent)) {
-        if (!has_permission(context, *at, wire::kRead)) highest = at;
-        if (at->parent == znode::kNoSlot) return highest;
-    }
-}
-
 std::string hidden_below(std::string_view path) {
     return std::string(path == znode::kRootPath ? "" : path) + std::string(kHiddenRest);
 }

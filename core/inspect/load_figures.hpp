@@ -35,11 +35,18 @@ struct Usage {
 };
 
 struct ClientLoad {
-    SessionId session = SessionId::kNone;
-    std::string address{};  // without the port
+    SessionId session = SessionId::kNone;  // kNone: lookups
+    std::string address{};                 // without the port
     std::vector<std::string> identities{};
     Usage usage{};
 
+    /// Equal for the same client. Without a session, its address and identities tell it from others.
+    [[nodiscard]] std::string key() const {
+        if (session != SessionId::kNone) return std::to_string(static_cast<std::int64_t>(session));
+        auto text = address;
+        for (const auto& identity : identities) text.append(" ").append(identity);
+        return text;
+    }
     static void fields(auto& self, auto&& visit) { visit(self.session, self.address, self.identities, self.usage); }
 };
 

@@ -33,26 +33,29 @@ void Loads::time_passed() {
 void Loads::count(const Client& client, const Request& request, Answered answered, std::uint64_t times) {
     const bool write = is_write(request.header.op);
     const auto operations = operations_of(request.header.op, request.body);
+    const auto bytes = request.frame.size() + answered.reply_bytes;
+    const bool samples_paths = exact_left_ == 0 && times == 1 && bytes < kLargeBytes * operations.size();
     exact_left_ -= std::min(exact_left_, std::max<std::size_t>(operations.size(), 1));
-    for (const auto& [op, path, bytes] : operations) {
-        if (write) {
-            count_path(path, true, bytes, times);
-            continue;
-        }
+    for (const auto& [op, path, written] : operations) {
+        const bool sampled = samples_paths && written < kLargeBytes;
+        if (sampled && !sample_next()) continue;
         // A listing is its whole reply, which saves a look-up.
         const bool lists = request.header.op == wire::OpCode::kGetChildren || op == wire::OpCode::kGetChildren2;
-        const auto read = lists ? answered.reply_bytes : result_bytes(op, path, core_.pipeline.state());
-        count_path(path, false, std::min(read, answered.reply_bytes), times);
+        const auto read = write || lists ? answered.reply_bytes : result_bytes(op, path, core_.pipeline.state());
+        count_path(path, write, write ? written : std::min(read, answered.reply_bytes),
+                   sampled ? kSampleInterval : times);
     }
 
-    const auto bytes = request.frame.size() + answered.reply_bytes;
     const auto work = write ? (4 + 2 * operations.size()) * Work::kItem + Work::of_bytes(bytes) : answered.work;
     const auto scaled = [&](std::uint64_t value) { return static_cast<std::int64_t>(value * times); };
     const Usage usage{.requests = scaled(1), .bytes = scaled(bytes), .cost = scaled(work)};
     total_ += usage;
-    const auto is_it = [&](const ClientLoad& load) { return load.session == client.session; };
-    clients_.weigh(std::hash<SessionId>{}(client.session), work * times, is_it, [&] { return load_of(client); })
-        .usage += usage;
+    const auto key = client.session == SessionId::kNone ? load_of(client).key() : std::string();
+    const auto is_it = [&](const ClientLoad& load) {
+        return key.empty() ? load.session == client.session : load.key() == key;
+    };
+    const auto hash = key.empty() ? std::hash<SessionId>{}(client.session) : std::hash<std::string>{}(key);
+    clients_.weigh(hash, work * times, is_it, [&] { return load_of(client); }).usage += usage;
 }
 
 void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times) {

@@ -1,6 +1,7 @@
 // Counts which paths are used most and which clients cost most, in limited memory and time.
 //
-// Exact     are the first kExactPerSecond operations of each second, and every large request but a multi.
+// Exact     are the first kExactPerSecond operations of each second, and every large request. Only the paths of
+//           a large multi's small operations are sampled.
 // Sample    Of the other requests one in kSampleInterval is counted, and stands for so many. The distances vary by a
 //           fixed sequence, so that a client with a regular rhythm cannot hide.
 // Bounds    kPathsMax paths of at most kPathBytesMax bytes; longer paths are not counted. kClientsMax clients in each
@@ -38,9 +39,8 @@ public:
     };
     /// Call it once for each read when it is answered, and for each write when it arrives.
     void note(const Client& client, const Request& request, Answered answered = {}) {
-        const auto op = request.header.op;
         const bool large = request.frame.size() + answered.reply_bytes >= kLargeBytes;
-        if (exact_left_ != 0 || (large && op != wire::OpCode::kMulti && op != wire::OpCode::kMultiRead)) {
+        if (exact_left_ != 0 || large) {
             count(client, request, answered, 1);
         } else if (sample_next()) {
             count(client, request, answered, kSampleInterval);

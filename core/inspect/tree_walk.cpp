@@ -78,9 +78,7 @@ private:
     void add_node() {
         skip_ = 0;
         answer_.nodes.push_back(view_of(context_, *node_, query_.with_data, query_.with_acl));
-        const auto& view = answer_.nodes.back();
-        bytes_ += view.path.size() + view.data.size();
-        for (const auto& entry : view.acl) bytes_ += sizeof entry + entry.id.id.size();
+        bytes_ += answer_.nodes.back().bytes();
     }
 
     bool descend_into(const Node& node) {
@@ -111,6 +109,8 @@ private:
     /// Moves to the first node after the cursor's. False: there is none.
     bool seek_after(const Cursor& cursor) {
         const auto [depth, node] = deepest_existing(cursor);
+        const auto* closed = highest_unreadable(context_, *node, &root_);
+        if (closed && closed != node) return node_ = closed, next_sibling_or_up();
         node_ = node;
         if (depth == cursor.ids.size()) {
             skip_ = cursor.skip;
@@ -159,9 +159,24 @@ private:
 
 }  // namespace
 
+WalkContext WalkContext::of(const Pipeline& pipeline, const Options& options, znode::Identities who) {
+    ZABD_ASSERT(pipeline.is_whole());
+    return {pipeline.state(), who, options.prepare.check_acls, pipeline.replacements(),
+            pipeline.residence() != Residence::kInMemory};
+}
+
 bool has_permission(const WalkContext& context, const Node& node, std::int32_t permissions) {
     if (!context.check_acls || node.acl == AclId::kOpen) return true;
     return znode::allowed(context.state.acls.list(node.acl), permissions, context.who);
+}
+
+const Node* highest_unreadable(const WalkContext& context, const Node& node, const Node* top) {
+    const Node* highest = nullptr;
+    for (const auto* at = &node; at != top; at = &context.state.tree.at(at->parent)) {
+        if (!has_permission(context, *at, wire::kRead)) highest = at;
+        if (at->parent == kNoSlot) break;
+    }
+    return highest;
 }
 
 NodeView view_of(const WalkContext& context, const Node& node, bool with_data, bool with_acl) {
@@ -180,8 +195,19 @@ NodeView view_of(const WalkContext& context, const Node& node, bool with_data, b
     return view;
 }
 
+NodeAnswer find_node(const WalkContext& context, std::string_view path) {
+    if (context.evicted) return {.error = kTreeEvicted};
+    if (!znode::valid_path(path)) return {.error = ErrorCode::kBadArguments};
+    const auto* node = context.state.tree.find(path);
+    if (!node) return {.error = ErrorCode::kNoNode};
+    NodeAnswer answer{.node = view_of(context, *node, true, true)};
+    if (!answer.node.readable) answer.error = ErrorCode::kNoAuth;
+    return answer;
+}
+
 WalkAnswer walk(const WalkContext& context, const WalkQuery& query) {
     const auto refused = [](ErrorCode error) { return WalkAnswer{.error = error}; };
+    if (context.evicted) return refused(kTreeEvicted);
     if (!znode::valid_path(query.below)) return refused(ErrorCode::kBadArguments);
     std::optional<Cursor> cursor;
     if (!query.cursor.empty()) {

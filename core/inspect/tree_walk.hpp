@@ -3,12 +3,14 @@
 //
 // Cursor    names the node that was looked at last, by its path and by the ids of all nodes on that path. If the node
 //           is gone, its position is found by the ids: siblings are in the order of their ids, and an id is never
-//           reused.
+//           reused. A cursor grants nothing: each slice checks the ACLs of the nodes above it anew.
 // Cost      of a slice: the nodes that it looks at, and the depth at which it begins. If the cursor's node is gone, the
 //           siblings before its position have to be skipped, and count as looked at.
 #pragma once
 
 #include "core/inspect/inspect.hpp"
+#include "core/options.hpp"
+#include "core/pipeline.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/apply.hpp"
 
@@ -21,10 +23,18 @@ struct WalkContext {
     znode::Identities who;
     bool check_acls = true;
     std::uint64_t generation = 0;  // of the state; cursors of another generation are refused
+    bool evicted = false;          // see kTreeEvicted
+
+    /// The state is whole.
+    [[nodiscard]] static WalkContext of(const Pipeline& pipeline, const Options& options, znode::Identities who);
 };
 
 [[nodiscard]] bool has_permission(const WalkContext& context, const znode::Node& node, std::int32_t permissions);
+/// The highest node that is not readable, of this one and those above it but below `top`. nullptr: all are.
+[[nodiscard]] const znode::Node* highest_unreadable(const WalkContext& context, const znode::Node& node,
+                                                    const znode::Node* top = nullptr);
 [[nodiscard]] NodeView view_of(const WalkContext& context, const znode::Node& node, bool with_data, bool with_acl);
+[[nodiscard]] NodeAnswer find_node(const WalkContext& context, std::string_view path);
 [[nodiscard]] WalkAnswer walk(const WalkContext& context, const WalkQuery& query);
 
 }  // namespace zabd::core

@@ -209,7 +209,7 @@ struct Config {
     std::vector<std::string> warnings;  // to log after the log is set up
 
     [[nodiscard]] bool serves_tls() const { return secure_port || client_port_unified; }
-    /// The client port is then a free one on loopback, for the admin endpoint.
+    /// The client port is then a free one on loopback: a hot restart always hands one over.
     [[nodiscard]] bool serves_only_tls() const { return secure_port && client_port == 0; }
     /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
     [[nodiscard]] bool stays_alone() const { return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled); }

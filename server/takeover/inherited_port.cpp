@@ -44,6 +44,8 @@ Result<void> InheritedPort::open_missing() {
 }
 
 bool InheritedPort::admits(const net::Descriptor& connection) const {
+    // A client inside the predecessor has come through no port, and is about to close its session.
+    if (net::local_end_of(connection).port == 0) return true;
     if (config_->serves_only_tls()) return false;
     return wire::is_wildcard(addresses_.front()) ||
            std::ranges::count(addresses_, net::local_end_of(connection).address) != 0;

@@ -53,7 +53,7 @@ def node_path(path):
 
 
 def http(port, method, path, headers=None, body=None, token=OPERATOR, host=harness.HOST, timeout=SECONDS,
-         context=None):
+         context=None, source=None):
     """One request, its whole answer. `body`: bytes as they are, anything else as JSON. `context`: TLS."""
     fields = {} if token is None else {"Authorization": f"Bearer {token}"}
     if method not in ("GET", "HEAD"):
@@ -65,6 +65,7 @@ def http(port, method, path, headers=None, body=None, token=OPERATOR, host=harne
     fields.update(headers or {})
     fields = {name: value for name, value in fields.items() if value is not None}
     connection = _connection(host, port, timeout, context)
+    connection.source_address = (source, 0) if source else None
     with contextlib.closing(connection):
         connection.request(method, path, body=body, headers=fields)
         response = connection.getresponse()

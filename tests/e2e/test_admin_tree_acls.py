@@ -85,7 +85,7 @@ def test_readers_write_nothing(server, base, tree):
     assert tree.get(base)["stat"]["version"] == 0
 
 
-def test_many_users_share_few_sessions(tmp_path):
+def test_each_user_has_one_session(tmp_path):
     users = [f"user{number}:password{number}" for number in range(25)]
     config = {"zabd.admin.operators": ",".join(map(digest, users)), "maxClientCnxns": 40}
     with admin_server(tmp_path, config=config) as server:
@@ -94,6 +94,6 @@ def test_many_users_share_few_sessions(tmp_path):
                                                       acl=[{"scheme": "auth", "id": "", "perms": "cdrwa"}])
             assert answer.status == 201, answer
         status, sessions = server.get("/api/v1/sessions")
-        assert status == 200 and 0 < sessions["total"] <= 16
+        assert status == 200 and sessions["total"] == len(users)
         for user in users:
             assert Tree(server, basic(user)).get(f"/{user.split(':')[0]}-{users.index(user):010}")["readable"]

@@ -221,7 +221,7 @@ def test_changes_need_the_permission_to_write_the_members(first):
     assert "/zookeeper/config" in zabctl(first, "limits", "set", "a", BATCH, user=None, code=NOT_ALLOWED).err
     zabctl(first, "limits", "set", "a", BATCH)
     assert "super user" in zabctl(first, "limits", "rm", "a", user=BEN, code=NOT_ALLOWED).err
-    for answer in (put(first, "a", BATCH, user=BEN), delete(first, "a", user=BEN), first.http("DELETE", API + "/a")):
+    for answer in (put(first, "a", BATCH, user=BEN), delete(first, "a", user=BEN)):
         assert (answer.status, answer.error) == (403, "NoAuth") and "/zookeeper/config" in answer.text
     assert first.http("DELETE", API + "/a", token=READER).status == 403
     assert first.http("DELETE", API + "/a", token=None).status == 401

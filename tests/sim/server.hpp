@@ -201,6 +201,7 @@ private:
     void carry_out(const core::MembersChanged&);
     void carry_out(const core::Audited&) {}
     void carry_out(const core::CheckSaslToken&) {}  // simulated servers have no SASL
+    void carry_out(const core::LookupAnswered&) {}  // nor HTTP
 
     void send_to_peer(LinkId link, std::string bytes);
     void stream_slice(LinkId link, std::string rest);

@@ -69,7 +69,7 @@ const std::map<std::string, Folder> kFolders{
     {"admin",
      {.pure = false,
       .may_include = {"base", "wire", "znode", "core", "storage/disk", "server", "server/config", "client", "recipes",
-                      "admin/http", "ops"}}},
+                      "admin/http", "ops", "net"}}},
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin",

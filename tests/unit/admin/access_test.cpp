@@ -203,19 +203,15 @@ TEST_CASE("who has which role by what", "[admin][access]") {
     struct Case {
         std::string authorization;
         AccessRole role;
-        std::string user, digest;
+        std::string user;
         std::vector<wire::Id> identities;
     };
     const auto c = GENERATE(values<Case>({
-        {std::string("Bearer ") + kOperatorToken, AccessRole::kOperator, "token:operator", "", {}},
-        {std::string("bearer ") + kReaderToken, AccessRole::kReader, "token:reader", "", {}},
-        {"Basic YW5uOnNlY3JldA==", AccessRole::kOperator, "digest:ann", "ann:secret", {{"digest", kAnn}}},
-        {"Basic YmVuOndpdGg6Y29sb25z", AccessRole::kReader, "digest:ben", "ben:with:colons", {{"digest", kBen}}},
-        {"basic c3VwZXI6c2VjcmV0",
-         AccessRole::kOperator,
-         "digest:super",
-         "super:secret",
-         {{"super", ""}, {"digest", kSuper}}},
+        {std::string("Bearer ") + kOperatorToken, AccessRole::kOperator, "token:operator", {{"token", "operator"}}},
+        {std::string("bearer ") + kReaderToken, AccessRole::kReader, "token:reader", {{"token", "reader"}}},
+        {"Basic YW5uOnNlY3JldA==", AccessRole::kOperator, "digest:ann", {{"digest", kAnn}}},
+        {"Basic YmVuOndpdGg6Y29sb25z", AccessRole::kReader, "digest:ben", {{"digest", kBen}}},
+        {"basic c3VwZXI6c2VjcmV0", AccessRole::kOperator, "digest:super", {{"super", ""}, {"digest", kSuper}}},
     }));
     CAPTURE(c.authorization);
     Access access{guarded_config()};
@@ -223,8 +219,9 @@ TEST_CASE("who has which role by what", "[admin][access]") {
     const auto& who = caller(decision);
     CHECK(who.role == c.role);
     CHECK(who.user == c.user);
-    CHECK(who.digest == c.digest);
-    CHECK(who.identities == c.identities);
+    auto identities = c.identities;
+    identities.insert(identities.begin(), {"ip", "127.0.0.1"});
+    CHECK(who.identities == identities);
 }
 
 TEST_CASE("credentials that are missing or wrong", "[admin][access]") {
@@ -333,12 +330,11 @@ TEST_CASE("who fails again and again waits longer, who is right never does", "[a
     CHECK(refused(access.caller_of(with("Bearer wrong"), AccessRole::kReader, later)).delay < 100ms);
 }
 
-TEST_CASE("with digests switched off a user has a role but no identity", "[admin][access]") {
+TEST_CASE("with digests switched off a user has a role but no identity for ACLs", "[admin][access]") {
     auto config = guarded_config();
     config.digest_enabled = false;
     Access access{config};
     const auto decision = access.caller_of(with("Basic YW5uOnNlY3JldA=="), AccessRole::kReader, kNow);
     CHECK(caller(decision).role == AccessRole::kOperator);
-    CHECK(caller(decision).identities.empty());
-    CHECK(caller(decision).digest.empty());
+    CHECK(caller(decision).identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}, {"user", "ann"}});
 }

@@ -29,7 +29,8 @@ TEST_CASE("a sample tells of what happened between two readings", "[admin][sampl
     now.status.latency_ms_max_recent = 30;
     now.status.zxid_applied = Zxid::of(3, 30);
     now.status.outstanding = 4;
-    now.status.connections = 5;
+    now.status.connections = 7;
+    now.status.connected_sessions = 5;
     now.status.nodes = 6;
     now.status.sessions = 7;
     now.status.watches = 8;

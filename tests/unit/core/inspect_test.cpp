@@ -214,3 +214,25 @@ TEST_CASE("sessions and their watches come page by page", "[core][inspect]") {
     server.disconnect(sessions[0].connection);
     CHECK_FALSE(server.core().inspect().session(sessions[0].id)->connection.has_value());
 }
+
+TEST_CASE("no cursor leads below a node that an ACL has closed since", "[core][inspect]") {
+    const std::string closed = GENERATE("/v", "/v/a");
+    const auto seen = GENERATE(range(1U, 6U));
+    const auto deletes = GENERATE(false, true);
+    Server server;
+    const auto session = server.connect();
+    for (const std::string path : {"", "/v", "/v/a", "/v/a/1", "/v/a/2", "/v/b", "/z"})
+        REQUIRE(server.create(session, "/t" + path) == ErrorCode::kOk);
+    const auto first = server.core().inspect().walk({.below = "/t", .deep = true, .nodes_max = seen}, kAnybody);
+    if (deletes) remove(server, session, "/t/v/a/1");
+    const auto path = "/t" + closed;
+    server.ask(session, 1, OpCode::kSetAcl,
+               wire::SetAclRequest{path, wire::AclList{{wire::kRead, {"digest", "ben:hash"}}}, -1});
+
+    for (const bool deep : {true, false}) {
+        const auto rest = server.core().inspect().walk({.below = "/t", .deep = deep, .cursor = first.next}, kAnybody);
+        REQUIRE_FALSE(rest.nodes.empty());
+        CHECK(rest.nodes.back().path == "/t/z");
+        for (const auto& node : rest.nodes) CHECK_FALSE(node.path.starts_with(path + "/"));
+    }
+}

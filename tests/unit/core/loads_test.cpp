@@ -103,3 +103,39 @@ TEST_CASE("the load of a client that has left stays in its period", "[core][insp
     CHECK(before.total.requests == 7);
     CHECK(now.clients.empty());
 }
+
+TEST_CASE("large multis are counted in full among many small reads", "[core][inspect]") {
+    const auto operations = GENERATE(1, 400);
+    Server server;
+    const auto writer = server.connect(), reader = server.connect();
+    for (int n = 0; n < 2000; ++n) read_once(server, reader, OpCode::kExists, "/");
+    const std::string data(40'000 / operations, 'x');
+    auto frame = wire::encoded(wire::RequestHeader{1, OpCode::kMulti});
+    for (int n = 0; n < operations; ++n)
+        frame +=
+            wire::encoded(wire::MultiHeader{OpCode::kSetData}) + wire::encoded(wire::SetDataRequest{"/", data, -1});
+    frame += wire::encoded(wire::kMultiEnd);
+    for (int n = 0; n < 10; ++n) server.send(writer.connection, frame);
+
+    const auto clients = server.core().inspect().client_loads()[1].clients;
+    const auto load = std::ranges::find(clients, writer.id, &ClientLoad::session);
+    REQUIRE(load != clients.end());
+    CHECK(load->usage.bytes == 10 * std::ssize(frame));
+    CHECK(load_at(server, "/").bytes > 8 * 40'000);
+    CHECK(load_at(server, "/").bytes < 12 * frame.size());
+}
+
+TEST_CASE("a small lookup passes the slices that wait for the processor", "[core][inspect]") {
+    auto options = default_options();
+    options.work_per_step = 200;
+    Server server(options);
+    server.set_goes_on(false);
+    for (int n = 0; n < 50; ++n) server.look_up(WalkQuery{.below = "/", .deep = true});
+    const auto answered = server.lookups().size();
+    REQUIRE(answered < 10);
+    server.look_up(NodeQuery{"/"}, "10.0.0.1");
+    server.set_goes_on(true);
+    REQUIRE(server.lookups().size() == 51);
+    CHECK(std::holds_alternative<NodeAnswer>(server.lookups()[answered]));
+    CHECK(server.core().inspect().client_loads()[1].clients.size() == 2);
+}

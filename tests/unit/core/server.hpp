@@ -129,6 +129,12 @@ public:
     void send(ConnectionId id, std::string_view frame) { step(ClientFrame{id, frame}); }
     void disconnect(ConnectionId id) { step(ClientClosed{id}); }
 
+    /// Its answer comes to lookups().
+    void look_up(TreeQuery query, std::string_view address = "127.0.0.1") {
+        step(Lookup{{ConnectionId{++connections_}, address}, std::move(query)});
+    }
+    [[nodiscard]] const std::vector<TreeAnswer>& lookups() const { return lookups_; }
+
     struct Session {
         ConnectionId connection{};
         SessionId id{};
@@ -310,6 +316,7 @@ private:
     }
 
     void carry_out(AwaitSent& await, const std::string&) { awaited_.insert(await.connection); }
+    void carry_out(LookupAnswered& done, const std::string&) { lookups_.push_back(*done.answer); }
     void carry_out(LimitHit& hit, const std::string&) { hits_.push_back(hit); }
     void carry_out(SendToClient& send, const std::string& bytes) {
         unreported_[send.connection] += send.size;
@@ -383,6 +390,7 @@ private:
     std::set<ConnectionId> not_reading_;
     std::map<ConnectionId, std::size_t> unreported_;
     std::vector<LimitHit> hits_;
+    std::vector<TreeAnswer> lookups_;
     std::uint64_t connections_ = 0;
     std::vector<AppendToLog> log_;
     std::size_t synced_ = 0;  // records of log_

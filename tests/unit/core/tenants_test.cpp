@@ -201,3 +201,40 @@ TEST_CASE("a write beyond a quota is reported, whether or not it is refused", "[
     CHECK(server.hits(Limit::kSoftQuota) == 1);
     CHECK(server.hits(Limit::kHardQuota) == 1);
 }
+
+TEST_CASE("lookups share the rate of their tenant, and only a few of them wait", "[core][tenants]") {
+    Server server(with_rule("requests=10 for address 127.0.0.1"));
+    const auto count = [&](ErrorCode error) {
+        return std::ranges::count(server.lookups(), error,
+                                  [](const auto& one) { return std::get<core::NodeAnswer>(one).error; });
+    };
+    ask_exists(server, server.connect(), 6);
+    for (int i = 0; i < 100; ++i) server.look_up(core::NodeQuery{"/"});
+    CHECK(count(ErrorCode::kOk) == 5);
+    CHECK(count(ErrorCode::kThrottledOp) == 100 - 5 - 16);
+    server.look_up(core::NodeQuery{"/missing"}, "10.0.0.1");
+    CHECK(count(ErrorCode::kNoNode) == 1);
+    pass(server, 1s);
+    CHECK(count(ErrorCode::kOk) == 15);
+    pass(server, 700ms);
+    server.look_up(core::NodeQuery{"/"});  // the refused ones have left no debt
+    CHECK(count(ErrorCode::kOk) == 22);
+    CHECK(server.core().status().connections == 1);
+    server.core().check_invariants();
+}
+
+TEST_CASE("an export from above a subtree pays its rate, and sees the tree as it is after the wait",
+          "[core][tenants]") {
+    Server server(with_rule("requests=2 for subtree /slow"));
+    const auto super = log_in(server, "super:secret");
+    for (const auto* path : {"/slow", "/slow/a", "/slow/b", "/slow/c"})
+        REQUIRE(server.create(super, path) == ErrorCode::kOk);
+    for (int i = 0; i < 2; ++i) server.look_up(core::WalkQuery{.below = "/", .deep = true, .with_data = true});
+    CHECK(server.lookups().size() == 1);
+    server.ask(super, 1, OpCode::kSetAcl,
+               wire::SetAclRequest{"/slow", wire::AclList{{wire::kRead, {"digest", "ben:hash"}}}, -1});
+    pass(server, 1s);
+    REQUIRE(server.lookups().size() == 2);
+    const auto nodes = [&](int i) { return std::get<core::WalkAnswer>(server.lookups()[i]).nodes.size(); };
+    CHECK(nodes(1) == nodes(0) - 3);
+}

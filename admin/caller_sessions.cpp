@@ -1,0 +1,256 @@
+#include "admin/caller_sessions.hpp"
+
+#include "admin/ask.hpp"
+#include "admin/body.hpp"
+#include "admin/reply.hpp"
+#include "client/as_value.hpp"
+#include "client/client.hpp"
+#include "core/inspect/inspect.hpp"
+#include "net/descriptor.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <fmt/format.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace zabd::admin {
+namespace {
+
+namespace asio = boost::asio;
+using client::kAsValue;
+using Clock = std::chrono::steady_clock;
+
+constexpr const char* kSecretHeader = "x-zabd-session";
+
+[[noreturn]] void fail_unserved(std::string_view why) { throw RequestFailed{error_reply(503, "NotServing", why)}; }
+
+int socket_to_core(server::Queries& queries, const Caller& caller) {
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) return -1;
+    queries.ask([caller, socket = net::Descriptor(ends[0])](server::QueryContext& context) mutable {
+        context.connect(caller, std::move(socket));
+    });
+    return ends[1];
+}
+
+/// The server judges a new session's identities and its tenants' limits at the first request. That should be no write,
+/// whose result would be unknown after the server has closed the connection.
+void require_admitted(const std::error_code& first_result) {
+    if (first_result == client::Errc::kSessionClosedRequireAuth || first_result == client::Errc::kAuthFailed)
+        throw RequestFailed{error_reply(wire::ErrorCode::kSessionClosedRequireAuth, "")};
+    if (first_result)
+        fail_unserved("the server did not admit the session: it has lost its quorum, or a limit is reached");
+}
+
+/// The client ends before the turn does.
+struct SessionVisit {
+    std::shared_ptr<void> turn;
+    CallerClient client;
+};
+
+}  // namespace
+
+struct CallerSessions::Turns {
+    [[nodiscard]] bool is_free(SessionId id, const std::string& address) const {
+        std::size_t own = 0;
+        for (const auto& [session, from] : taken) {
+            if (session == id && (id != SessionId::kNone || from == address)) return false;
+            own += from == address ? 1 : 0;
+        }
+        return taken.size() < kVisitsMax && own < kVisitsMax / 2;
+    }
+
+    std::multimap<SessionId, std::string> taken;  // with the caller's address
+    asio::steady_timer freed;  // cancelled when a turn ends; expires now and then, so that waiters see their deadlines
+};
+
+CallerSessions::CallerSessions(asio::io_context& io, const server::Config& config, server::Queries& queries,
+                               std::size_t shared_max)
+    : config_(config),
+      queries_(queries),
+      executor_(io.get_executor()),
+      shared_max_(shared_max),
+      idle_timer_(io),
+      turns_(std::make_shared<Turns>(Turns{.taken = {}, .freed = asio::steady_timer(io)})) {
+    close_idle_later();
+}
+
+void CallerSessions::stop() {
+    idle_timer_.cancel();
+    shared_.clear();
+}
+
+/// A client would notice only after its timeout.
+asio::awaitable<void> CallerSessions::require_serving() const {
+    auto query = [](server::QueryContext& context) { return context.core().status().serving; };
+    const bool serving = co_await ask(queries_, query);
+    if (!serving) fail_unserved("this server has no quorum: try another member");
+}
+
+CallerClient CallerSessions::connect(const Caller& caller, client::Options options) const {
+    options.operation_timeout = kOperationMax;
+    options.connect_timeout = kOperationMax / 2;
+    options.backoff_max = client::Millis{500};
+    options.request_bytes_max = config_.frame_bytes_max;
+    options.open_socket = [&queries = queries_, caller] { return socket_to_core(queries, caller); };
+    return std::make_shared<client::Client>(executor_, "localhost", options);
+}
+
+// --- shared sessions -------------------------------------------------------------------------------------------------
+
+asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
+    co_await require_serving();
+    if (!shared_.contains(caller.identities)) {
+        make_room();
+        shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
+    }
+    const auto session = shared_.at(caller.identities);
+    session->used = Clock::now();
+    auto client = session->client;
+    if (session->admitted) co_return client;
+    const auto [error] = co_await client->sync("/", kAsValue);
+    if (error) std::erase_if(shared_, [&](const auto& entry) { return entry.second == session; });
+    require_admitted(error);
+    session->admitted = true;
+    co_return client;
+}
+
+void CallerSessions::make_room() {
+    if (shared_.size() < shared_max_) return;
+    const auto need = [](const auto& entry) { return std::pair(entry.second->client.use_count(), entry.second->used); };
+    const auto spare = std::ranges::min_element(shared_, {}, need);
+    if (spare->second->client.use_count() > 1) fail_unserved("too many different callers write at once: try again");
+    shared_.erase(spare);
+}
+
+void CallerSessions::close_idle_later() {
+    idle_timer_.expires_after(kIdleMax / 6);
+    idle_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+        if (cancelled) return;
+        std::erase_if(shared_, [](const auto& entry) {
+            return entry.second->client.use_count() == 1 && Clock::now() - entry.second->used >= kIdleMax;
+        });
+        close_idle_later();
+    });
+}
+
+asio::awaitable<CallerClient> CallerSessions::named_or_shared(const Call& call) {
+    return names_session(call.request) ? visit(call) : shared(call.caller);
+}
+
+asio::awaitable<CallerClient> CallerSessions::shared_only(const Call& call) {
+    if (names_session(call.request))
+        throw BadRequest{"this write cannot be made in a session: leave out the header X-Zabd-Session"};
+    return shared(call.caller);
+}
+
+// --- owned sessions --------------------------------------------------------------------------------------------------
+
+asio::awaitable<CallerClient> CallerSessions::open(const Call& call, client::Millis timeout) {
+    co_await require_serving();
+    const auto turn = co_await take_turn(SessionId::kNone, call.caller.address);
+    co_await require_room_for(call.caller.address);
+    timeout = std::min(std::max(timeout, config_.session_timeout_min), config_.session_timeout_max);
+    auto client = connect(call.caller, {.session_timeout = timeout, .renew_session = false});
+    const auto [error] = co_await client->sync("/", kAsValue);
+    require_admitted(error);
+    opened_.emplace(client->session().id, call.caller.address);  // from session() on it outlives its client
+    co_return client;
+}
+
+asio::awaitable<CallerClient> CallerSessions::try_visit(const Call& call, SessionSecret secret) {
+    co_await require_serving();
+    const auto visit = std::make_shared<SessionVisit>();
+    visit->turn = co_await take_turn(secret.session.id, call.caller.address);
+    // The caller may have repeated the request elsewhere long ago, and gone on.
+    if (call.request.hung_up()) fail_unserved("the caller has closed its connection; nothing was done");
+    const auto timeout = std::min(std::max(secret.timeout, config_.session_timeout_min), config_.session_timeout_max);
+    visit->client =
+        connect(call.caller, {.session_timeout = timeout, .session = secret.session, .renew_session = false});
+    static_cast<void>(visit->client->session());  // from now on its destructor leaves the session open
+    const auto [error] = co_await visit->client->connected(kOperationMax, kAsValue);
+    if (error == client::Errc::kSessionExpired) co_return nullptr;
+    if (error) fail_unserved("this server did not confirm the session in time: try another member");
+    co_return CallerClient(visit, visit->client.get());
+}
+
+asio::awaitable<CallerClient> CallerSessions::visit(const Call& call) {
+    const auto secret = require_session(call.request);
+    auto client = co_await try_visit(call, secret);
+    if (!client) throw RequestFailed{session_ended_reply()};
+    co_return client;
+}
+
+/// Client::close() does not tell whether it has succeeded. It fails if the owner takes the connection away.
+asio::awaitable<bool> CallerSessions::close(const Call& call, SessionSecret secret) {
+    constexpr int kAttemptsMax = 8;
+    for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+        const auto client = co_await try_visit(call, secret);
+        if (!client) co_return attempt != 0;
+        co_await client->close(kAsValue);
+        const bool open = co_await is_open(secret.session.id);
+        if (!open) co_return true;
+    }
+    throw RequestFailed{
+        error_reply(504, "Timeout", "the session is still open: its client resumed it after every attempt")};
+}
+
+asio::awaitable<std::shared_ptr<void>> CallerSessions::take_turn(SessionId id, std::string address) {
+    const auto deadline = Clock::now() + kOperationMax;
+    while (!turns_->is_free(id, address)) {
+        if (Clock::now() >= deadline) fail_unserved("too many requests of sessions are under way: try again");
+        if (turns_->freed.expiry() <= Clock::now()) turns_->freed.expires_after(kOperationMax / 10);
+        co_await turns_->freed.async_wait(kAsValue);
+    }
+    const auto turn = turns_->taken.emplace(id, address);
+    co_return std::shared_ptr<void>(this, [weak = std::weak_ptr(turns_), turn](void*) {
+        const auto turns = weak.lock();
+        if (!turns) return;
+        turns->taken.erase(turn);
+        turns->freed.cancel();
+    });
+}
+
+asio::awaitable<void> CallerSessions::require_room_for(std::string address) {
+    const auto max = config_.connections_per_address_max;
+    const auto has_room = [&] {
+        const auto count = std::ranges::count_if(opened_, [&](const auto& entry) { return entry.second == address; });
+        return opened_.size() + turns_->taken.count(SessionId::kNone) <= kOpenedMax &&
+               (max == 0 || std::cmp_less(count, max));
+    };
+    if (has_room()) co_return;
+    auto query = [opened = opened_](server::QueryContext& context) mutable {
+        std::erase_if(opened,
+                      [&](const auto& entry) { return context.core().inspect().session(entry.first).has_value(); });
+        return std::move(opened);
+    };
+    const auto ended = co_await ask(queries_, std::move(query));
+    for (const auto& entry : ended) opened_.erase(entry.first);
+    if (has_room()) co_return;
+    const auto why = fmt::format(
+        "this server opens at most {} sessions over HTTP, and maxClientCnxns={} for one address", kOpenedMax, max);
+    throw RequestFailed{error_reply(503, "TooManySessions", why)};
+}
+
+asio::awaitable<bool> CallerSessions::is_open(SessionId id) const {
+    return ask(queries_,
+               [id](server::QueryContext& context) { return context.core().inspect().session(id).has_value(); });
+}
+
+bool names_session(const http::Request& request) { return request.headers.contains(kSecretHeader); }
+
+SessionSecret require_session(const http::Request& request) {
+    const auto secret = SessionSecret::parse(request.header(kSecretHeader));
+    if (!secret) throw BadRequest{"this needs the header X-Zabd-Session with a secret from POST /api/v1/sessions"};
+    return *secret;
+}
+
+http::Response session_ended_reply() {
+    return error_reply(410, "SessionExpired",
+                       "the session has ended, with its locks and ephemeral nodes, or the secret is wrong");
+}
+
+}  // namespace zabd::admin

@@ -1,0 +1,85 @@
+#include "core/clients/lookups.hpp"
+
+#include "base/assert.hpp"
+#include "core/inspect/tree_walk.hpp"
+#include "core/request.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace zabd::core {
+namespace {
+
+struct LookedUp {
+    TreeAnswer answer;
+    std::string frame;  // of the request that it counts as
+    std::size_t answer_bytes = 0;
+    std::size_t nodes_read = 1;
+};
+
+std::string read_frame_of(wire::OpCode op, std::string_view path) {
+    return wire::encoded(wire::RequestHeader{0, op}) + wire::encoded(wire::ReadRequest{path});
+}
+
+std::string multi_read_frame_of(const std::vector<NodeView>& nodes) {
+    auto frame = wire::encoded(wire::RequestHeader{0, wire::OpCode::kMultiRead});
+    for (const auto& node : nodes) {
+        frame += wire::encoded(wire::MultiHeader{wire::OpCode::kGetData});
+        frame += wire::encoded(wire::ReadRequest{node.path});
+    }
+    return frame + wire::encoded(wire::kMultiEnd);
+}
+
+LookedUp look_up(const WalkContext& context, const NodeQuery& query) {
+    auto answer = find_node(context, query.path);
+    const auto data = answer.node.data.size();
+    const auto bytes = sizeof(wire::Stat) + answer.node.bytes() - data + std::min(data, query.data_bytes_used);
+    return {std::move(answer), read_frame_of(wire::OpCode::kGetData, query.path), bytes};
+}
+
+LookedUp look_up(const WalkContext& context, const WalkQuery& query) {
+    auto answer = walk(context, query);
+    auto frame =
+        query.with_data ? multi_read_frame_of(answer.nodes) : read_frame_of(wire::OpCode::kGetChildren2, query.below);
+    std::size_t bytes = 0;
+    for (const auto& node : answer.nodes) bytes += sizeof(wire::Stat) + node.bytes();
+    const auto nodes_read = 1 + answer.nodes_read;
+    return {std::move(answer), std::move(frame), bytes, nodes_read};
+}
+
+}  // namespace
+
+/// Only the answer tells what a slice costs. One that has to wait is dropped, and read again under the ACLs of then.
+void Lookups::serve(Client& client, Outputs& out) {
+    ZABD_ASSERT(client.phase == Client::Phase::kNew);
+    const auto context = WalkContext::of(core_.pipeline, core_.options, client.identities);
+    auto found = std::visit([&](const auto& query) { return look_up(context, query); }, *client.lookup);
+    const auto request = parse_request(found.frame, client.heard);
+    ZABD_ASSERT(request);
+    const auto work = found.nodes_read * Work::kItem + Work::of_bytes(found.answer_bytes);
+    core_.work.add(work);
+
+    if (tenants_.any()) {
+        const bool may_wait = delayed_.size() < kDelayedMax || delayed_.contains(client.id);
+        if (!may_wait && tenants_.would_delay(client, *request, out)) {
+            std::visit([](auto& answer) { answer = {.error = wire::ErrorCode::kThrottledOp}; }, found.answer);
+            return finish(client, std::move(found.answer), out);
+        }
+        if (!tenants_.lets_pass(client, *request, found.answer_bytes, out)) return void(delayed_.insert(client.id));
+    }
+    loads_.note(client, *request, {found.answer_bytes, work});
+    replies_.count_reply(client, {{0, core_.zxid_applied()}, request->since, false, request->header.op},
+                         found.answer_bytes, out);
+    finish(client, std::move(found.answer), out);
+}
+
+void Lookups::finish(Client& client, TreeAnswer answer, Outputs& out) {
+    delayed_.erase(client.id);
+    ++core_.status.traffic.sent;
+    out.items.emplace_back(LookupAnswered{client.id, std::make_shared<TreeAnswer>(std::move(answer))});
+    replies_.note_closed(client);
+}
+
+}  // namespace zabd::core

@@ -1,0 +1,71 @@
+// Reads of the tree that ZooKeeper's protocol lacks: all of a node at once, and a subtree in slices.
+#pragma once
+
+#include "base/bytes.hpp"
+#include "wire/acl.hpp"
+#include "wire/error_codes.hpp"
+#include "wire/stat.hpp"
+#include "znode/owner.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace zabd::core {
+
+struct NodeView {
+    std::string path;
+    /// Whether the identities have READ permission. If not, the fields below are empty, except `acl` if they have
+    /// ADMIN.
+    bool readable = false;
+    wire::Stat stat{};
+    znode::Kind kind = znode::Kind::kPersistent;
+    std::int64_t ttl_ms = 0;
+    Bytes data{};         // if asked for
+    wire::AclList acl{};  // if asked for; without ADMIN permission the hashes of digests are hidden
+
+    /// Of its path, data and ACL.
+    [[nodiscard]] std::size_t bytes() const {
+        auto sum = path.size() + data.size();
+        for (const auto& entry : acl) sum += sizeof entry + entry.id.id.size();
+        return sum;
+    }
+};
+
+/// The error of NodeAnswer and WalkAnswer while the tree is not in memory (Residence).
+inline constexpr auto kTreeEvicted = wire::ErrorCode::kThrottledOp;
+
+struct NodeQuery {
+    std::string path;
+    std::size_t data_bytes_used = SIZE_MAX;  // the caller passes no more on, and is charged for no more
+};
+struct NodeAnswer {
+    wire::ErrorCode error = wire::ErrorCode::kOk;  // kNoNode, kNoAuth, or kBadArguments: invalid path
+    NodeView node{};                               // with data and ACL
+};
+
+struct WalkQuery {
+    std::string below;            // list the nodes below this one
+    bool deep = false;            // true: all levels, parents first; false: its children. Siblings in order of creation
+    std::string cursor{};         // empty: from the start; else WalkAnswer::next of the previous slice
+    std::size_t nodes_max = 256;  // nodes to look at; at least 1
+    std::size_t bytes_max = 256 << 10;  // of paths, data and ACLs in the answer; a single node may exceed it
+    bool with_data = false;
+    bool with_acl = false;
+};
+struct WalkAnswer {
+    /// kNoNode and kNoAuth: of `below`. kBadArguments: the path or the cursor is invalid, or a leader's snapshot has
+    /// replaced the tree since the cursor was returned.
+    wire::ErrorCode error = wire::ErrorCode::kOk;
+    std::vector<NodeView> nodes{};
+    std::string next{};     // empty: there is no more
+    std::size_t total = 0;  // children of `below` now
+    std::size_t nodes_read = 0;
+};
+
+using TreeQuery = std::variant<NodeQuery, WalkQuery>;
+using TreeAnswer = std::variant<NodeAnswer, WalkAnswer>;
+
+}  // namespace zabd::core
