@@ -3,6 +3,7 @@
 #include "admin/reply.hpp"
 #include "base/base64.hpp"
 #include "base/host_port.hpp"
+#include "base/text.hpp"
 #include "server/config/key_values.hpp"
 #include "znode/acl_rules.hpp"
 
@@ -75,12 +76,12 @@ bool is_own_origin(std::string_view origin, const http::Request& request) {
 }
 
 bool is_json(std::string_view content_type) {
-    auto type = content_type.substr(0, content_type.find(';'));
-    while (type.ends_with(' ')) type.remove_suffix(1);
-    return equal_but_for_case("application/json", type);
+    return equal_but_for_case("application/json", trimmed(content_type.substr(0, content_type.find(';'))));
 }
 
 bool is_read(const http::Request& request) { return request.method == "GET" || request.method == "HEAD"; }
+
+bool has_script_header(const http::Request& request) { return request.header("x-zabd-request") == "1"; }
 
 Refused refused(unsigned status, std::string_view code, std::string_view message) {
     return {.response = error_reply(status, code, message)};
@@ -104,10 +105,12 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
     // As ZooKeeper's users send it. No form can have this type, so no page of another site can send it unasked.
     if (takes_file && equal_but_for_case("application/octet-stream", request.header("content-type")))
         return std::nullopt;
-    if (request.header("x-zabd-request") != "1") {
+    if (!has_script_header(request)) {
         return refused(403, "Forbidden", "requests other than GET need the header X-Zabd-Request: 1");
     }
-    if (request.body_bytes != 0 && !is_json(request.header("content-type"))) {
+    // Some clients send chunks even if they have no body.
+    const bool has_body = request.body_bytes != 0 || (request.chunked && request.headers.contains("content-type"));
+    if (has_body && !is_json(request.header("content-type"))) {
         return refused(415, "UnsupportedMediaType",
                        "a request with a body needs the header Content-Type: application/json");
     }
@@ -118,6 +121,7 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
 
 Access::Access(const server::Config& config)
     : config_(config.admin),
+      proxies_(config.admin.trusted_proxies),
       super_digest_(config.super_digest),
       digest_algorithm_(config.digest_algorithm),
       digest_identities_(config.digest_enabled),
@@ -144,13 +148,14 @@ bool Access::is_own_host(std::string_view text) const {
     });
 }
 
-std::optional<Refused> Access::check_site(const http::Request& request) const {
-    if (!is_own_host(request.header("host"))) {
+std::optional<Refused> Access::check_site(const http::Request& request, bool is_public) const {
+    // Only HTTP/1.0 may lack the header, and no browser does.
+    if (request.headers.contains("host") && !is_own_host(request.header("host"))) {
         return refused(421, "Misdirected",
                        "the Host header does not name this server: add the name to zabd.admin.hosts");
     }
     const auto origin = request.header("origin");
-    if (!origin.empty() && !is_own_origin(origin, request)) {
+    if (!origin.empty() && !is_public && !has_script_header(request) && !is_own_origin(origin, request)) {
         return refused(403, "Forbidden", "the request comes from a page of another origin");
     }
     const auto site = request.header("sec-fetch-site");
@@ -209,7 +214,7 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
 std::optional<Caller> Access::authenticated(std::string_view authorization) const {
     const auto blank = authorization.find(' ');
     const auto scheme = authorization.substr(0, blank);
-    const auto given = blank == authorization.npos ? std::string_view{} : authorization.substr(blank + 1);
+    const auto given = blank == authorization.npos ? std::string_view{} : trimmed(authorization.substr(blank));
     if (equal_but_for_case("bearer", scheme)) {
         const bool is_operator = same_secret(config_.operator_token, given);
         const bool is_reader = same_secret(config_.reader_token, given);

@@ -7,7 +7,8 @@
 //           every address is accepted while the server listens on all interfaces.
 // Sites     There are no cookies and no CORS headers, so another site's page has no credentials to use and cannot read
 //           responses. Where no credentials are needed, Origin, Sec-Fetch-Site and a header that only scripts of the
-//           same origin can set protect against blind writes.
+//           same origin can set protect against blind writes. A proxy may rewrite Host, so that the Origin of our own
+//           page looks foreign. That header proves the origin then, because no CORS preflight ever succeeds.
 // Secrets   are compared by their hashes in constant time, and always with all configured ones. Unknown user and wrong
 //           password give the same answer. After a failed login, further refusals to the same address are delayed;
 //           correct credentials are never delayed. Wrong passwords also count for a core::LoginLimit.
@@ -15,6 +16,7 @@
 
 #include "admin/http/http.hpp"
 #include "admin/router.hpp"
+#include "admin/trusted_proxies.hpp"
 #include "base/time.hpp"
 #include "core/clients/login_limit.hpp"
 #include "server/config/config.hpp"
@@ -43,8 +45,10 @@ public:
 
     explicit Access(const server::Config& config);
 
+    [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.
-    [[nodiscard]] std::optional<Refused> check_site(const http::Request& request) const;
+    /// `is_public`: any Origin may ask, as for the scripts of the page.
+    [[nodiscard]] std::optional<Refused> check_site(const http::Request& request, bool is_public = false) const;
     /// Call after check_site(). Returns the authenticated caller if it has the role `needs`. AccessRole::kNobody: everybody
     /// is accepted, as an anonymous caller without a role. `takes_file`: the body need not be JSON.
     [[nodiscard]] std::variant<Caller, Refused> caller_of(const http::Request& request, AccessRole needs, Instant now,
@@ -61,6 +65,7 @@ private:
     std::chrono::milliseconds delay_after_failure(const std::string& address, Instant now);
 
     server::AdminConfig config_;
+    TrustedProxies proxies_;
     std::string super_digest_;
     std::string digest_algorithm_;  // of ACLs and the super user. The lists of users always have SHA-1
     bool digest_identities_;

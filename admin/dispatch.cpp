@@ -54,8 +54,9 @@ asio::awaitable<http::Response> refuse(Refused refused) {
 /// A body is there up to four times: as it came, parsed, decoded, and as a request to the client port.
 asio::awaitable<void> receive_body(const Route& route, http::Request& request) {
     constexpr std::size_t kValuesBytes = 8 << 10;  // of a usual JSON body, besides its text
-    co_await request.memory->reserve(4 * request.body_bytes + kValuesBytes);
-    co_await request.read_body();
+    constexpr std::size_t kCopies = 4;
+    co_await request.memory->reserve(kCopies * request.body_bytes + kValuesBytes);
+    co_await request.read_body(kCopies);
     const bool is_json = route.file_bytes_max == 0 && !route.takes_any_type;
     request.memory->use(request.body.size() + (is_json ? parsed_bytes(request.body) : 0));
 }
@@ -75,11 +76,16 @@ asio::awaitable<http::Response> call_within_memory(const Route& route, Call call
 }
 
 asio::awaitable<http::Response> answer(const Router& router, Access& access, http::Request request) {
+    auto address = access.proxies().caller_address(request.remote_address, request.header("x-forwarded-for"));
+    if (!address) co_return error_reply(400, "Refused", "the proxy's entry in X-Forwarded-For is not an IP address");
+    request.remote_address = std::move(*address);
     auto found = router.find(request.method, request.path);
-    if (request.body_bytes > std::max(http::kPlainBodyBytesMax, found.route ? found.route->file_bytes_max : 0))
+    request.body_bytes_max = std::max(http::kPlainBodyBytesMax, found.route ? found.route->file_bytes_max : 0);
+    if (request.body_bytes > request.body_bytes_max)
         co_return error_reply(413, "Refused", "the body of the request is too large");
     const bool probe = found.route != nullptr && found.route->is_probe;
-    if (auto refused = access.check_site(request); refused && !probe) co_return std::move(refused->response);
+    const bool is_public = found.route != nullptr && found.route->needs == AccessRole::kNobody;
+    if (auto refused = access.check_site(request, is_public); refused && !probe) co_return std::move(refused->response);
     if (found.route == nullptr) co_return no_such_route(found.allowed);
     // Clients call raw bytes anything. It is X-Zabd-Request that keeps other sites out, and it is still required.
     if (found.route->takes_any_type) request.headers["content-type"] = "application/json";
@@ -113,6 +119,7 @@ asio::awaitable<http::Response> dispatch(const Router& router, Access& access, h
     auto task = answer(router, access, std::move(request));
     auto response = co_await std::move(task);
     add_common_headers(response);
+    if (response.stream) response.headers.emplace_back("X-Accel-Buffering", "no");  // else nginx holds events back
     co_return response;
 }
 

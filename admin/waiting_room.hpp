@@ -13,8 +13,8 @@
 
 namespace zabd::admin {
 
-/// Of the member or parameter wait_ms.
-inline constexpr std::int64_t kWaitMsDefault = 60'000;
+/// Of the member or parameter wait_ms. By default nginx gives up on an answer after 60 s.
+inline constexpr std::int64_t kWaitMsDefault = 55'000;
 inline constexpr std::int64_t kWaitMsMax = 3'600'000;
 /// How often a request that waits looks whether its caller is still there.
 inline constexpr std::chrono::milliseconds kWaitStep{100};

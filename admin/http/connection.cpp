@@ -29,9 +29,13 @@ std::string chunk_size(std::size_t bytes) {
 
 }  // namespace
 
-asio::awaitable<void> Request::read_body() {
+asio::awaitable<void> Request::read_body(std::size_t copies) {
     body.reserve(body_bytes);
-    while (body.size() < body_bytes) co_await read_more(body);
+    for (bool more = chunked || body.size() < body_bytes; more;) {
+        more = co_await read_more(body);
+        memory->reserve_now(copies * body.size());
+    }
+    body.shrink_to_fit();
 }
 
 Connection::Connection(asio::io_context& io, std::shared_ptr<Shared> shared, const net::Accepted& accepted)
@@ -50,8 +54,10 @@ asio::awaitable<void> Connection::run(bool refused) {
     if (refused) {
         co_await send_refusal(503, "too many connections");
     } else {
-        const bool whole = co_await read_head();  // named: g++ 12 miscompiles it as the condition
-        if (whole) co_await answer();
+        bool whole = co_await read_head();  // named: g++ 12 miscompiles it as the condition
+        if (whole) whole = co_await answer();
+        if (!whole && parser_.state() == Parser::State::kRefused)
+            co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
     }
     expire_after(kFinishTimeout);
     co_await transport_.finish();
@@ -59,7 +65,7 @@ asio::awaitable<void> Connection::run(bool refused) {
     transport_.close();
 }
 
-/// False: the connection broke, or a refusal was sent.
+/// False: the connection broke, or the parser has refused the request.
 asio::awaitable<bool> Connection::read_head() {
     std::array<char, kHttpReadBytes> buffer{};
     while (parser_.state() == Parser::State::kHead) {
@@ -67,31 +73,25 @@ asio::awaitable<bool> Connection::read_head() {
         if (size == 0) co_return false;
         parser_.feed({buffer.data(), size});
     }
-    if (parser_.state() != Parser::State::kRefused) co_return true;
-    co_await send_refusal(parser_.refusal().status, parser_.refusal().why);
-    co_return false;
+    co_return parser_.state() != Parser::State::kRefused;
 }
 
-asio::awaitable<bool> Connection::read_more(std::string& body) {
-    if (body_bytes_left_ == 0) co_return false;
+asio::awaitable<bool> Connection::read_more(std::string& body, std::uint64_t bytes_max) {
+    if (parser_.state() == Parser::State::kComplete) co_return false;
     const bool first = !std::exchange(body_begun_, true);
     if (first && parser_.continue_wanted()) co_await send_bytes("HTTP/1.1 100 Continue\r\n\r\n");
-    if (first || body_is_file_) expire_after(shared_->options.request_timeout);
-    const auto before = body.size();
-    body.resize(before + std::min<std::uint64_t>(body_bytes_left_, kPieceBytes));
-    const auto room = std::span(body).subspan(before);
-    const auto size = co_await transport_.read_some(room);
-    if (size == 0) throw BrokenBody{};
-    body.resize(before + size);
-    body_bytes_left_ -= size;
-    if (body_bytes_left_ == 0 || body_is_file_) expire_after(kNoTimeout);
+    const auto is_file = [this] { return parser_.known_body_bytes() > kPlainBodyBytesMax; };
+    if (first || is_file()) expire_after(shared_->options.request_timeout);
+    std::array<char, kHttpReadBytes> buffer{};
+    const auto size = co_await transport_.read_some(buffer);
+    const auto state = parser_.feed_body({buffer.data(), size}, body, bytes_max);
+    if (size == 0 || state == Parser::State::kRefused) throw BrokenBody{};
+    if (state == Parser::State::kComplete || is_file()) expire_after(kNoTimeout);
     co_return true;
 }
 
 Request Connection::take_request() {
     auto request = parser_.take_request();
-    body_bytes_left_ = request.body_bytes - request.body.size();
-    body_is_file_ = request.body_bytes > kPlainBodyBytesMax;
     request.remote_address = remote_address_;
     request.tls = transport_.tls() != nullptr;
     if (request.tls) request.certificate = transport_.tls()->peer_subject();
@@ -99,13 +99,14 @@ Request Connection::take_request() {
         const auto self = weak.lock();
         return self && self->transport_.peer_has_closed();
     };
-    request.read_more = [this](std::string& body) { return read_more(body); };
+    request.body_source = [this](std::string& body, std::uint64_t bytes_max) { return read_more(body, bytes_max); };
     shared_->memory->bytes_max = shared_->options.memory_bytes_max(shared_->memory->bytes_reserved);
     request.memory = std::make_shared<Reservation>(shared_->memory);
     return request;
 }
 
-asio::awaitable<void> Connection::answer() {
+/// False: the body is broken, and nothing was sent.
+asio::awaitable<bool> Connection::answer() {
     expire_after(kNoTimeout);
     auto request = take_request();
     const auto memory = request.memory;
@@ -113,7 +114,7 @@ asio::awaitable<void> Connection::answer() {
     try {
         response = co_await shared_->handler(std::move(request));
     } catch (const BrokenBody&) {
-        co_return;
+        co_return false;
     } catch (const std::exception& exception) {
         report_failure(exception.what());
         response = {};
@@ -134,6 +135,7 @@ asio::awaitable<void> Connection::answer() {
     } else {
         co_await send(response);
     }
+    co_return true;
 }
 
 asio::awaitable<void> Connection::send(const Response& response) {

@@ -40,9 +40,9 @@ public:
 
 private:
     boost::asio::awaitable<bool> read_head();
-    boost::asio::awaitable<bool> read_more(std::string& body);
+    boost::asio::awaitable<bool> read_more(std::string& body, std::uint64_t bytes_max);
     [[nodiscard]] Request take_request();
-    boost::asio::awaitable<void> answer();
+    boost::asio::awaitable<bool> answer();
     boost::asio::awaitable<void> send(const Response& response);
     boost::asio::awaitable<void> send_refusal(unsigned status, std::string_view why);
     boost::asio::awaitable<void> send_stream(const Response& response);
@@ -56,8 +56,6 @@ private:
     boost::asio::steady_timer deadline_;
     Parser parser_;
     std::string remote_address_;
-    std::uint64_t body_bytes_left_ = 0;
-    bool body_is_file_ = false;
     bool body_begun_ = false;
 };
 

@@ -4,11 +4,10 @@
 //           needed.
 // Order     Each connection serves one request, answered with `Connection: close`. This prevents request smuggling,
 //           where a proxy and this server disagree about where a request ends.
-// Strict    Ambiguous requests are refused with 400: a repeated header, no Host header, a target that does not begin
-//           with /, a % without two hexadecimal digits, a NUL in the path.
+// Strict    Ambiguous requests are refused with 400: no Host header or two, both Content-Length and Transfer-Encoding,
+//           a % without two hexadecimal digits, a NUL in the path.
 // Bounds    Options limits the size of head and body and the number of connections (431, 413, 503). A request that
-//           is not complete in time, or a client that does not accept data in time, is disconnected. A body needs
-//           Content-Length: Transfer-Encoding is refused with 411, and with 400 if Content-Length is present too.
+//           is not complete in time, or a client that does not accept data in time, is disconnected.
 // Bodies    The handler is called after the head, and reads the body if it accepts the request.
 // Errors    An exception of the handler is answered with 500 and reported to Options::on_failure. If the client
 //           disconnects, the handler's coroutine ends at its next write.
@@ -41,28 +40,31 @@ namespace zabd::admin::http {
 /// A larger body is a file, which may take as long as bytes keep coming.
 inline constexpr std::size_t kPlainBodyBytesMax = 2 << 20;
 
-/// The client has left, or is too slow. It gets no answer.
+/// The client has left or is too slow, or its chunks are malformed or too large. The server answers, if it can.
 struct BrokenBody {};
 
 struct Request {
     std::string method;                             // "GET"
     std::string path;                               // percent-decoded; begins with /, contains no NUL
     std::multimap<std::string, std::string> query;  // percent-decoded
-    std::map<std::string, std::string> headers;     // names in lower case; a repeated header was refused with 400
+    std::map<std::string, std::string> headers;     // names in lower case; repeated ones are joined by commas
     std::string body;                               // whole only after read_body()
-    std::string remote_address;  // IP address of the socket without the port; X-Forwarded-For is ignored
+    std::string remote_address;  // IP address of the socket; behind a trusted proxy, dispatch() sets the caller's
     bool tls = false;
     std::vector<std::string> certificate{};  // spellings of the subject of the client's, which is trusted; or none
     /// Whether the client has closed its side of the connection by now. Does not wait.
     std::function<bool()> hung_up = [] { return false; };
 
-    std::uint64_t body_bytes = 0;  // as Content-Length says
-    /// Appends the next bytes of the body to the string. False: there are no more. Throws BrokenBody.
-    std::function<boost::asio::awaitable<bool>(std::string&)> read_more{};
+    std::uint64_t body_bytes = 0;      // as Content-Length says
+    bool chunked = false;              // then body_bytes is 0
+    std::uint64_t body_bytes_max = 0;  // a handler may lower it before it reads
+    std::function<boost::asio::awaitable<bool>(std::string&, std::uint64_t bytes_max)> body_source{};
     std::shared_ptr<Reservation> memory = std::make_shared<Reservation>();  // until the answer is sent
 
-    /// Completes `body`.
-    boost::asio::awaitable<void> read_body();
+    /// Appends the next bytes of the body, perhaps none. False: there are no more. Throws BrokenBody.
+    boost::asio::awaitable<bool> read_more(std::string& into) const { return body_source(into, body_bytes_max); }
+    /// Completes `body`, and reserves memory for so many `copies` as it grows. Throws BrokenBody or NoMemory.
+    boost::asio::awaitable<void> read_body(std::size_t copies = 1);
     /// The first parameter of that name; nullopt: there is none.
     [[nodiscard]] std::optional<std::string> parameter(std::string_view name) const;
     /// The header's value; empty if there is none.

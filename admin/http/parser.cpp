@@ -19,8 +19,26 @@ namespace beast = boost::beast;
 Parser::Refusal refusal_of(const boost::beast::error_code& error) {
     if (error == beast::http::error::header_limit) return {431, "the head of the request is too large"};
     if (error == beast::http::error::bad_version) return {505, "only HTTP/1.0 and HTTP/1.1 are supported"};
-    if (error == beast::http::error::bad_transfer_encoding) return {400, "Transfer-Encoding is not supported"};
     return {400, "this is not a valid HTTP/1.1 request"};
+}
+
+/// A repeated header is one list (RFC 9110, 5.3). False: it is no list, and a proxy may have gone by the other value.
+bool add_header(const std::string& name, std::string_view value, Request& request) {
+    const auto [header, first] = request.headers.try_emplace(name, value);
+    if (first) return true;
+    header->second.append(", ").append(value);
+    return name != "host" && name != "content-length" && name != "content-type" && name != "authorization";
+}
+
+/// The path and query of a target in any form (RFC 9112, 3.2). The host of a whole URL replaces the Host header.
+std::string origin_form(std::string target, Request& request) {
+    if (target == "*" && request.method == "OPTIONS") return "/";
+    const auto scheme = lowered(target.substr(0, target.find("//")));
+    if (!target.contains("//") || (scheme != "http:" && scheme != "https:")) return target;
+    target.erase(0, scheme.size() + 2);
+    const auto& host = request.headers["host"] = target.substr(0, target.find_first_of("/?#"));
+    target.erase(0, host.size());
+    return target.starts_with('/') ? target : '/' + target;
 }
 
 bool add_parameters(std::string_view query, std::multimap<std::string, std::string>& parameters) {
@@ -76,13 +94,14 @@ std::string_view Request::header(std::string_view lower_case_name) const {
 
 struct Parser::Impl {
     beast::http::request_parser<beast::http::empty_body> parser;  // gets only the head
-    std::string unparsed;  // an incomplete line that the Beast parser did not accept yet
+    std::string unparsed;           // an incomplete line that the Beast parser did not accept yet
+    std::size_t skipped_bytes = 0;  // of empty lines before the request (RFC 9112, 2.2)
 };
 
 Parser::Parser(Limits limits) : impl_(std::make_unique<Impl>()), limits_(limits) {
     ZABD_ASSERT(limits.head_bytes_max <= std::numeric_limits<std::uint32_t>::max());
     impl_->parser.header_limit(static_cast<std::uint32_t>(limits.head_bytes_max));
-    impl_->parser.body_limit(boost::none);  // examine_head() checks it
+    impl_->parser.body_limit(boost::none);  // feed_body() checks it
 }
 
 Parser::~Parser() = default;
@@ -93,7 +112,9 @@ Parser::State Parser::refuse(unsigned status, std::string_view why) {
 }
 
 Parser::State Parser::feed(std::string_view bytes) {
-    auto& [parser, unparsed] = *impl_;
+    auto& [parser, unparsed, skipped_bytes] = *impl_;
+    for (; !parser.got_some() && (bytes.starts_with('\r') || bytes.starts_with('\n')); bytes.remove_prefix(1))
+        if (++skipped_bytes > limits_.head_bytes_max) return refuse(431, "the head of the request is too large");
     unparsed.append(bytes);
     while (state_ == State::kHead) {
         boost::beast::error_code error;
@@ -115,8 +136,14 @@ Parser::State Parser::feed(std::string_view bytes) {
         if (unparsed.empty()) break;
     }
     if (state_ != State::kBody) return state_;
-    request_.body.append(std::exchange(unparsed, {}), 0, request_.body_bytes - request_.body.size());
-    if (request_.body.size() == request_.body_bytes) state_ = State::kComplete;
+    return feed_body(std::exchange(unparsed, {}), request_.body, limits_.body_bytes_max);
+}
+
+Parser::State Parser::feed_body(std::string_view bytes, std::string& body, std::uint64_t bytes_max) {
+    ZABD_ASSERT(state_ == State::kBody);
+    if (!body_.feed(bytes, body)) return refuse(400, "the chunks of the body are malformed");
+    if (known_body_bytes() > bytes_max) return refuse(413, "the body of the request is too large");
+    if (body_.done()) state_ = State::kComplete;
     return state_;
 }
 
@@ -124,17 +151,16 @@ Parser::State Parser::examine_head() {
     const auto& message = impl_->parser.get();
     for (const auto& field : message) {
         const auto name = lowered({field.name_string().data(), field.name_string().size()});
-        const bool first = request_.headers.emplace(name, std::string(field.value())).second;
-        if (!first) return refuse(400, "a header occurs twice");
+        if (!add_header(name, {field.value().data(), field.value().size()}, request_))
+            return refuse(400, "Host, Authorization, Content-Type or Content-Length occurs twice");
     }
-    const std::string target{message.target()};
     request_.method = std::string(message.method_string());
     is_head_ = request_.method == "HEAD";
     accepts_chunks_ = message.version() >= 11;
-    if (request_.headers.contains("transfer-encoding")) return refuse(411, "a body needs Content-Length");
     if (accepts_chunks_ && !request_.headers.contains("host")) return refuse(400, "the Host header is missing");
+    const auto target = origin_form(std::string(message.target()), request_);
     if (!target.starts_with('/') || target.find('#') != target.npos)
-        return refuse(400, "the request target must be a path that begins with /");
+        return refuse(400, "the request target must be a URL, or a path that begins with /");
     const auto question = target.find('?');
     const auto path = percent_decoded(std::string_view{target}.substr(0, question));
     if (!path || path->find('\0') != path->npos) return refuse(400, "the path has an invalid % escape or a NUL");
@@ -142,9 +168,21 @@ Parser::State Parser::examine_head() {
     if (question != target.npos && !add_parameters(std::string_view{target}.substr(question + 1), request_.query)) {
         return refuse(400, "the query has an invalid % escape");
     }
-    request_.body_bytes = impl_->parser.content_length().value_or(0);
-    if (request_.body_bytes > limits_.body_bytes_max) return refuse(413, "the body of the request is too large");
-    if (const auto expected = request_.header("expect"); !expected.empty()) {
+    return examine_framing();
+}
+
+Parser::State Parser::examine_framing() {
+    request_.chunked = request_.headers.contains("transfer-encoding");
+    if (request_.chunked) {
+        const auto codings = lowered(trimmed(request_.header("transfer-encoding"), ", \t"));
+        if (!accepts_chunks_ || request_.headers.contains("content-length") || !codings.ends_with("chunked"))
+            return refuse(400, "Transfer-Encoding needs HTTP/1.1, chunked as the last coding, and no Content-Length");
+        if (codings != "chunked") return refuse(501, "the only supported transfer coding is chunked");
+    }
+    request_.body_bytes = content_length_ = impl_->parser.content_length().value_or(0);
+    request_.body_bytes_max = limits_.body_bytes_max;
+    body_ = BodyDecoder(request_.chunked ? std::nullopt : std::optional(content_length_));
+    if (const auto expected = trimmed(request_.header("expect"), ", \t"); !expected.empty()) {
         if (lowered(expected) != "100-continue") return refuse(417, "the only supported expectation is 100-continue");
         continue_wanted_ = accepts_chunks_;
     }

@@ -1,8 +1,10 @@
 // Parses one HTTP/1.1 request from bytes as they arrive. Uses no socket.
 #pragma once
 
+#include "admin/http/body_decoder.hpp"
 #include "admin/http/http.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -36,6 +38,10 @@ public:
 
     /// From state kBody on, with the body so far. No feed() may follow. The caller fills in remote_address and tls.
     Request take_request();
+    /// In state kBody, also after take_request(): appends the next part of the body, which may have `bytes_max` in all.
+    State feed_body(std::string_view bytes, std::string& body, std::uint64_t bytes_max);
+    /// The Content-Length, or what has come of a chunked body.
+    [[nodiscard]] std::uint64_t known_body_bytes() const { return std::max(content_length_, body_.decoded_bytes()); }
     /// True for HTTP/1.1; HTTP/1.0 has no chunked responses. Valid from state kBody on.
     [[nodiscard]] bool accepts_chunks() const { return accepts_chunks_; }
     /// Valid from state kBody on.
@@ -45,12 +51,15 @@ private:
     struct Impl;
     State refuse(unsigned status, std::string_view why);
     State examine_head();
+    State examine_framing();
 
     std::unique_ptr<Impl> impl_;
     Limits limits_;
     State state_ = State::kHead;
     Refusal refusal_;
     Request request_;
+    std::uint64_t content_length_ = 0;
+    BodyDecoder body_{0};
     bool continue_wanted_ = false;
     bool accepts_chunks_ = false;
     bool is_head_ = false;

@@ -5,7 +5,8 @@
 //             (cookies, its cache for Basic) are not sent, because the browser would then show its own login prompt
 //             after a refusal.
 
-const KEY = 'zabd.credentials';
+const PREFIX = new URL('..', import.meta.url).pathname.slice(0, -1); // the sub-path of a proxy, or empty
+const KEY = `zabd.credentials${PREFIX}`; // another sub-path may lead to another ensemble
 const TIMEOUT_MS = 20000;
 const SLOW_TIMEOUT_MS = 300000;
 const listeners = new Set();
@@ -50,13 +51,14 @@ export function headers() {
     return known ? { Authorization: known.header } : {};
 }
 
+/// Where the browser finds a path of the API. Every request and link needs it.
 export function address(path, parameters = {}) {
     const query = new URLSearchParams();
     for (const [key, value] of Object.entries(parameters)) {
         if (value === undefined || value === null || value === '') continue;
         for (const one of [value].flat()) query.append(key, one);
     }
-    return query.size ? `${path}?${String(query).replaceAll('%2F', '/')}` : path;
+    return PREFIX + (query.size ? `${path}?${String(query).replaceAll('%2F', '/')}` : path);
 }
 
 /// A curl command for the same request, quoted for a shell.
@@ -68,12 +70,12 @@ export function curl(where) {
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
 export const get = (path, parameters, signal) => call('GET', address(path, parameters), undefined, signal);
-export const post = (path, body) => call('POST', path, body);
-export const put = (path, body) => call('PUT', path, body);
+export const post = (path, body) => call('POST', address(path), body);
+export const put = (path, body) => call('PUT', address(path), body);
 export const remove = (path, parameters) => call('DELETE', address(path, parameters));
 
 /// Like post(), for work that may take long. `body` may be a file.
-export const postSlowly = (path, body) => call('POST', path, body, undefined, SLOW_TIMEOUT_MS);
+export const postSlowly = (path, body) => call('POST', address(path), body, undefined, SLOW_TIMEOUT_MS);
 
 /// Downloads lines of JSON as a file. If the last line, which marks the end, is missing, nothing is saved.
 export async function download(path, parameters, name) {

@@ -48,6 +48,8 @@ struct AdminConfig {
     bool plain_too = false;                 // beside TLS
     bool needs_certificate = false;         // clients must show one, and are readers by it
     std::vector<std::string> operator_certificates;  // subjects
+    std::vector<std::string> trusted_proxies;        // addresses and networks, as in ACLs of the scheme ip
+    bool local_token = false;                        // the server creates operator_token itself
 
     [[nodiscard]] bool has_credentials() const {
         return !operator_token.empty() || !reader_token.empty() || !operators.empty() || !readers.empty() ||

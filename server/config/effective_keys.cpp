@@ -127,6 +127,7 @@ constexpr Row kRows[] = {
     {"zabd.admin.operators", [](const Config& config) { return hidden(!config.admin.operators.empty()); }},
     {"zabd.admin.readers", [](const Config& config) { return hidden(!config.admin.readers.empty()); }},
     {"zabd.admin.hosts", show_part<&Config::admin, &AdminConfig::hosts>},
+    {"zabd.admin.trustedProxies", show_part<&Config::admin, &AdminConfig::trusted_proxies>},
     {"zabd.admin.tlsCertificate", show_part<&Config::admin, &AdminConfig::tls_certificate>},
     {"zabd.admin.tlsKey", show_part<&Config::admin, &AdminConfig::tls_key>},
     {"metricsProvider.className",

@@ -205,6 +205,7 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.admin.operators", set_operators},
     {"zabd.admin.readers", set_readers},
     {"zabd.admin.hosts", set_admin_hosts},
+    {"zabd.admin.trustedProxies", set_trusted_proxies},
     {"zabd.admin.tlsCertificate", set_admin_certificate},
     {"zabd.admin.tlsKey", set_admin_key},
     {"admin.portUnification", keep_flag},

@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "server/config/key_values.hpp"
 #include "tls/endpoint.hpp"
+#include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>
 
@@ -202,6 +203,16 @@ KeyOutcome set_admin_hosts(ConfigDraft& draft, std::string_view value) {
         host = lowered(host);
     }
     draft.config.admin.hosts = std::move(hosts);
+    return accepted();
+}
+
+KeyOutcome set_trusted_proxies(ConfigDraft& draft, std::string_view value) {
+    auto proxies = comma_list(value);
+    for (const auto& proxy : proxies) {
+        if (!znode::normalized_acl(wire::AclList{{wire::kRead, {"ip", proxy}}}, {}))
+            return error("is not a comma-separated list of IP addresses or networks, such as 10.0.0.0/24");
+    }
+    draft.config.admin.trusted_proxies = std::move(proxies);
     return accepted();
 }
 

@@ -18,6 +18,7 @@ KeyOutcome set_reader_token_file(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_operators(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_readers(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_admin_hosts(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_trusted_proxies(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_admin_certificate(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_admin_key(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_admin_force_tls(ConfigDraft& draft, std::string_view value);

@@ -105,6 +105,9 @@ def test_pages_of_other_origins_are_refused(guarded):
     ({"Sec-Fetch-Site": "same-origin"}, {"level": "info"}, 200),
     ({"Sec-Fetch-Site": "cross-site"}, {"level": "info"}, 403),
     ({"Sec-Fetch-Site": "same-site"}, {"level": "info"}, 403),
+    ({"Origin": "http://proxy.example"}, {"level": "info"}, 200),
+    ({"Origin": "http://proxy.example", "X-Zabd-Request": None}, {"level": "info"}, 403),
+    ({"Origin": "http://proxy.example", "Sec-Fetch-Site": "cross-site"}, {"level": "info"}, 403),
     ({"X-Zabd-Request": None}, {"level": "info"}, 403),
     ({"X-Zabd-Request": "yes"}, {"level": "info"}, 403),
     ({"Content-Type": "text/plain"}, {"level": "info"}, 415),
@@ -237,12 +240,15 @@ def test_other_machines_need_credentials(tmp_path):
     (b"GET / HTTP/1.1\r\nHost: a\r\nHost: localhost\r\n\r\n", 400),
     (b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400),
     (b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\na", 400),
-    (b"POST / HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 411),
+    (b"POST / HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", 501),
     (b"GET / HTTP/1.1\r\nHost: localhost\r\nX: " + b"x" * 9000 + b"\r\n\r\n", 431),
     (b"GET /" + b"x" * 9000 + b" HTTP/1.1\r\nHost: localhost\r\n\r\n", 431),
     (b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n" + b"x" * 3_000_000, 413),
     (b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n", 400),
-    (b"GET http://localhost/livez HTTP/1.1\r\nHost: localhost\r\n\r\n", 400),
+    (b"GET http://localhost/ HTTP/1.1\r\nHost: other.example\r\n\r\n", 200),
+    (b"GET http://other.example/ HTTP/1.1\r\nHost: localhost\r\n\r\n", 421),
+    (b"GET / HTTP/1.0\r\n\r\n", 200),
+    (f"GET {WHO} HTTP/1.0\r\nAuthorization: bearer   {READER}\r\n\r\n".encode(), 200),
     (b"GET /livez%00 HTTP/1.1\r\nHost: localhost\r\n\r\n", 400),
     (b"GET /livez%2 HTTP/1.1\r\nHost: localhost\r\n\r\n", 400),
     (b"GET /livez HTTP/3.0\r\nHost: localhost\r\n\r\n", 505),
@@ -253,6 +259,27 @@ def test_other_machines_need_credentials(tmp_path):
     (b"GET /livez HTTP/1.0\r\nHost: localhost\r\n\r\n", 200)))
 def test_what_is_not_a_proper_request_is_refused(guarded, request_bytes, status):
     assert raw_status(guarded, request_bytes) == status
+
+
+def test_a_body_may_come_in_chunks(guarded):
+    def status(request, chunks, end=b"0\r\n\r\n", more=""):
+        head = (f"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {OPERATOR}\r\nX-Zabd-Request: 1\r\n"
+                f"Transfer-Encoding: chunked\r\n{more}\r\n").encode()
+        return raw_status(guarded, head + b"".join(b"%x\r\n%s\r\n" % (len(one), one) for one in chunks) + end)
+
+    put, value = "PUT /api/v1/raw/chunked", [bytes([number]) * 3001 for number in range(100)]
+    assert status(put, value) == 201
+    assert status(put, value[1:], end=b"no size\r\n") == 400
+    assert status(put, value * 8) == 413
+    assert guarded.http("GET", "/api/v1/raw/chunked").body == b"".join(value)
+    assert status("POST /api/v1/sessions", []) == 201
+    assert status("PUT /api/v1/log-level", [b'{"level":', b'"info"}'], more="Content-Type: text/plain\r\n") == 415
+
+    for child in range(8):      # an import may exceed 2 MiB
+        assert status(f"{put}/{child}", value) == 201
+    file = guarded.http("GET", "/api/v1/tree/chunked?recursive=true&data=true&acl=true").body
+    assert status("POST /api/v1/import/imported", file.splitlines(keepends=True)) in (200, 201)
+    assert guarded.http("GET", "/api/v1/raw/imported/7").body == b"".join(value)
 
 
 def test_a_second_request_on_a_connection_has_no_answer(guarded):

@@ -17,7 +17,7 @@ void check(const Request& request) {
     ZABD_ASSERT(!request.method.empty());
     ZABD_ASSERT(request.path.starts_with('/') && request.path.find('\0') == request.path.npos);
     ZABD_ASSERT(request.body.size() <= kLimits.body_bytes_max);
-    ZABD_ASSERT(!request.headers.contains("transfer-encoding"));
+    ZABD_ASSERT(!request.chunked || !request.headers.contains("content-length"));
     for (const auto& [name, value] : request.headers) {
         ZABD_ASSERT(value.find_first_of("\r\n") == value.npos);
         for (const char c : name) ZABD_ASSERT(c < 'A' || c > 'Z');

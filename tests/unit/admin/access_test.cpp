@@ -137,6 +137,27 @@ TEST_CASE("pages of other sites cannot call", "[admin][access]") {
     if (answer) CHECK(answer->response.status == 403);
 }
 
+TEST_CASE("a forwarded address counts as far as trusted proxies have written it", "[admin][access]") {
+    struct Case {
+        const char *peer, *forwarded_for, *address;
+    };
+    const auto c = GENERATE(values<Case>({
+        {"10.0.0.1", "", "10.0.0.1"},
+        {"10.0.1.1", "192.0.2.7", "10.0.1.1"},
+        {"10.0.1.1", "unknown", "10.0.1.1"},
+        {"10.0.0.1", "unknown, 127.0.0.1, 192.0.2.7", "192.0.2.7"},
+        {"::1", "10.0.0.3, 192.0.2.7:4711,, 10.0.0.2", "192.0.2.7"},
+        {"::1", "[2001:DB8:0::7]:4711", "2001:db8::7"},
+        {"::1", "::ffff:192.0.2.7", "192.0.2.7"},
+        {"::1", "192.0.2.7, unknown", "refused"},
+    }));
+    CAPTURE(c.peer, c.forwarded_for);
+    auto config = open_config();
+    CHECK(Access{config}.proxies().caller_address(c.peer, c.forwarded_for) == c.peer);
+    config.admin.trusted_proxies = {"10.0.0.0/24", "::1"};
+    CHECK(Access{config}.proxies().caller_address(c.peer, c.forwarded_for).value_or("refused") == c.address);
+}
+
 TEST_CASE("without credentials everybody reads and nobody writes", "[admin][access]") {
     Access access{open_config()};
     CHECK(caller(access.caller_of(request(), AccessRole::kReader, kNow)).role == AccessRole::kReader);

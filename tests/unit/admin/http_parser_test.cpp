@@ -17,6 +17,7 @@ std::string get(const std::string& target, const std::string& headers = "") {
 std::string post(const std::string& headers, const std::string& body) {
     return "POST /a HTTP/1.1\r\nHost: a\r\n" + headers + "\r\n" + body;
 }
+std::string chunked(const std::string& body) { return post("Transfer-Encoding: chunked\r\n", body); }
 
 }  // namespace
 
@@ -40,6 +41,14 @@ TEST_CASE("a request's parts", "[net][http]") {
         {post("Content-Length: 5\r\n", "hello"), [](auto& r) { return r.method == "POST" && r.body == "hello"; }},
         {post("Content-Length: 0\r\n", ""), [](auto& r) { return r.body.empty(); }},
         {post("Content-Length: 3\r\n", "abcGET / HTTP/1.1\r\n\r\n"), [](auto& r) { return r.body == "abc"; }},
+        {get("/a", "Via: 1\r\nvia: 2\r\n"), [](auto& r) { return r.header("via") == "1, 2"; }},
+        {"\r\n" + get("/a"), [](auto& r) { return r.method == "GET"; }},
+        {get("HTTP://b:1/c//d"), [](auto& r) { return r.header("host") == "b:1" && r.path == "/c//d"; }},
+        {get("https://b?x=/"), [](auto& r) { return r.path == "/" && r.parameter("x") == "/"; }},
+        {"OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", [](auto& r) { return r.path == "/"; }},
+        {post("Transfer-Encoding: , Chunked\r\n", "0\r\n\r\n"), [](auto& r) { return r.body.empty(); }},
+        {chunked("2\r\n\r\n\r\n00A ; x=\"y\"\r\n0123456789\r\n0;z\r\nHost: b\r\n\r\nmore"),
+         [](auto& r) { return r.body == "\r\n0123456789" && r.header("host") == "a"; }},
         {"BREW /pot HTTP/1.1\r\nHost: a\r\n\r\n", [](auto& r) { return r.method == "BREW"; }},
         {"GET /old HTTP/1.0\r\n\r\n", [](auto& r) { return r.path == "/old"; }},
     }));
@@ -59,14 +68,23 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
         unsigned status;
     };
     const auto c = GENERATE(values<Case>({
-        {get("/a", "X: 1\r\nx: 1\r\n"), 400},
+        {get("/a", "Authorization: 1\r\nauthorization: 1\r\n"), 400},
         {"GET /a HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n", 400},
         {post("Content-Length: 1\r\nContent-Length: 1\r\n", "a"), 400},
         {post("Content-Length: 1\r\nContent-Length: 2\r\n", "a"), 400},
         {post("Content-Length: 4\r\nTransfer-Encoding: chunked\r\n", "0\r\n\r\n"), 400},
         {post("Transfer-Encoding: chunked\r\nContent-Length: 4\r\n", "0\r\n\r\n"), 400},
-        {post("Transfer-Encoding: chunked\r\n", "0\r\n\r\n"), 411},
-        {post("Transfer-Encoding: gzip\r\n", ""), 411},
+        {post("Transfer-Encoding: gzip\r\n", ""), 400},
+        {post("Transfer-Encoding: gzip, chunked\r\n", ""), 501},
+        {"POST /a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", 400},
+        {chunked("0x1\r\n"), 400},
+        {chunked("-1\r\n"), 400},
+        {chunked("1\na"), 400},
+        {chunked("1\r\nab\r\n"), 400},
+        {chunked("10000000000000000\r\n"), 400},
+        {chunked("0\r\nX: " + std::string(BodyDecoder::kFramingBytesMax, 'x')), 400},
+        {chunked("20\r\n" + std::string(32, 'x') + "\r\n1\r\nx"), 413},
+        {std::string(600, '\n'), 431},
         {post("Content-Length: -1\r\n", ""), 400},
         {post("Content-Length: 0x1\r\n", "a"), 400},
         {post("Content-Length: 33\r\n", ""), 413},
@@ -75,8 +93,8 @@ TEST_CASE("requests that are refused, however their bytes come", "[net][http]") 
         {"GET /a HTTP/1.1\r\n\r\n", 400},
         {"GET /a HTTP/2.0\r\nHost: a\r\n\r\n", 505},
         {"GET a HTTP/1.1\r\nHost: a\r\n\r\n", 400},
-        {"GET http://a/b HTTP/1.1\r\nHost: a\r\n\r\n", 400},
-        {"OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", 400},
+        {"GET ftp://a/b HTTP/1.1\r\nHost: a\r\n\r\n", 400},
+        {"GET * HTTP/1.1\r\nHost: a\r\n\r\n", 400},
         {"GET /a\nHTTP/1.1\r\n\r\n", 400},
         {get("/a%"), 400},
         {get("/a%2"), 400},

@@ -91,6 +91,8 @@ TEST_CASE("keys for seeing into a server", "[server][config]") {
         {"zabd.admin.operators=" + users,
          [](auto& got) { return got.admin.operators == Strings{"ann:" + kHash, "bob:" + kHash}; }},
         {"zabd.admin.readers=ann:" + kHash, [](auto& got) { return got.admin.readers == Strings{"ann:" + kHash}; }},
+        {"zabd.admin.trustedProxies=10.0.0.0/24, ::1",
+         [](auto& got) { return got.admin.trusted_proxies == Strings{"10.0.0.0/24", "::1"}; }},
         {"zabd.admin.hosts=Zk1.Example, zk2",
          [](auto& got) { return got.admin.hosts == Strings{"zk1.example", "zk2"}; }},
         {"zabd.admin.tlsCertificate=/c\nzabd.admin.tlsKey=/k\nadmin.portUnification=true",
@@ -143,6 +145,9 @@ TEST_CASE("what is wrong with the endpoint's keys, without the secrets among the
          "zoo.cfg:3: zabd.admin.operators=*** is not a comma-separated list of user:base64(SHA-1(user:password))"},
         {"zabd.admin.readers=:" + kHash,
          "zoo.cfg:3: zabd.admin.readers=*** is not a comma-separated list of user:base64(SHA-1(user:password))"},
+        {"zabd.admin.trustedProxies=nginx",
+         "zoo.cfg:3: zabd.admin.trustedProxies=nginx is not a comma-separated list of IP addresses or networks, such "
+         "as 10.0.0.0/24"},
         {"zabd.admin.hosts=a b", "zoo.cfg:3: zabd.admin.hosts=a b is not a comma-separated list of host names"},
         {"admin.serverPort=65536", "zoo.cfg:3: admin.serverPort=65536 is out of range (0 to 65535)"},
         {"admin.commandURL=commands", "zoo.cfg:3: admin.commandURL=commands is not a path such as /commands"},
