@@ -9,6 +9,7 @@
 #include "admin/figures/slow_requests.hpp"
 #include "admin/figures/stages.hpp"
 #include "admin/http/http.hpp"
+#include "admin/local_token.hpp"
 #include "admin/member_queries.hpp"
 #include "admin/own_clients.hpp"
 #include "admin/owned_sessions.hpp"
@@ -187,6 +188,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void run() {
         ::pthread_setname_np(::pthread_self(), "zabd-admin");
         while (!io.stopped()) run_some([this] { io.run(); });
+        token_door.reset();
         if (endpoint) endpoint->stop();
         if (provider) provider->stop();
         if (secure_provider) secure_provider->stop();
@@ -213,6 +215,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
             slow_requests.open();
             sampler.start();
         });
+        if (endpoint) token_door = announce_local_token(io, config, {.client = client_port, .http = endpoint->port()});
         // Blocks signals in the new thread: the main thread waits for them.
         sigset_t all, before;
         ::sigfillset(&all);
@@ -268,6 +271,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
     std::optional<http::Server> endpoint;
     std::optional<http::Server> provider;
     std::optional<http::Server> secure_provider;
+    std::unique_ptr<server::LocalDoor> token_door;
     std::thread thread;
 };
 
@@ -279,7 +283,7 @@ Result<std::unique_ptr<Admin>> Admin::open(const server::Config& config, server:
                                            server::DataAccess& data) {
     auto audit = AuditLog::open(config);
     if (!audit) return std::unexpected(audit.error());
-    auto impl = std::make_unique<Impl>(config, queries, data, std::move(*audit));
+    auto impl = std::make_unique<Impl>(with_local_token(config), queries, data, std::move(*audit));
     if (auto listening = impl->listen(); !listening) return std::unexpected(listening.error());
     return std::unique_ptr<Admin>(new Admin(std::move(impl)));
 }
@@ -289,6 +293,8 @@ void Admin::start(std::uint16_t client_port) { impl_->start(client_port); }
 void Admin::stop() { impl_->stop(); }
 std::uint16_t Admin::port() const { return impl_->endpoint ? impl_->endpoint->port() : 0; }
 std::uint16_t Admin::metrics_port() const { return impl_->provider ? impl_->provider->port() : 0; }
+
+std::string Admin::token_file() const { return local_token_file(impl_->config).string(); }
 
 std::string Admin::url() const {
     if (!impl_->endpoint) return {};

@@ -1,5 +1,6 @@
 #include "server/local_socket.hpp"
 
+#include "base/assert.hpp"
 #include "base/big_endian.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -35,11 +36,15 @@ struct LocalAddress {
 };
 
 /// nullopt: there is no such directory.
-std::optional<LocalAddress> address_of(std::string_view purpose, const std::filesystem::path& data_dir) {
+std::optional<std::string> local_name(std::string_view purpose, const std::filesystem::path& data_dir) {
     struct stat found{};
     if (::stat(data_dir.c_str(), &found) != 0) return std::nullopt;
-    const auto text = fmt::format("{}-{}-{}", purpose, found.st_dev, found.st_ino);
+    return fmt::format("{}-{}-{}", purpose, found.st_dev, found.st_ino);
+}
+
+LocalAddress local_address(std::string_view text) {
     LocalAddress address;
+    ZABD_ASSERT(text.size() < sizeof address.name.sun_path);
     address.name.sun_family = AF_UNIX;
     std::ranges::copy(text, address.name.sun_path + 1);  // the first byte is 0: no file
     address.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + text.size());
@@ -48,6 +53,10 @@ std::optional<LocalAddress> address_of(std::string_view purpose, const std::file
 
 net::Descriptor local_socket() {
     return net::Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+}
+
+auto cannot_listen() {
+    return failure(ErrorKind::kIo, std::string("cannot listen on a Unix socket: ") + std::strerror(errno));
 }
 
 /// Room for the descriptors that go with one byte.
@@ -67,9 +76,11 @@ struct Parcel {
 }  // namespace
 
 std::optional<LocalLink> LocalLink::connect(std::string_view purpose, const std::filesystem::path& data_dir) {
-    const auto address = address_of(purpose, data_dir);
+    const auto name = local_name(purpose, data_dir);
+    if (!name) return std::nullopt;
+    const auto address = local_address(*name);
     auto socket = local_socket();
-    if (!address || ::connect(socket.get(), address->generic(), address->size) != 0) return std::nullopt;
+    if (::connect(socket.get(), address.generic(), address.size) != 0) return std::nullopt;
     return LocalLink(std::move(socket));
 }
 
@@ -202,11 +213,16 @@ struct LocalDoor::Impl : std::enable_shared_from_this<Impl> {
 
 Result<std::unique_ptr<LocalDoor>> LocalDoor::open(boost::asio::io_context& io, std::string_view purpose,
                                                    const std::filesystem::path& data_dir, OnLink on_link) {
-    const auto address = address_of(purpose, data_dir);
+    const auto name = local_name(purpose, data_dir);
+    if (!name) return cannot_listen();
+    return open(io, *name, std::move(on_link));
+}
+
+Result<std::unique_ptr<LocalDoor>> LocalDoor::open(boost::asio::io_context& io, std::string_view name, OnLink on_link) {
+    const auto address = local_address(name);
     auto listening = local_socket();
-    if (!address || ::bind(listening.get(), address->generic(), address->size) != 0 ||
-        ::listen(listening.get(), kDoorBacklog) != 0)
-        return failure(ErrorKind::kIo, std::string("cannot listen on a Unix socket: ") + std::strerror(errno));
+    if (::bind(listening.get(), address.generic(), address.size) != 0 || ::listen(listening.get(), kDoorBacklog) != 0)
+        return cannot_listen();
     auto impl = std::make_shared<Impl>(io, std::move(listening), std::move(on_link));
     impl->wait();
     return std::unique_ptr<LocalDoor>(new LocalDoor(std::move(impl)));

@@ -71,6 +71,8 @@ public:
 
     static Result<std::unique_ptr<LocalDoor>> open(boost::asio::io_context& io, std::string_view purpose,
                                                    const std::filesystem::path& data_dir, OnLink on_link);
+    /// For processes that do not know the directory. `name` is the whole name, of at most 100 bytes.
+    static Result<std::unique_ptr<LocalDoor>> open(boost::asio::io_context& io, std::string_view name, OnLink on_link);
     ~LocalDoor();
 
 private:

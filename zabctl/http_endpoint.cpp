@@ -1,5 +1,6 @@
 // Finds a server's HTTP endpoint: from --http, or with the four-letter word `admn` on its client port.
 #include "base/number.hpp"
+#include "base/text.hpp"
 #include "client/four_letter_word.hpp"
 #include "zabctl/context.hpp"
 #include "zabctl/http_get.hpp"
@@ -21,9 +22,12 @@ constexpr std::size_t kAdmnBytesMax = 4096;
 HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
     const bool tls = given.starts_with("https://");
     if (tls || given.starts_with("http://")) given.erase(0, given.find("//") + 2);
-    HttpEndpoint endpoint{.host = parse_server(given.empty() ? settings.server : given).hosts.front(),
+    const auto host = given.substr(0, given.find('/'));
+    HttpEndpoint endpoint{.host = parse_server(host.empty() ? settings.server : host).hosts.front(),
                           .timeout = settings.timeout};
-    if (!given.contains(':')) endpoint.host.port = kHttpPort;
+    if (!host.contains(':')) endpoint.host.port = kHttpPort;
+    if (const auto path = trimmed(std::string_view(given).substr(host.size()), "/"); !path.empty())
+        endpoint.prefix = '/' + std::string(path);
     if (tls) endpoint.tls = settings.tls.value_or(client::Tls{});
     return endpoint;
 }
@@ -62,7 +66,7 @@ HttpEndpoint told_endpoint(const Context& context, const client::Host& server, c
                                   text_of(server)));
     }
     const auto port = parse_number<std::uint16_t>(fields["Port"]).value_or(kHttpPort);
-    HttpEndpoint endpoint{.host = {server.name, port}, .timeout = context.settings.timeout};
+    HttpEndpoint endpoint{.host = {server.name, port}, .timeout = context.settings.timeout, .client_port = server.port};
     const auto tls = context.client_options().tls;
     if (protocols == "https" || (protocols.contains("https") && tls)) endpoint.tls = tls.value_or(client::Tls{});
     endpoint.loopback_only = fields["Loopback only"] == "true";
@@ -88,7 +92,13 @@ asio::awaitable<HttpEndpoint> http_endpoint(Context& context, std::string given)
                 fmt::format("zabctl: {} does not answer; asking {}", text_of(servers.front()), text_of(server)));
         co_return told_endpoint(context, server, *answer);
     }
-    co_return given_endpoint(context.settings, given);
+    // A host that has failed to prove its name must not get the token in clear instead.
+    if (context.client_options().tls) {
+        throw Failure(kCannotConnect, fmt::format("{} does not answer with TLS and a trusted certificate. Set the "
+                                                  "server's HTTP endpoint with --http",
+                                                  text_of(servers.front())));
+    }
+    co_return told_endpoint(context, servers.front(), {});
 }
 
 }  // namespace zabd::zabctl

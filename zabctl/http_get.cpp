@@ -6,6 +6,7 @@
 #include "client/background.hpp"
 #include "client/security.hpp"
 #include "zabctl/command_failure.hpp"
+#include "zabctl/local_token.hpp"
 
 #include <boost/asio/connect.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -37,14 +38,16 @@ Failure http_failure(ExitCode code, const HttpEndpoint& endpoint, std::string_vi
 }
 
 /// HTTP/1.0, so that the server closes the connection after its answer.
-std::string request_for(const HttpEndpoint& endpoint, const std::string& target) {
-    http::request<http::empty_body> request(http::string_to_verb(endpoint.method), target, 10);
+std::string request_for(const HttpEndpoint& endpoint, const std::string& ip_address, const std::string& target) {
+    http::request<http::empty_body> request(http::string_to_verb(endpoint.method), endpoint.prefix + target, 10);
     request.set(http::field::host, text_of(endpoint.host));
     if (request.method() != http::verb::get) {
         request.content_length(0);
         request.set("X-Zabd-Request", "1");
     }
-    if (const char* token = std::getenv(kTokenVariable)) {
+    if (const auto local = local_token(endpoint, ip_address); !local.empty()) {  // such a server accepts nothing else
+        request.set(http::field::authorization, "Bearer " + local);
+    } else if (const char* token = std::getenv(kTokenVariable)) {
         request.set(http::field::authorization, "Bearer " + std::string(token, std::strcspn(token, "\r\n")));
     } else if (const char* user = std::getenv(kUserVariable)) {
         request.set(http::field::authorization, "Basic " + base64_of(user));
@@ -59,7 +62,7 @@ public:
     HttpConnection(const asio::any_io_executor& executor, const HttpEndpoint& endpoint)
         : endpoint_(endpoint), channel_(std::make_shared<client::Channel>(executor)), deadline_(executor) {}
 
-    asio::awaitable<void> send(std::string request) {
+    asio::awaitable<void> send_request(std::string target) {
         auto lookup = client::resolve(endpoint_.host, [] { return false; }, endpoint_.timeout);
         const auto found = co_await std::move(lookup);
         check(found.error);
@@ -71,6 +74,7 @@ public:
             const auto encrypted = co_await channel_->encrypt(*endpoint_.tls, endpoint_.host.name);
             if (!encrypted) throw http_failure(kCannotConnect, endpoint_, "TLS: " + encrypted.error().where);
         }
+        const auto request = request_for(endpoint_, address.address().to_string(), target);
         channel_->write_some(request, error);  // a new connection has room for all that a server accepts
         check(error);
     }
@@ -164,8 +168,7 @@ asio::awaitable<void> http_read(HttpEndpoint endpoint, std::string target,
                                 std::function<void(std::string_view)> on_body) {
     const auto executor = co_await asio::this_coro::executor;
     HttpConnection connection(executor, endpoint);
-    auto request = request_for(endpoint, target);
-    co_await connection.send(std::move(request));
+    co_await connection.send_request(std::move(target));
 
     ResponseReader response;
     std::string refusal;

@@ -1,6 +1,6 @@
 // Reads from the HTTP endpoint of a zabd server (docs/admin.md).
 //
-// Login     with the token in kTokenVariable, or as the user in kUserVariable.
+// Login     with a local server's own token (local_token.hpp), that in kTokenVariable, or as the user in kUserVariable.
 // TLS       for https://, with the authorities and the certificate of the settings.
 // Errors    Failure: kCannotConnect, kNotAllowed, kFailed, or kUsage if the server refuses a parameter.
 #pragma once
@@ -22,9 +22,11 @@ inline constexpr const char* kUserVariable = "ZABD_HTTP_USER";  // user:password
 struct HttpEndpoint {
     client::Host host;
     std::optional<client::Tls> tls{};
-    client::Millis timeout{};         // for each wait
-    std::string_view method = "GET";  // requests have no body
-    bool loopback_only = false;       // as its server has said
+    client::Millis timeout{};                    // for each wait
+    std::string_view method = "GET";             // requests have no body
+    bool loopback_only = false;                  // as its server has said
+    std::optional<std::uint16_t> client_port{};  // if the user has named that, and not the endpoint
+    std::string prefix{};                        // the sub-path of a proxy: "/zabd"
 };
 
 CLI::Option* http_option(CLI::App& app, std::string& given);

@@ -89,6 +89,7 @@ server::Config embedded_config(const server::Overrides& overrides) {
     config.client_address = overrides.client_address.value_or(config.client_address);
     config.data_dir = config.log_dir = overrides.data_dir.value_or(config.data_dir);
     config.words = {"ruok", "srvr", "stat", "mntr", "conf", "envi", "isro"};
+    config.admin.local_token = true;
     config.settings = server::settings_of(config, {}, overrides);
     return config;
 }
@@ -114,6 +115,12 @@ std::string shown_address(const server::Config& config) {
     const bool any =
         config.client_address.empty() || config.client_address == "0.0.0.0" || config.client_address == "::";
     return any ? "127.0.0.1" : config.client_address;
+}
+
+std::string shell_quoted(std::string_view word) {
+    std::string text = "'";
+    for (const char letter : word) text += letter == '\'' ? std::string(R"('\'')") : std::string(1, letter);
+    return text + "'";
 }
 
 }  // namespace
@@ -151,11 +158,17 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     return std::unexpected(std::move(config.error()));
 }
 
-std::string greeting(const server::Config& config, std::uint16_t port, std::string_view admin_url) {
+std::string greeting(const server::Config& config, std::uint16_t port, const AdminAccess& admin) {
     const auto where = host_port_text(config.client_address, port);
     const auto data = std::filesystem::absolute(config.data_dir).lexically_normal().string();
     auto text = fmt::format("zabd {} listens on {}, data directory {}\n", server::zabd_version(), where, data);
-    if (!admin_url.empty()) text += fmt::format("The admin page is at {}\n", admin_url);
+    if (!admin.url.empty()) text += fmt::format("The admin page is at {}\n", admin.url);
+    if (!admin.url.empty() && !admin.token_file.empty()) {
+        text += fmt::format(
+            "To make changes there or with curl, sign in with the operator token. zabctl finds it by itself:\n"
+            "  cat {}\n",
+            shell_quoted(admin.token_file));
+    }
     if (!config.file.empty()) return text;
     const auto address = shown_address(config);
     text += fmt::format(

@@ -40,8 +40,14 @@ Result<Command> parse_command_line(
     const server::GetEnvironment& environment = [](const char*) { return nullptr; },
     std::vector<std::string>* warnings_before_error = nullptr);
 
+/// Each may be empty.
+struct AdminAccess {
+    std::string url;
+    std::string token_file;
+};
+
 /// Printed after the start: addresses, data directory and, without a configuration file, commands to try.
-[[nodiscard]] std::string greeting(const server::Config& config, std::uint16_t port, std::string_view admin_url = {});
+[[nodiscard]] std::string greeting(const server::Config& config, std::uint16_t port, const AdminAccess& admin = {});
 
 /// Log lines that name the HTTP endpoints which listen on loopback only. None without a configuration file. Port 0: the
 /// endpoint is closed.

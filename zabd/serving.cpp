@@ -178,7 +178,7 @@ Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& w
 
 void Life::greet(std::uint16_t port, const admin::Admin& admin) {
     for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
-    const auto text = greeting(config_, port, admin.url());
+    const auto text = greeting(config_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
         return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);

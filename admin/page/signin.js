@@ -48,6 +48,7 @@ export function signIn(trouble, done, goBack = null) {
         ),
         by_token,
         by_password,
+        goBack ? h('p.hint', 'Without a zoo.cfg, the token is in zabd/operator-token in the data directory.') : null,
         h('button.primary', { type: 'submit' }, 'Sign in'),
         goBack ? h('button', { type: 'button', on: { click: goBack } }, 'Continue read-only') : null,
         h('p.hint', 'The credentials are kept until you sign out or close this tab.'),

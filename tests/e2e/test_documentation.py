@@ -85,7 +85,7 @@ def run(*command: str | pathlib.Path, directory: pathlib.Path) -> str:
 @pytest.fixture
 def newcomer(tmp_path: pathlib.Path) -> Iterator[pathlib.Path]:
     """A folder that looks like a clone with a build, where README's first command serves."""
-    for entry in ("scripts", "build", "tests", "docs"):
+    for entry in ("scripts", "build", "tests", "docs", "examples"):
         (tmp_path / entry).symlink_to(ROOT / entry)
     (tmp_path / ".curlrc").write_text("fail\nsilent\nshow-error\n")
     for script in ("nightly.sh", "serve.sh"):

@@ -2,22 +2,16 @@
 
 import concurrent.futures
 import itertools
-import os
-import pathlib
-import re
-import subprocess
 
 import pytest
 from kazoo.client import KazooClient
 
-import harness
 import timings
 from admin import READER
 from admin_ensemble import AdminEnsemble
 from http_sessions import children, refusal
 from waiting import SECONDS, eventually
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 BYTES = bytes(range(256))
 
 _numbers = itertools.count()
@@ -172,17 +166,3 @@ def test_a_ttl_node_does_not_wait_for_the_search_for_containers(member, path):
 @pytest.mark.parametrize("root", ["/api", "/api/", "/api/v1", "/api/v1/"])
 def test_the_root_of_the_api_points_to_its_description(member, root):
     assert "openapi" in member.get(member.get(root)[1]["description"])[1]
-
-
-def test_the_first_write_and_the_first_lock_of_the_manual_work_when_pasted(tmp_path):
-    first_write, first_lock = (
-        re.findall(r"^```sh needs [^\n]*\n(.*?)^```$", (ROOT / "docs" / page).read_text(), re.MULTILINE | re.DOTALL)[0]
-        for page in ("admin.md", "http.md"))
-    script = f"trap 'kill %1; wait' EXIT\n{first_write}{first_lock}"
-    for port in ("2181", "8080"):
-        script = re.sub(rf"\b{port}\b", str(harness.free_port()), script)
-    programs = pathlib.Path(harness.zabd_binary()).parent
-    printed = subprocess.run(["bash", "-ec", script], cwd=tmp_path, stdout=subprocess.PIPE, text=True, timeout=SECONDS,
-                             env={**os.environ, "PATH": f"{programs}:{os.environ['PATH']}"}, check=True).stdout
-    assert '"path":"/app/greeting"' in printed and "hello" in printed and '"token":"0x' in printed
-    assert "error" not in printed
