@@ -49,7 +49,7 @@ foreach(file ${files})
     endif()
 endforeach()
 set_tests_properties(e2e/kubernetes_cluster e2e/mixed_heavy e2e/mixed_failures e2e/migrate e2e/ensemble_rollover
-    e2e/recipe_sweeps e2e/simple_fetched PROPERTIES LABELS e2e-long)
+    e2e/recipe_sweeps e2e/simple_fetched e2e/nginx_timeout PROPERTIES LABELS e2e-long)
 set_tests_properties(e2e/kubernetes_upgrades PROPERTIES LABELS e2e-long TIMEOUT 2400)
 
 zabd_e2e_test(differential-long test_differential.py e2e-long 7200 --operations 400000)

@@ -16,6 +16,9 @@ export default defineConfig({
         viewport: { width: 1440, height: 860 },
         actionTimeout: DEADLINE_MS,
         screenshot: 'only-on-failure',
-        launchOptions: { executablePath: process.env.ZABD_CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] },
+        launchOptions: {
+            executablePath: process.env.ZABD_CHROMIUM ?? '/usr/bin/chromium',
+            args: ['--no-sandbox', '--no-proxy-server', '--host-resolver-rules=MAP proxy.test 127.0.0.1'],
+        },
     },
 });

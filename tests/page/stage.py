@@ -24,11 +24,13 @@ from kazoo.security import OPEN_ACL_UNSAFE  # noqa: E402
 import admin  # noqa: E402
 import harness  # noqa: E402
 import mixed  # noqa: E402
+import nginx  # noqa: E402
 import timings  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
 from waiting import SECONDS  # noqa: E402
 
 CONFIG = {"zabd.holdMs": 1000 * SECONDS, "audit.enable": "true", "reconfigEnabled": "true", **mixed.SETTINGS}
+PROXY_HOST = "proxy.test"       # playwright.config.js resolves it
 NODES = {
     "/app": "",
     "/app/config": '{"name":"orders","replicas":3,"big":99999999999999999999,"tags":["a","b"],"on":true}',
@@ -53,7 +55,8 @@ class EnsembleWithPages(Ensemble):
 
 class Stage:
     def __init__(self, directory):
-        self.ensemble = EnsembleWithPages(directory, config={**CONFIG, "zabd.archive.directory": directory})
+        self.ensemble = EnsembleWithPages(directory, config={**CONFIG, "zabd.archive.directory": directory,
+                                                             "zabd.admin.hosts": PROXY_HOST})
         self._contenders = {}
 
     def __enter__(self):
@@ -148,6 +151,13 @@ class Stage:
             client.add_auth("digest", mixed.SUPER_AUTH.decode())
             client.set_acls("/zookeeper/config", OPEN_ACL_UNSAFE)
             return {"lines": client.get("/zookeeper/config")[0].decode().splitlines()}
+
+    def proxy(self, order):
+        """Starts nginx before the member `number`, and tells its address."""
+        number = order["number"]
+        directory = pathlib.Path(tempfile.mkdtemp(dir=self.ensemble[number].directory), "nginx")
+        port = self._ends.enter_context(nginx.before(self.ensemble.admin_ports[number], directory))
+        return {"url": f"http://{PROXY_HOST}:{port}"}
 
     def record_time(self, order):
         """A bound on time: see timings.py."""
