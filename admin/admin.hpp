@@ -34,8 +34,8 @@ public:
 
     /// Receives the events of the runtime without blocking. Valid as long as this object exists.
     [[nodiscard]] server::RuntimeObserver& observer();
-    /// Call once.
-    void start();
+    /// Call once. `client_port`: the port for ZooKeeper clients, by which zabctl recognises this server.
+    void start(std::uint16_t client_port);
     /// Closes all connections and joins the thread, in less than a second.
     void stop();
 
@@ -45,6 +45,8 @@ public:
     [[nodiscard]] std::uint16_t metrics_port() const;
     /// "http://127.0.0.1:8080/", to open in a browser. Empty: the endpoint does not listen.
     [[nodiscard]] std::string url() const;
+    /// Of the operator token that this server has created. Empty: there is none.
+    [[nodiscard]] std::string token_file() const;
 
 private:
     struct Impl;

@@ -153,7 +153,7 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
                               .check_reopening = [this] { return check_key_files(config_); },
                               .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
-    admin.start();
+    admin.start(runtime.port());
     const auto ran = runtime.run();
     admin.stop();
     if (!ran) return fail(ran.error(), kExitUnexpected);
@@ -178,7 +178,7 @@ Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& w
 
 void Life::greet(std::uint16_t port, const admin::Admin& admin) {
     for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
-    const auto text = greeting(config_, port, admin.url());
+    const auto text = greeting(config_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
         return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);
