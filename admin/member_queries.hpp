@@ -41,6 +41,7 @@ enum class Topic : std::int32_t {
     kSlowRequests = 6,
     kAudit = 7,
     kState = 8,
+    kHistory = 9,
 };
 
 /// Members without an answer, and why.

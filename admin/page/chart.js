@@ -1,5 +1,5 @@
-// A line chart over time. It is drawn in SVG, so the theme sets its colours. The values at the pointer are shown in its
-// header.
+// A line chart over time, with a colour for each member. It is drawn in SVG, so the theme sets its colours. The values at
+// the pointer are shown below it.
 
 import { h } from './dom.js';
 import { figure, moment } from './format.js';
@@ -8,17 +8,17 @@ import { svg } from './svg.js';
 const WIDTH = 480;
 const HEIGHT = 110;
 const BUCKETS = 240; // points on the x axis; each shows the maximum of its rows, so that no peak is lost
+const COLOURS = 7; // .member-N in views.css
 
 export class Chart {
-    /// lines: [[column, name]]; show(value) gives its text.
+    /// lines: one or two of [column, name], of which the second is dashed; show(value) gives its text.
     /// `point(share)` is called with the pointer's position from 0 (left) to 1 (right), or
     /// null when it leaves the chart.
     constructor({ title, show = figure, lines, from_zero = true }, point) {
         Object.assign(this, { title, show, lines, from_zero });
-        this.values = h('span.chart-values');
+        this.values = h('tbody');
         this.cursor = svg('line', { class: 'cursor', y1: 0, y2: HEIGHT, x1: -1, x2: -1 });
-        this.plots = lines.map((_, i) => svg('path', { class: `plot plot-${i}` }));
-        this.area = svg('path', { class: 'plot-area' });
+        this.plots = svg('g');
         this.grid = [0.25, 0.5, 0.75].map((share) =>
             svg('line', { class: 'grid', x1: 0, x2: WIDTH, y1: HEIGHT * share, y2: HEIGHT * share }),
         );
@@ -30,8 +30,7 @@ export class Chart {
             'svg',
             { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: 'none', role: 'img', 'aria-label': title },
             ...this.grid,
-            this.area,
-            ...this.plots,
+            this.plots,
             this.cursor,
         );
         this.box.addEventListener('pointermove', (event) => {
@@ -42,26 +41,31 @@ export class Chart {
         this.element = h(
             'section.chart',
             { 'aria-label': title },
-            h('header', h('h3', title), this.values),
+            h('h3', title),
             h('div.chart-box', this.top, this.bottom, this.box),
             h('div.chart-axis', this.from, this.until),
+            h('table.chart-values', this.values),
         );
         this.history = null;
         this.share = null;
     }
 
+    /// `history` is a MetricsHistory.
     update(history) {
         this.history = history;
-        const present = this.lines.map(([column]) => history.columns.indexOf(column));
         const from = history.until - history.seconds * 1000;
-        this.series = present.map((index) => (index < 0 ? [] : buckets(history, index, from)));
-        const values = this.series.flat().filter((value) => value !== null);
+        const plots = history.members.flatMap(({ points }, member) =>
+            this.lines.map(([column], line) => ({
+                style: `plot line-${line} member-${member % COLOURS}`,
+                series: buckets(points, history, history.columns.indexOf(column), from),
+            })),
+        );
+        const values = plots.flatMap((plot) => plot.series).filter((value) => value !== null);
         const high = values.length ? Math.max(...values) : 0;
         const low = this.from_zero || !values.length ? 0 : Math.min(...values);
         this.high = this.from_zero ? rounded(high, low) : high;
         this.low = low === high && !this.from_zero ? Math.max(0, low - 1) : low;
-        this.series.forEach((series, i) => this.plots[i].setAttribute('d', this.#path(series)));
-        this.area.setAttribute('d', this.#area(this.series[0]));
+        this.plots.replaceChildren(...plots.map((plot) => svg('path', { class: plot.style, d: this.#path(plot.series) })));
         this.top.textContent = this.show(this.high);
         this.bottom.textContent = this.from_zero ? '' : this.show(this.low);
         this.from.textContent = moment(from, history.seconds);
@@ -73,27 +77,23 @@ export class Chart {
     point(share) {
         this.share = share;
         if (!this.history) return null;
-        const { points, until, seconds, columns } = this.history;
+        const { members, until, seconds, columns } = this.history;
         const from = until - seconds * 1000;
         const x = share === null ? -1 : Math.max(0, Math.min(1, share)) * WIDTH;
         this.cursor.setAttribute('x1', x);
         this.cursor.setAttribute('x2', x);
-        const wanted = share === null ? until : from + share * seconds * 1000;
-        const at = nearest(points, wanted);
-        this.values.replaceChildren(
-            ...this.lines
-                .filter(([column]) => columns.includes(column))
-                .map(([column, name], i) => {
-                    const value = at?.row[columns.indexOf(column)];
-                    return h(
-                        'span.chart-value',
-                        h('span.legend', { class: `legend-${i}` }),
-                        this.lines.length > 1 ? `${name} ` : '',
-                        h('b', value === null ? '–' : this.show(value)),
-                    );
-                }),
-        );
-        return share === null ? null : (at?.at ?? null);
+        const at = share === null ? null : from + share * seconds * 1000;
+        const readout = (member, i) => {
+            const row = this.history.rowAt(member, at);
+            const cell = ([column, name], line) => {
+                const value = row?.[columns.indexOf(column)] ?? null;
+                const legend = h('span.legend', { class: `line-${line} member-${i % COLOURS}` });
+                return h('td', legend, this.lines.length > 1 && `${name} `, h('b', value === null ? '–' : this.show(value)));
+            };
+            return h('tr', member.server !== 0 && h('th', { scope: 'row' }, `server ${member.server}`), this.lines.map(cell));
+        };
+        this.values.replaceChildren(...members.map(readout));
+        return at;
     }
 
     #y(value) {
@@ -115,24 +115,9 @@ export class Chart {
         });
         return path;
     }
-
-    #area(series) {
-        const first = series.findIndex((value) => value !== null);
-        if (first < 0) return '';
-        const x = (i) => ((i * WIDTH) / (BUCKETS - 1)).toFixed(1);
-        let last = first;
-        series.forEach((value, i) => {
-            if (value !== null) last = i;
-        });
-        const points = series
-            .slice(first, last + 1)
-            .map((value, i) => `L${x(first + i)} ${this.#y(value ?? this.low).toFixed(1)}`)
-            .join('');
-        return `M${x(first)} ${HEIGHT}${points}L${x(last)} ${HEIGHT}Z`;
-    }
 }
 
-function buckets({ points, until, interval_ms }, index, from) {
+function buckets(points, { until, interval_ms }, index, from) {
     const out = Array(BUCKETS).fill(null);
     for (const { at, row } of points) {
         const value = row[index];
@@ -149,17 +134,6 @@ function buckets({ points, until, interval_ms }, index, from) {
         last = i;
     }
     return out;
-}
-
-function nearest(points, wanted) {
-    let low = 0;
-    let high = points.length - 1;
-    while (low < high) {
-        const middle = (low + high) >> 1;
-        if (points[middle].at < wanted) low = middle + 1;
-        else high = middle;
-    }
-    return points[low] ?? null;
 }
 
 /// The next round number at or above `high`.

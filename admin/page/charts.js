@@ -4,8 +4,9 @@ import { get } from './api.js';
 import { Chart } from './chart.js';
 import { errorBox, h, loading } from './dom.js';
 import { figure, latency, micros, moment, zone } from './format.js';
+import { MetricsHistory } from './metrics_history.js';
 import { poll } from './poll.js';
-import { segments } from './servers.js';
+import { ALL, MissingNote, segments } from './servers.js';
 import { whySlow } from './why_slow.js';
 
 const RANGES = [
@@ -16,17 +17,9 @@ const RANGES = [
     [86400, '1 day'],
     [31 * 86400, '31 days'],
 ];
-const ROWS_SHOWN_MIN = 60;
 const perSecond = (value) => `${figure(value)} /s`;
 const CHARTS = [
-    {
-        title: 'Operations',
-        show: perSecond,
-        lines: [
-            ['ops', 'all'],
-            ['reads', 'reads'],
-        ],
-    },
+    { title: 'Operations', show: perSecond, lines: [['ops', 'all']] },
     {
         title: 'Latency',
         show: latency,
@@ -101,6 +94,7 @@ export function open(shell, route, who) {
         location.hash = `#/charts?${new URLSearchParams(set)}`;
     };
     const trouble = h('div');
+    const missing = new MissingNote();
     const grid = h('div.charts', loading('Loading the figures'));
     const readout = h('span.readout', { 'aria-live': 'off' });
     const all = CHARTS.map((chart) => new Chart(chart, point));
@@ -109,7 +103,7 @@ export function open(shell, route, who) {
         readout.textContent = at ? moment(at, seconds) : '';
     }
     const why = whySlow(chosen, go, who);
-    shell.setAddress('/api/v1/history', { [unit]: seconds / length, at: until });
+    shell.setAddress('/api/v1/history', { ...ALL, [unit]: seconds / length, at: until });
     shell.view.replaceChildren(
         h(
             'div.page',
@@ -122,19 +116,18 @@ export function open(shell, route, who) {
             ),
             trouble,
             why.summary,
-            h('p.hint', 'The charts are of this server, the tables below them of all.'),
+            missing.element,
             grid,
             why.element,
         ),
     );
-    let history = null;
+    const history = new MetricsHistory(seconds * 1000, length * 1000);
     const reading = poll(length === 1 ? 2000 : 30000, async (signal) => {
         try {
-            // Request only the rows since the last answer. That may be long ago, because a hidden tab does not poll.
-            const rows = seconds / length;
-            const missing = history ? Math.ceil((Date.now() - history.until) / 1000 / length) + 10 : rows;
-            const answer = await get('/api/v1/history', { [unit]: Math.min(rows, Math.max(20, missing)), at: until }, signal);
-            history = merged(history, answer, seconds);
+            const now = Date.now();
+            const answer = await get('/api/v1/history', { ...ALL, [unit]: history.rowsWanted(now), at: until }, signal);
+            history.add(answer, now);
+            missing.show(answer.missing, 'No charts');
             if (!grid.contains(all[0].element)) grid.replaceChildren(...all.map((chart) => chart.element));
             all.forEach((chart) => chart.update(history));
             trouble.replaceChildren();
@@ -147,26 +140,5 @@ export function open(shell, route, who) {
             reading.stop();
             why.stop();
         },
-    };
-}
-
-/// Adds new rows to the known ones and drops those older than `seconds`. Returns {columns, points: [{at, row}], until,
-/// seconds, interval_ms}.
-function merged(known, answer, seconds) {
-    const fresh = answer.rows.map((row, i) => ({ at: answer.from_ms + i * answer.interval_ms, row }));
-    const from = fresh.length ? fresh[0].at : Infinity;
-    const old = known ? known.points.filter((point) => point.at < from - answer.interval_ms / 2) : [];
-    const points = [...old, ...fresh];
-    const last = points.at(-1)?.at ?? Date.now();
-    const recent = points.filter((point) => point.at > last - seconds * 1000);
-    const begun = recent.find((point) => point.row.some((value) => value !== null))?.at ?? last;
-    // A server that started recently has a shorter chart.
-    const shown = Math.min(seconds, Math.max((ROWS_SHOWN_MIN * answer.interval_ms) / 1000, (last - begun) / 1000));
-    return {
-        columns: answer.columns,
-        points: recent,
-        until: last,
-        seconds: shown,
-        interval_ms: answer.interval_ms,
     };
 }

@@ -12,7 +12,7 @@ from bad_disks import BadDiskEnsemble
 from waiting import SECONDS
 
 CONFIG = {"audit.enable": "true", "zabd.slowRequestMs": 150}
-ROUTES = ("sessions", "watches", "locks", "top", "load", "slow-requests", "audit")
+ROUTES = ("sessions", "watches", "locks", "top", "load", "history", "slow-requests", "audit")
 
 
 class Members(BadDiskEnsemble, AdminEnsemble):
@@ -196,6 +196,19 @@ def test_a_slow_disk_is_named_with_its_server_and_its_slow_requests(ensemble, cl
     assert stages["fsync"]["max_us"] > 100_000 and stages["prepare"]["max_us"] > 0
     requests = ensemble.ask(asked, "slow-requests", limit=1000)["requests"]
     assert {row["server"] for row in requests if "op=setData" in row["detail"] and "/slowed" in row["detail"]} == {slow}
+
+
+def test_the_history_of_each_member_is_the_one_that_it_has_itself(ensemble):
+    at = (int(time.time()) + 1) * 1000
+    ensemble.await_all(1, "history", lambda body: all(one["rows"] and one["from_ms"] > at
+                                                      for one in (body, *body["others"])), seconds=1)
+    body = ensemble.ask(4, "history", at=at)
+    assert [one["server"] for one in (body, *body["others"])] == [4, 1, 2, 3, 5]
+    for other in body["others"]:
+        _, own = ensemble.admin(other["server"]).get(f"/api/v1/history?at={at}")
+        assert own == {**other, "columns": body["columns"], "interval_ms": 1000}
+    for wrong in ("servers=some", "servers=all&minutes=3601"):
+        assert ensemble.admin(1).get(f"/api/v1/history?{wrong}")[0] == 400
 
 
 def test_a_member_that_is_frozen_or_dead_is_named_and_comes_back(ensemble):

@@ -54,15 +54,21 @@ test('the heaviest client stands at the top, and can be limited and closed there
     await expect(page.getByRole('region', { name: 'Heaviest clients' })).not.toContainText(session);
 });
 
-test('a dead server is named, and has not just answered', async ({ at, stage }) => {
+test('a dead server is named, and has not just answered; the charts show it when it is back', async ({ at, page, stage }) => {
+    const chart = page.getByRole('region', { name: 'Nodes', exact: true });
     const number = stage.followers[1];
     await order('kill', { number });
     try {
-        const page = await at('sessions');
+        await at('sessions');
         await expect(page.getByRole('note')).toHaveText(`Nothing from server ${number}: it is not connected.`);
         await page.locator('nav a[data-view=ensemble]').click();
         await expect(page.getByRole('region', { name: `Server ${number}` }).locator('.age')).toHaveText('no answer');
+        await page.locator('nav a[data-view=charts]').click();
+        await expect(page.getByText(`No charts from server ${number}`)).toBeVisible();
+        await expect(chart.locator('b')).toHaveText([1, 2, 3].map((server) => (server === number ? '–' : /\d/)));
     } finally {
         await order('start', { number });
     }
+    await expect(chart.getByRole('row')).toHaveText([/^server 1\d/, /^server 2\d/, /^server 3\d/]);
+    await expect(chart.locator('path.plot[d^=M]')).toHaveCount(3);
 });

@@ -18,6 +18,7 @@ import {
     zxidParts,
 } from '../../../admin/page/format.js';
 import { merge } from '../../../admin/page/merge.js';
+import { MetricsHistory } from '../../../admin/page/metrics_history.js';
 import { typedMoment } from '../../../admin/page/moments.js';
 
 /// Numbers below `below`, the same for the same seed.
@@ -153,4 +154,18 @@ test('a merge of random edits has each line as the one who changed it left it', 
         const text = (...sides) => lines.map(({ i, by }) => (sides.includes(by) ? `${by} ${i}` : i)).join('\n');
         expect([seed, merge(text(), text('mine'), text('theirs'), null)]).toEqual([seed, text('mine', 'theirs')]);
     }
+});
+
+test('the charts keep the rows of a member that is down, and read all rows when it is back', () => {
+    const history = new MetricsHistory(900_000, 1000);
+    const part = (server, from_ms, ...values) => ({ server, from_ms, rows: values.map((value) => [value]) });
+    const valuesAt = (at) => history.members.map((member) => history.rowAt(member, at)?.[0]);
+    expect(history.rowsWanted(0)).toBe(900);
+    history.add({ ...part(2, 1000, 21, 22), others: [part(1, 2000, 12)] }, 0);
+    history.add({ ...part(2, 2000, 22, 23), missing: [{ server: 1 }] }, 1000);
+    expect([1000, 2000, null].map(valuesAt)).toEqual([[undefined, 21], [12, 22], [undefined, 23]]);
+    expect(history.rowsWanted(2000)).toBe(21);
+    history.add({ ...part(2, 4000, 24), others: [part(1, 4000, 14)] }, 2000);
+    expect(valuesAt(null)).toEqual([14, 24]);
+    expect(history.rowsWanted(3000)).toBe(900);
 });
