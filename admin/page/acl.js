@@ -1,9 +1,9 @@
 // Shows and edits a node's access control list.
 
-import { put } from './api.js';
+import { get, put } from './api.js';
 import { formDialog } from './dialog.js';
 import { h, iconButton } from './dom.js';
-import { aclAddress } from './format.js';
+import { aclAddress, treeAddress, unchanged } from './format.js';
 
 const PERMISSIONS = [
     ['c', 'create'],
@@ -41,7 +41,7 @@ export function aclView(entries) {
     );
 }
 
-/// Input fields for the entries of an ACL. value() returns the edited entries.
+/// Input fields for the entries of an ACL. `value` has the edited entries.
 export function aclFields(entries) {
     const list = h('div.acl-rows');
     const add = (entry) => {
@@ -72,7 +72,7 @@ export function aclFields(entries) {
             ),
             iconButton('trash', 'Remove this entry', () => {
                 row.remove();
-                list.dispatchEvent(new Event('change', { bubbles: true }));
+                list.dispatchEvent(new Event('input', { bubbles: true }));
             }),
         );
         row.value = () => ({
@@ -100,23 +100,50 @@ export function aclFields(entries) {
         list,
         h('div', more),
     );
-    return { element, value: () => [...list.children].map((row) => row.value()) };
+    return {
+        element,
+        get value() {
+            return [...list.children].map((row) => row.value());
+        },
+        set value(others) {
+            list.replaceChildren();
+            others.forEach(add);
+        },
+        get text() {
+            return this.value.map(({ scheme, id, perms }) => `${scheme}:${id}:${perms}`).join(',');
+        },
+    };
 }
 
 export function editAcl(path, node) {
-    const fields = aclFields(node.acl);
+    const acl = aclFields(node.acl);
+    const base = unchanged(node.stat, node.stat.aversion);
+    const theirs = h('div.trouble');
     const hint = h(
         'p.hint',
         'The id of a digest entry is user:base64(SHA-1(user:password)). Saving replaces the whole list, ',
-        `if it still has version ${node.stat.aversion}. The ACLs of the nodes below do not change.`,
+        'unless somebody has changed it meanwhile. The ACLs of the nodes below do not change.',
     );
-    return formDialog(`ACL of ${path}`, [fields.element, hint], {
+    async function showTheirs() {
+        const now = await get(treeAddress(path), { limit: 1, data_max: 0 });
+        if (!now.readable) return;
+        Object.assign(base, unchanged(now.stat, now.stat.aversion));
+        theirs.replaceChildren(h('p.notice', 'The node now has this list. Save again to replace it.'), aclView(now.acl));
+    }
+    return formDialog(`ACL of ${path}`, [acl.element, hint, theirs], {
         button: 'Save',
         kind: 'wide',
-        ready: () => fields.value().length > 0,
+        fields: { ACL: acl },
+        base,
+        ready: () => acl.value.length > 0,
         act: async () => {
-            await put(aclAddress(path), { acl: fields.value(), version: node.stat.aversion });
-            return true;
+            try {
+                await put(aclAddress(path), { acl: acl.value, ...base });
+                return true;
+            } catch (error) {
+                if (error.code === 'BadVersion') await showTheirs();
+                throw error;
+            }
         },
     });
 }

@@ -1,6 +1,7 @@
 // Dialogs, and notes that disappear after a few seconds.
 
 import { h, errorBox } from './dom.js';
+import { bindFields, Draft } from './drafts.js';
 import { visible } from './format.js';
 import { icon } from './svg.js';
 
@@ -38,7 +39,12 @@ export function dialog(title, body, kind = '') {
 
 /// A dialog with a form. Its button calls `act`; if that throws, the dialog stays open and shows the error. The button
 /// is enabled while `ready()` returns true.
-export function formDialog(title, content, { button, danger = false, act, ready = () => true, kind = '' }) {
+///
+/// `fields` ({label: field}) are kept as a draft until `act` succeeds or the user presses Cancel. So is `base`, the
+/// condition of the write. With `preview`, `act` saves nothing, so the draft stays.
+export function formDialog(title, content, options) {
+    const { button, danger = false, act, ready = () => true, kind = '', fields, base = {}, preview = false } = options;
+    const draft = new Draft(title);
     return dialog(
         title,
         (close) => {
@@ -46,6 +52,10 @@ export function formDialog(title, content, { button, danger = false, act, ready 
             const go = h('button', { class: danger ? 'danger' : 'primary', type: 'submit' }, button);
             const check = () => {
                 go.disabled = !ready();
+            };
+            const cancel = () => {
+                draft.discard();
+                close();
             };
             const form = h(
                 'form',
@@ -59,7 +69,7 @@ export function formDialog(title, content, { button, danger = false, act, ready 
                             go.disabled = true;
                             trouble.replaceChildren();
                             try {
-                                close(await act());
+                                close(await (preview ? act() : draft.save(act)));
                             } catch (error) {
                                 trouble.replaceChildren(errorBox(error));
                                 check();
@@ -67,10 +77,12 @@ export function formDialog(title, content, { button, danger = false, act, ready 
                         },
                     },
                 },
+                draft.state && h('p.notice', 'This is your draft. Cancel discards it.'),
                 content,
                 trouble,
-                h('footer', h('button', { type: 'button', on: { click: () => close() } }, 'Cancel'), go),
+                h('footer', h('button', { type: 'button', on: { click: cancel } }, 'Cancel'), go),
             );
+            if (fields) bindFields(draft, form, fields, base);
             check();
             return form;
         },

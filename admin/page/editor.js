@@ -7,18 +7,23 @@
 import { get, put } from './api.js';
 import { prettyJson, wrapped } from './data_view.js';
 import { diffView } from './diff.js';
-import { errorBox, h } from './dom.js';
-import { ago, bytes, treeAddress, visible } from './format.js';
+import { errorBox, h, loading } from './dom.js';
+import { Draft } from './drafts.js';
+import { ago, bytes, treeAddress, unchanged, visible } from './format.js';
 import { merge } from './merge.js';
 
 const DATA_MAX = 4 << 20;
+const REPLACED = 'This node has been deleted and created again.';
+
+export const dataDraft = (path) => new Draft(`Data of ${path}`);
 
 export class Editor {
     /// `closed(saved)` is called once, when the editor closes.
     constructor(path, closed) {
         this.path = path;
         this.closed = closed;
-        this.body = h('div.editor-body');
+        this.draft = dataDraft(path);
+        this.body = h('div.editor-body', loading('Reading the data'));
         this.trouble = h('div.trouble');
         this.notice = h('div.notice', { hidden: true, role: 'status' });
         this.element = h(
@@ -30,37 +35,56 @@ export class Editor {
         );
     }
 
-    /// Reads all data, in a format that survives editing.
+    /// Resumes from the draft, or reads the data.
     async open() {
-        const base = await this.#read();
-        this.#startFrom(base);
-        this.was_json = base.data?.format === 'json';
+        this.base = this.draft.state ?? (await this.#read());
+        const value = this.draft.text ?? this.base.text;
+        this.was_json = this.base.format === 'json';
         this.text = h('textarea', {
-            value: this.base.text,
+            value,
             spellcheck: 'false',
             autocapitalize: 'off',
             'aria-label': `Data of ${this.path}`,
-            rows: Math.min(30, Math.max(8, this.base.text.split('\n').length + 1)),
-            on: { input: () => this.#drawState() },
+            rows: Math.min(30, Math.max(8, value.split('\n').length + 1)),
+            on: { input: () => this.#edited() },
         });
         this.#write();
     }
 
-    /// True if there are unsaved changes.
-    dirty() {
-        return Boolean(this.text) && this.text.value !== this.base.text;
+    /// Says how the node differs from the one that is being edited. `node` is null if there is none.
+    compareWith(node) {
+        if (!this.base) return;
+        const change = changeOf(this.base, node);
+        const compare = h('button.small', { type: 'button', on: { click: () => this.#conflict() } }, 'Compare');
+        this.notice.hidden = !change;
+        if (change !== this.change) this.notice.replaceChildren(`${change} `, node?.readable ? compare : '');
+        this.change = change;
     }
 
-    /// Call this when an event reports that the node has changed.
-    async changed(version) {
-        if (!this.base || version === this.base.version) return;
-        this.notice.hidden = false;
-        this.notice.replaceChildren(
-            `This node has changed: it now has version ${version}, you are editing version ${this.base.version}. `,
-            h('button.small', { type: 'button', on: { click: () => this.#conflict() } }, 'Compare'),
-        );
+    #dirty() {
+        return this.text.value !== this.base.text;
     }
 
+    #edited() {
+        if (this.#dirty()) this.draft.keep(this.text.value, this.base);
+        else this.draft.discard();
+        this.#drawState();
+    }
+
+    #cancel() {
+        this.draft.discard();
+        this.closed(false);
+    }
+
+    #rebase(base, text) {
+        this.base = base;
+        this.text.value = text;
+        this.notice.hidden = true;
+        this.#write();
+        this.#edited();
+    }
+
+    /// Reads all data, in a format that survives editing.
     async #read() {
         let node = await get(treeAddress(this.path), { data_max: DATA_MAX, limit: 1 });
         const value = node.data?.value ?? '';
@@ -69,15 +93,8 @@ export class Editor {
         if (node.data && node.data.format !== 'hex' && value.includes('\r') && /[\r\n]/.test(lone)) {
             node = await get(treeAddress(this.path), { data_max: DATA_MAX, limit: 1, format: 'hex' });
         }
-        return node;
-    }
-
-    #startFrom(node) {
-        const format = node.data?.format ?? 'text';
-        const value = node.data?.value ?? '';
-        const crlf = format !== 'hex' && value.includes('\r\n');
-        const text = format === 'hex' ? wrapped(value, 64) : value.replaceAll('\r\n', '\n');
-        this.base = { version: node.stat.version, mtime_ms: node.stat.mtime_ms, format, text, crlf };
+        if (!node.readable) throw new Error('you may not read this node');
+        return baseOf(node);
     }
 
     #write() {
@@ -86,7 +103,7 @@ export class Editor {
         const tidy = () => {
             if (this.#invalid()) return;
             this.text.value = prettyJson(this.text.value);
-            this.#drawState();
+            this.#edited();
         };
         this.body.replaceChildren(
             this.text,
@@ -101,7 +118,7 @@ export class Editor {
                 ),
                 h('span.grow'),
                 this.was_json ? h('button', { type: 'button', on: { click: tidy } }, 'Indent') : null,
-                h('button', { type: 'button', on: { click: () => this.closed(false) } }, 'Cancel'),
+                h('button', { type: 'button', on: { click: () => this.#cancel() } }, 'Cancel'),
                 h('button.primary', { type: 'button', title: 'Ctrl+S', on: { click: () => this.#review() } }, 'Review'),
             ),
         );
@@ -145,7 +162,7 @@ export class Editor {
 
     #review() {
         this.trouble.replaceChildren();
-        if (this.text.value === this.base.text) {
+        if (!this.#dirty()) {
             this.trouble.replaceChildren(h('p.quiet', 'There are no changes to review.'));
             return;
         }
@@ -153,7 +170,7 @@ export class Editor {
         if (broken && this.base.format === 'hex') return;
         const save = h(
             'button.primary',
-            { type: 'button', title: 'Ctrl+S', on: { click: () => this.#save(this.base.version) } },
+            { type: 'button', title: 'Ctrl+S', on: { click: () => this.#save(this.base) } },
             'Save',
         );
         this.body.replaceChildren(
@@ -167,17 +184,18 @@ export class Editor {
                 save,
             ),
         );
-        this.forward = () => this.#save(this.base.version);
+        this.forward = () => this.#save(this.base);
         save.focus();
     }
 
-    async #save(version) {
+    async #save(over) {
         if (this.saving) return;
         this.saving = true;
         this.trouble.replaceChildren();
         try {
-            await put(treeAddress(this.path), { data: this.#payload(), version });
-            this.closed(true);
+            await this.draft.save(() => put(treeAddress(this.path), { data: this.#payload(), ...unchanged(over) }));
+            if (!this.draft.state) this.closed(true);
+            else this.trouble.replaceChildren(h('p.quiet', 'The reviewed text is saved. What you have typed since is not.'));
         } catch (error) {
             if (error.code === 'BadVersion') await this.#conflict();
             else this.trouble.replaceChildren(errorBox(error));
@@ -189,10 +207,7 @@ export class Editor {
     async #conflict() {
         let theirs;
         try {
-            const mine = this.base;
-            this.#startFrom(await this.#read());
-            theirs = this.base;
-            this.base = mine;
+            theirs = await this.#read();
         } catch (error) {
             this.trouble.replaceChildren(errorBox(error));
             return;
@@ -202,16 +217,9 @@ export class Editor {
         const yours = this.text.value;
         const part = (title, ...content) => h('section', h('h4', title), ...content);
         const plain = (text, label) => h('pre.data', { 'aria-label': label, tabindex: '0' }, text);
-        const reload = () => {
-            this.base = theirs;
-            this.text.value = theirs.text;
-            this.#write();
-        };
+        const reload = () => this.#rebase(theirs, theirs.text);
         const keep = () => this.#merge(theirs);
-        const overwrite = () => {
-            this.base = { ...theirs, format: this.base.format, crlf: this.base.crlf };
-            this.#save(theirs.version);
-        };
+        const overwrite = () => this.#save(theirs);
         this.body.replaceChildren(
             h(
                 'div.conflict',
@@ -219,6 +227,7 @@ export class Editor {
                 h('h3', 'The node has changed since you started editing'),
                 h(
                     'p',
+                    theirs.czxid !== this.base.czxid && `${REPLACED} `,
                     `You edited version ${this.base.version}. The server has version ${theirs.version}, `,
                     `written ${ago(theirs.mtime_ms)}. `,
                     'Your text is not saved yet, and not lost.',
@@ -256,11 +265,7 @@ export class Editor {
         const merged = (choose) => (binary ? whole(choose) : merge(base, mine, theirs.text, choose));
         const overlaps = [];
         merged((overlap) => overlaps.push(overlap));
-        const finish = (sides) => {
-            this.text.value = merged(() => sides.shift());
-            this.base = theirs;
-            this.#write();
-        };
+        const finish = (sides) => this.#rebase(theirs, merged(() => sides.shift()));
         if (overlaps.length) this.body.replaceChildren(overlapsForm(overlaps, finish, () => this.#conflict()));
         else finish([]);
     }
@@ -269,10 +274,27 @@ export class Editor {
         if ((event.ctrlKey || event.metaKey) && event.key === 's') {
             event.preventDefault();
             this.forward?.();
-        } else if (event.key === 'Escape' && !this.dirty()) {
+        } else if (event.key === 'Escape' && !this.#dirty()) {
             this.closed(false);
         }
     }
+}
+
+/// What an edit starts from.
+function baseOf({ data, stat: { version, czxid, mtime_ms } }) {
+    const format = data?.format ?? 'text';
+    const value = data?.value ?? '';
+    const crlf = format !== 'hex' && value.includes('\r\n');
+    const text = format === 'hex' ? wrapped(value, 64) : value.replaceAll('\r\n', '\n');
+    return { version, czxid, mtime_ms, format, text, crlf };
+}
+
+function changeOf(base, node) {
+    if (!node) return 'This node has been deleted. Your text stays until you cancel.';
+    if (!node.readable) return 'You may no longer read this node. Your text stays until you cancel.';
+    if (node.stat.czxid !== base.czxid) return REPLACED;
+    if (node.stat.version === base.version) return '';
+    return `This node has changed: it now has version ${node.stat.version}, you are editing version ${base.version}.`;
 }
 
 /// Calls `finish` with 'mine' or 'theirs' for each overlap. The browser sees to it that each has an answer.

@@ -113,6 +113,9 @@ export const childOf = (path, name) => (path === '/' ? `/${name}` : `${path}/${n
 export const isAtOrBelow = (path, top) => path === top || path.startsWith(childOf(top, ''));
 const encoded = (path) => (path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/'));
 
+/// The condition of a write: the node is still as `stat` has it. `version` may be that of its ACL.
+export const unchanged = (stat, version = stat.version) => ({ version });
+
 /// Links within the page.
 export const nodeLink = (path) => `#/tree${encoded(path)}`;
 export const sessionLink = (id) => `#/session/${id}`;

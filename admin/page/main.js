@@ -1,11 +1,11 @@
 // Entry point of the page: signs in, opens the view named by the address, and handles keys for all views.
 //
-// A view is a module with open(shell, route, session) -> {close(), move?(route) -> bool, unsaved?() -> bool}. `move`
-// changes to another route of the same view; without it, or if it returns false, the view is opened again. `unsaved`
-// returns true if leaving would lose changes.
+// A view is a module with open(shell, route, session) -> {close(), move?(route) -> bool}. `move` changes to another
+// route of the same view; without it, or if it returns false, the view is opened again.
 
 import * as api from './api.js';
 import { errorBox, h, loading } from './dom.js';
+import { useDraftsOf } from './drafts.js';
 import { nodeLink } from './format.js';
 import { keys, showHelp } from './keys.js';
 import * as live from './live.js';
@@ -23,11 +23,10 @@ import * as settings from './settings.js';
 import * as tree from './tree_view.js';
 import * as watches from './watches.js';
 
-const LEAVE = 'Leave this page and discard your changes?';
 const modules = { tree, search, sessions, session, watches, locks, ensemble, charts, audit, settings };
 const shell = new Shell({ search: searchFor, help: showHelp, signIn: offerToSignIn, signOut });
 let who = null;
-let opened = null; // {name, address, view}
+let opened = null; // {name, view}
 let asking = false; // the sign-in form is open
 
 /// "#/tree/a%20b?x=1" -> {view: "tree", path: "/a b", query}
@@ -56,21 +55,14 @@ function show() {
         location.replace('#/tree');
         return;
     }
-    if (opened && opened.address !== location.hash && opened.view.unsaved?.() && !confirm(LEAVE)) {
-        history.replaceState(null, '', opened.address);
-        return;
-    }
     shell.mark(to.view);
-    if (opened?.name === to.view && opened.view.move?.(to)) {
-        opened.address = location.hash;
-        return;
-    }
+    if (opened?.name === to.view && opened.view.move?.(to)) return;
     opened?.view.close();
     shell.view.replaceChildren();
     shell.view.className = `view-${to.view}`;
     const title = VIEWS.find((one) => one.name === to.view)?.title ?? 'Session';
     document.title = `${title} · ${location.host}`;
-    opened = { name: to.view, address: location.hash, view: module.open(shell, to, who) };
+    opened = { name: to.view, view: module.open(shell, to, who) };
 }
 
 async function begin() {
@@ -82,6 +74,7 @@ async function begin() {
         return;
     }
     asking = false;
+    useDraftsOf(who);
     shell.setWho(who);
     document.body.replaceChildren(shell.element);
     live.start();
@@ -144,5 +137,4 @@ live.on('role', (event) => {
 });
 keys(shell, () => opened?.view);
 addEventListener('hashchange', show);
-addEventListener('beforeunload', (event) => opened?.view.unsaved?.() && event.preventDefault());
 begin();

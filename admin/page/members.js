@@ -3,6 +3,9 @@
 import { post } from './api.js';
 import { formDialog, note } from './dialog.js';
 import { h } from './dom.js';
+import { Draft } from './drafts.js';
+
+const TITLE = 'Change the members';
 
 export async function changeMembers(servers) {
     const add = h('input', { type: 'text', spellcheck: 'false', placeholder: 'server.4=zk4:2888:3888;2181' });
@@ -13,7 +16,7 @@ export async function changeMembers(servers) {
     );
     const change = () => ({ add: add.value.trim(), ...(remove.value !== '' && { remove: Number(remove.value) }) });
     const checked = await formDialog(
-        'Change the members',
+        TITLE,
         h(
             'div.stack',
             h('p', 'Start a new server first, with an empty data directory. To replace a server, fill in both.'),
@@ -22,6 +25,8 @@ export async function changeMembers(servers) {
         ),
         {
             button: 'Check',
+            fields: { Add: add, Remove: remove },
+            preview: true,
             ready: () => add.value.trim() !== '' || remove.value !== '',
             act: () => post('/api/v1/members', { ...change(), dry_run: true }),
         },
@@ -40,7 +45,7 @@ async function takeSteps(change, steps) {
         danger: true,
         act: () => {
             progress.textContent = 'Taking the steps. A new server has to synchronise first.';
-            return post('/api/v1/members', change).finally(() => progress.replaceChildren());
+            return new Draft(TITLE).save(() => post('/api/v1/members', change)).finally(() => progress.replaceChildren());
         },
     });
     if (done) note('The members have changed');

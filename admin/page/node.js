@@ -6,7 +6,7 @@ import { Children } from './children.js';
 import { dataView, isGzip, unpacked } from './data_view.js';
 import { note } from './dialog.js';
 import { badge, copy, copyButton, empty, errorBox, flash, h, iconButton, loading, panel } from './dom.js';
-import { Editor } from './editor.js';
+import { dataDraft, Editor } from './editor.js';
 import { bytes, count, duration, isAtOrBelow, nodeLink, parentOf, treeAddress } from './format.js';
 import * as live from './live.js';
 import { showHistory } from './past.js';
@@ -38,7 +38,10 @@ export class NodePanel {
         this.shell = shell;
         this.who = who;
         this.wrote = wrote;
-        this.element = h('div.node', { 'aria-live': 'off' });
+        this.head = h('div.head');
+        this.editing = h('div.editing'); // is never redrawn with the node, so the editor keeps its focus
+        this.body = h('div.stack');
+        this.element = h('div.node', { 'aria-live': 'off' }, this.head, this.editing, this.body);
         this.refresh = throttled(REFRESH_MS, () => this.#read());
     }
 
@@ -48,7 +51,8 @@ export class NodePanel {
         this.node = null;
         this.children?.close();
         this.#endEdit();
-        this.element.replaceChildren(h('div.head', h('div.title', pathLinks(path))), loading('Reading the node'));
+        this.#drawWithoutNode(loading('Reading the node'));
+        if (dataDraft(path).state) this.edit();
         live.follow('node', [path], (event) => this.#event(event));
         this.#address();
         this.#read();
@@ -58,11 +62,8 @@ export class NodePanel {
         this.refresh.cancel();
         this.children?.close();
         live.follow('node', []);
+        this.#endEdit();
         this.path = null;
-    }
-
-    unsaved() {
-        return Boolean(this.editor?.dirty());
     }
 
     keys = {
@@ -95,6 +96,7 @@ export class NodePanel {
             node.stat ??= UNKNOWN;
             if (this.node && this.node.stat.czxid === node.stat.czxid) this.#update(node);
             else this.#draw(node);
+            this.editor?.compareWith(node);
         } catch (error) {
             if (path !== this.path) return;
             if (error.code === 'NoNode') this.#gone();
@@ -106,15 +108,8 @@ export class NodePanel {
         const was = Boolean(this.node);
         this.node = null;
         this.children?.close();
-        if (this.editor) {
-            // keep the user's text visible
-            this.editor.trouble.replaceChildren(
-                errorBox({ code: 'NoNode', message: 'this node was deleted' }),
-            );
-            return;
-        }
-        this.element.replaceChildren(
-            h('div.head', h('div.title', pathLinks(this.path)), h('div.actions', this.#historyButton())),
+        this.editor?.compareWith(null);
+        this.#drawWithoutNode(
             empty(
                 was ? 'This node has just been deleted' : 'This node does not exist',
                 this.path,
@@ -123,7 +118,13 @@ export class NodePanel {
                 ' or ',
                 h('a', { href: `#/search?${new URLSearchParams({ q: this.path })}` }, 'search for this in paths'),
             ),
+            this.#historyButton(),
         );
+    }
+
+    #drawWithoutNode(content, action = null) {
+        this.head.replaceChildren(h('div.title', pathLinks(this.path)), h('div.actions', action));
+        this.body.replaceChildren(content);
     }
 
     #historyButton() {
@@ -139,7 +140,7 @@ export class NodePanel {
     #trouble(error) {
         const box = errorBox(error, () => this.#read());
         if (this.node) this.notice.replaceChildren(box);
-        else this.element.replaceChildren(h('div.head', h('div.title', pathLinks(this.path))), box);
+        else this.#drawWithoutNode(box);
     }
 
     #draw(node) {
@@ -181,28 +182,27 @@ export class NodePanel {
             ],
             this.children.element,
         );
-        this.element.replaceChildren(
+        this.head.replaceChildren(
             h(
-                'div.head',
-                h(
-                    'div.title',
-                    pathLinks(this.path),
-                    copyButton('Copy the path (y)', () => this.path),
-                    this.kind,
-                ),
-                h(
-                    'div.actions',
-                    this.#historyButton(),
-                    write
-                        ? h('button', { type: 'button', title: 'n', on: { click: () => this.create() } }, 'New child')
-                        : null,
-                    write && !system && lasting && transfer('Import', importTree),
-                    own && lasting && [transfer('Copy', copyTree), transfer('Move', moveTree)],
-                    own
-                        ? h('button.danger-quiet', { type: 'button', on: { click: () => this.remove() } }, 'Delete')
-                        : null,
-                ),
+                'div.title',
+                pathLinks(this.path),
+                copyButton('Copy the path (y)', () => this.path),
+                this.kind,
             ),
+            h(
+                'div.actions',
+                this.#historyButton(),
+                write
+                    ? h('button', { type: 'button', title: 'n', on: { click: () => this.create() } }, 'New child')
+                    : null,
+                write && !system && lasting && transfer('Import', importTree),
+                own && lasting && [transfer('Copy', copyTree), transfer('Move', moveTree)],
+                own
+                    ? h('button.danger-quiet', { type: 'button', on: { click: () => this.remove() } }, 'Delete')
+                    : null,
+            ),
+        );
+        this.body.replaceChildren(
             this.notice,
             h(
                 'div.node-columns',
@@ -228,7 +228,6 @@ export class NodePanel {
         this.node = node;
         this.children.refresh();
         this.notice.replaceChildren();
-        this.editor?.changed(node.stat.version);
         this.#fill(before);
         if (before.stat.mzxid !== node.stat.mzxid) flash(this.data_panel.firstChild);
     }
@@ -240,7 +239,7 @@ export class NodePanel {
             node.ttl_ms ? badge(`ttl ${duration(node.ttl_ms)}`) : '',
         );
         const same_data = before?.stat.mzxid === node.stat.mzxid && this.filled === this.format;
-        if (!this.editor && !same_data) this.#fillData();
+        if (!same_data) this.#fillData();
         fillStat(this.stat, node, Boolean(before));
         this.acl.replaceChildren(
             node.readable || node.acl?.length ? aclView(node.acl) : h('p.quiet', 'You may not read it.'),
@@ -273,7 +272,7 @@ export class NodePanel {
             data?.truncated ? h('p.hint', `Only the first part is shown; the data has ${bytes(data.size)}.`) : '',
         );
         if (this.format === 'gzip') {
-            const still = () => this.node?.data === data && this.format === 'gzip' && !this.editor;
+            const still = () => this.node?.data === data && this.format === 'gzip';
             unpacked(data.value).then(
                 (text) => still() && this.data.replaceChildren(h('pre.data.wrap', text)),
                 () => still() && this.data.prepend(h('p.bad', 'The data is not valid gzip, or is truncated.')),
@@ -313,33 +312,27 @@ export class NodePanel {
     async edit() {
         if (this.editor) return;
         const editor = new Editor(this.path, (saved) => {
+            if (saved) note(`Saved ${editor.path}`);
+            if (this.editor !== editor) return;
             this.#endEdit();
-            if (this.node) this.#fillData();
-            if (saved) {
-                note(`Saved ${this.path}`);
-                this.wrote(this.path);
-            }
+            if (saved) this.wrote(this.path);
             this.#read();
         });
         this.editor = editor;
-        this.data_panel.classList.add('editing');
-        this.data.replaceChildren(loading('Reading the data'));
+        this.editing.replaceChildren(panel('Data', null, editor.element));
         try {
             await editor.open();
-            if (this.editor !== editor) return;
-            this.data.replaceChildren(editor.element);
-            editor.text.focus();
+            if (this.editor === editor) this.refresh(); // the node may have changed while the editor read it
         } catch (error) {
             if (this.editor !== editor) return;
             this.#endEdit();
-            this.#fillData();
             this.#trouble(error);
         }
     }
 
     #endEdit() {
         this.editor = null;
-        this.data_panel?.classList.remove('editing');
+        this.editing.replaceChildren();
     }
 
     async create() {

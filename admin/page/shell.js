@@ -4,6 +4,7 @@
 import { address, curl, credentials } from './api.js';
 import { completePaths } from './completion.js';
 import { badge, copyButton, h, iconButton } from './dom.js';
+import { draftsButton } from './draft_list.js';
 import { count, figure, latency } from './format.js';
 import { HealthLine } from './health.js';
 import * as live from './live.js';
@@ -77,6 +78,7 @@ export class Shell {
                 'header.top',
                 this.server,
                 form,
+                draftsButton(),
                 h(
                     'div.top-tools',
                     this.who,

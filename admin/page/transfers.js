@@ -32,6 +32,7 @@ export function copyTree(path) {
     const { field, ready, element } = targetField(`${path}-copy`);
     const hint = h('p.hint', 'The node and all below it are copied with their ACLs, except ephemeral nodes.');
     return formDialog(`Copy ${path}`, h('div.stack', element, hint), {
+        fields: { Target: field },
         button: 'Copy',
         ready,
         act: async () => told('Copied', await postSlowly(transferAddress('copy', path), { to: field.value })),
@@ -53,6 +54,7 @@ export function moveTree(path) {
     );
     const body = () => ({ to: field.value, in_parts: in_parts.checked });
     return formDialog(`Move ${path}`, content, {
+        fields: { Target: field },
         button: 'Move',
         danger: true,
         ready: () => ready() && field.value !== path,
@@ -78,7 +80,8 @@ export function importTree(parent) {
         h('label', 'If a node exists', existing),
     );
     const where = () => `${transferAddress('import', field.value)}?existing=${existing.value}`;
-    return formDialog('Import a subtree', content, {
+    return formDialog(`Import a subtree at ${parent}`, content, {
+        fields: { Target: field },
         button: 'Import',
         ready: () => file.files.length > 0 && ready(),
         act: async () => told('Imported', await postSlowly(where(), file.files[0])),

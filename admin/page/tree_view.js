@@ -35,7 +35,6 @@ export function open(shell, route, who) {
     show(route.path);
     return {
         keys: panel.keys,
-        unsaved: () => panel.unsaved(),
         move(to) {
             show(to.path);
             return true;

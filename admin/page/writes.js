@@ -40,11 +40,12 @@ export function createChild(parent) {
     );
     return formDialog(`New node below ${parent}`, content, {
         button: 'Create',
+        fields: { Name: name, Kind: mode, TTL: ttl, Sequential: sequential, ACL: acl, Data: data },
         ready: () => sequential.checked || /^[^/]+$/.test(name.value),
         act: async () => {
             const body = {
                 data: { format: 'text', value: data.value },
-                acl: acl.value(),
+                acl: acl.value,
                 mode: mode.value,
                 sequential: sequential.checked && mode.value !== 'container',
             };

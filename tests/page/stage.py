@@ -19,7 +19,7 @@ import threading
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 from kazoo.client import KazooClient  # noqa: E402
-from kazoo.security import OPEN_ACL_UNSAFE  # noqa: E402
+from kazoo.security import OPEN_ACL_UNSAFE, make_acl  # noqa: E402
 
 import admin  # noqa: E402
 import harness  # noqa: E402
@@ -85,6 +85,21 @@ class Stage:
         self.ensemble.eventually(lambda: all(self._seen(n, path) >= zxid for n in self.ensemble.awake()),
                                  f"not all have {path}")
         return self.get(order)
+
+    def replace(self, order):
+        """A new node at `path`, in one transaction. Everybody has `perms` on it. Done when every page has it."""
+        path = order["path"]
+        self._client.ensure_path(path)
+        transaction = self._client.transaction()
+        transaction.delete(path)
+        transaction.create(path, order["data"].encode(), self._acl(order.get("perms", "cdrwa")))
+        assert transaction.commit() == [True, path]
+        return self._await_pages()
+
+    def permit(self, order):
+        """Everybody has `perms` on the node."""
+        self._client.set_acls(order["path"], self._acl(order["perms"]))
+        return {}
 
     def get(self, order):
         """As the leader has it."""
@@ -166,10 +181,19 @@ class Stage:
         for number in range(MANY):
             self._client.create(f"/app/workers/worker-{number:04}", f"10.0.0.{number}:8080".encode())
 
+    def _await_pages(self):
+        """Until every page has all earlier writes, also of nodes that it may not read."""
+        return self.set({"path": "/written", "data": ""})
+
     def _seen(self, number, path):
         """The zxid at which the member's page has the node's data; 0: it has no such node."""
         answer = admin.http(self.ensemble.admin_ports[number], "GET", f"/api/v1/tree{admin.node_path(path)}?limit=1")
         return int(answer.json()["stat"]["mzxid"], 16) if answer.status == 200 else 0
+
+    @staticmethod
+    def _acl(perms):
+        names = ("create", "delete", "read", "write", "admin")
+        return [make_acl("world", "anyone", **{name: name[0] in perms for name in names})]
 
     def _queue(self, path):
         return self._client.get_children(path) if self._client.exists(path) else []
