@@ -15,6 +15,7 @@ import { signIn } from './signin.js';
 import * as audit from './audit.js';
 import * as charts from './charts.js';
 import * as ensemble from './ensemble.js';
+import * as limits from './limits.js';
 import * as locks from './locks.js';
 import * as search from './search.js';
 import * as session from './session.js';
@@ -23,7 +24,7 @@ import * as settings from './settings.js';
 import * as tree from './tree_view.js';
 import * as watches from './watches.js';
 
-const modules = { tree, search, sessions, session, watches, locks, ensemble, charts, audit, settings };
+const modules = { tree, search, sessions, session, watches, locks, ensemble, charts, limits, audit, settings };
 const shell = new Shell({ search: searchFor, help: showHelp, signIn: offerToSignIn, signOut });
 let who = null;
 let opened = null; // {name, view}

@@ -7,6 +7,8 @@ import { nodeLink, sessionLink } from './format.js';
 
 /// The parameter that asks all members.
 export const ALL = { servers: 'all' };
+/// The session of a reader over HTTP, which has none.
+export const NO_SESSION = '0x0';
 const HIDDEN_REST = '/…';
 
 /// A line that names the members without an answer. It is hidden while there are none.
@@ -25,7 +27,7 @@ export class MissingNote {
 export const serverMark = (server) => (server ? badge(`server ${server}`, 'plain') : null);
 export const serverColumn = { title: 'Server', right: true, by: (row) => row.server, cell: (row) => String(row.server || '–') };
 
-export const sessionAnchor = (id) => h('a.mono', { href: sessionLink(id) }, id);
+export const sessionAnchor = (id) => (id === NO_SESSION ? 'HTTP' : h('a.mono', { href: sessionLink(id) }, id));
 
 export const pathAnchor = (path) =>
     path.endsWith(HIDDEN_REST)

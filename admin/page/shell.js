@@ -18,6 +18,7 @@ export const VIEWS = [
     { name: 'locks', title: 'Locks', key: 'l' },
     { name: 'ensemble', title: 'Ensemble', key: 'e' },
     { name: 'charts', title: 'Load', key: 'c' },
+    { name: 'limits', title: 'Limits', key: 'i' },
     { name: 'audit', title: 'Audit', key: 'a' },
     { name: 'settings', title: 'Settings', key: 'o' },
 ];

@@ -1,12 +1,12 @@
 // The part of the view Load that says why a span was slow: the slowest stage and server, the heaviest clients, the slow
 // requests and the busiest nodes, of all members.
 
-import { get, put } from './api.js';
-import { formDialog, note } from './dialog.js';
+import { get } from './api.js';
 import { empty, errorBox, h, loading, panel } from './dom.js';
 import { bytes, count, latency, micros, time } from './format.js';
+import { limitClient } from './limits.js';
 import { poll } from './poll.js';
-import { ALL, closeSession, logins, MissingNote, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
+import { ALL, closeSession, logins, MissingNote, NO_SESSION, pathAnchor, segments, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
 
 const ROWS = 15;
@@ -18,6 +18,8 @@ const STAGES = {
     apply: 'being applied',
     reply: 'being answered',
 };
+const hasSession = (row) => Boolean(row.session) && row.session !== NO_SESSION;
+const clientKey = (row) => (hasSession(row) ? row.session : JSON.stringify([row.address, row.identities, row.server]));
 const choices = (...names) => names.map((name) => [name, name]);
 
 /// `chosen`: {seconds, at, by, clients, group}; go(change) shows the view with other choices.
@@ -25,7 +27,7 @@ export function whySlow(chosen, go, who) {
     const verdict = h('p.verdict');
     const missing = new MissingNote();
     const again = () => reading.now();
-    const clients = new Listing('Heaviest clients', clientColumns(who, again), (row) => row.session ?? row.address);
+    const clients = new Listing('Heaviest clients', clientColumns(who, again), clientKey);
     const stages = new Listing('Stages', STAGE_COLUMNS, (row) => row.server);
     const slow = new Listing('Slow requests', SLOW_COLUMNS, (row) => row.key);
     const nodes = new Listing('Busiest nodes', NODE_COLUMNS, (row) => row.path);
@@ -147,7 +149,7 @@ function clientColumns(who, changed) {
     const button = (title, click) => h('button.small', { type: 'button', on: { click } }, title);
     const sessions = (row) => h('a', { href: `#/sessions?${new URLSearchParams({ match: row.address })}` }, count(row.sessions));
     const actions = (row) =>
-        h('span.row-buttons', button('Limit', () => limit(row)), row.session && button('Close', () => closeSession(row.session).then(changed)));
+        h('span.row-buttons', button('Limit', () => limitClient(row)), hasSession(row) && button('Close', () => closeSession(row.session).then(changed)));
     return [
         { title: 'Session', cell: (row) => (row.session ? sessionAnchor(row.session) : sessions(row)) },
         { title: 'Client', wide: true, cell: (row) => h('span', h('span.mono', row.address), ' ', logins(row).join(' · ')) },
@@ -161,23 +163,4 @@ function clientColumns(who, changed) {
         },
         ...(who.can_write ? [{ title: 'Act', cell: actions }] : []),
     ];
-}
-
-/// Rules are for tenants and not for sessions, so they also hold after the client has connected again.
-async function limit(client) {
-    const login = logins(client).find((identity) => /^(digest|sasl|x509):./.test(identity));
-    const field = (label, value) => h('input', { type: 'text', value, 'aria-label': label, spellcheck: 'false' });
-    const name = field('Name', (login ?? client.address).replace(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '').slice(0, 40));
-    const rule = field('Rule', `requests=100 bytes=262144 for ${login ? `identity ${login}` : `address ${client.address}`}`);
-    const content = h(
-        'div.stack',
-        h('p', 'Requests beyond these rates a second wait. The rule holds on every server, for all clients that it names.'),
-        h('label', 'Name ', name),
-        h('label', 'Rule ', rule),
-    );
-    const set = await formDialog('Limit this client', content, {
-        button: 'Set the limit',
-        act: () => put(`/api/v1/limits/${encodeURIComponent(name.value)}`, { rule: rule.value }),
-    });
-    if (set) note(`Set the limit ${set.name}`);
 }

@@ -28,7 +28,8 @@ import timings  # noqa: E402
 from ensemble import Ensemble  # noqa: E402
 from waiting import SECONDS  # noqa: E402
 
-CONFIG = {"zabd.holdMs": 1000 * SECONDS, "audit.enable": "true", "reconfigEnabled": "true", **mixed.SETTINGS}
+CONFIG = {"zabd.holdMs": 1000 * SECONDS, "audit.enable": "true", "reconfigEnabled": "true", **mixed.SETTINGS,
+          "zabd.limit.analytics": "watches=1000000 ephemerals=50000 for subtree /clickhouse/tables/01/analytics"}
 NODES = {
     "/app": "",
     "/app/config": '{"name":"orders","replicas":3,"big":99999999999999999999,"tags":["a","b"],"on":true}',

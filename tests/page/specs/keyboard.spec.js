@@ -39,6 +39,7 @@ test('g and a letter go to each view, and ? lists the keys', async ({ at }) => {
         l: 'locks',
         e: 'ensemble',
         c: 'charts',
+        i: 'limits',
         a: 'audit',
         o: 'settings',
         t: 'tree',

@@ -1,0 +1,102 @@
+// The view of the rules for tenants, and the dialogs that set and remove one.
+
+import { get, put, remove } from './api.js';
+import { confirmAction, formDialog, note } from './dialog.js';
+import { badge, breakable, empty, errorBox, h, loading, panel } from './dom.js';
+import { count } from './format.js';
+import { poll } from './poll.js';
+import { logins } from './servers.js';
+import { Table } from './table.js';
+
+const LIMITS = '/api/v1/limits';
+const ruleAddress = (name) => `${LIMITS}/${encodeURIComponent(name)}`;
+const COLUMNS = [
+    { title: 'Name', cell: (row) => h('code', row.name) },
+    { title: 'Rule', wide: true, cell: (row) => h('code', breakable(row.rule)) },
+    { title: 'Source', cell: (row) => badge(row.source, row.source === 'node' ? 'set' : 'plain') },
+];
+
+export function open(shell, route, who) {
+    const button = (title, ask) => h('button.small', { type: 'button', on: { click: () => ask().then(reading.now) } }, title);
+    const actions = (row) =>
+        h(
+            'span.row-buttons',
+            button('Change', () => setRule(`Change the limit ${row.name}`, row)),
+            row.source === 'node' && button('Remove', () => removeRule(row)),
+        );
+    const columns = who.can_write ? [...COLUMNS, { title: 'Act', cell: actions }] : COLUMNS;
+    const table = new Table(columns, { key: (row) => row.name, label: 'Limits' });
+    const none = empty('No tenant is limited');
+    const trouble = h('div');
+    const list = h('div', loading());
+    const reached = h('div');
+    shell.setAddress(LIMITS);
+    shell.view.replaceChildren(
+        h(
+            'div.page',
+            h('div.page-head', h('h1', 'Limits'), who.can_write && button('New limit', () => setRule('New limit', {}))),
+            trouble,
+            list,
+            h('p.hint', 'A rule from zoo.cfg can be overridden here, but removed only there.'),
+            panel('Times that clients of this server reached a limit', null, reached),
+        ),
+    );
+    const reading = poll(2000, async (signal) => {
+        try {
+            const { rules, hits, fault } = await get(LIMITS, {}, signal);
+            table.update(rules);
+            const shown = rules.length ? table.element : none;
+            if (!list.contains(shown)) list.replaceChildren(shown);
+            reached.replaceChildren(hitsView(hits));
+            trouble.replaceChildren(fault ? errorBox({ code: 'Invalid rule', message: fault }) : '');
+        } catch (error) {
+            if (!signal.aborted) trouble.replaceChildren(errorBox(error, reading.now));
+        }
+    });
+    return { close: reading.stop };
+}
+
+function hitsView(hits) {
+    const reached = Object.entries(hits).filter(([, times]) => times > 0);
+    if (!reached.length) return h('p.quiet', 'None.');
+    return h('dl.stat', reached.map(([name, times]) => [h('dt', name), h('dd', count(times))]));
+}
+
+/// Rules are for tenants and not for sessions, so they also hold after the client has connected again.
+export function limitClient(client) {
+    const login = logins(client).find((identity) => /^(digest|sasl|x509):./.test(identity));
+    const tenant = login ? `identity ${login}` : `address ${client.address}`;
+    const name = (login ?? client.address).replace(/[^A-Za-z0-9]+/g, '-').replace(/^-/, '').slice(0, 40);
+    return setRule(`Limit the ${tenant}`, { name, rule: `requests=100 bytes=262144 for ${tenant}` });
+}
+
+/// `start` has a `source` if the rule exists. Then its name is fixed, because another name would add a rule.
+async function setRule(title, start) {
+    const field = (more) => h('input', { type: 'text', spellcheck: 'false', autocapitalize: 'off', ...more });
+    const name = field({ value: start.name });
+    const rule = field({ value: start.rule, placeholder: 'requests=1000 for address 10.1.0.0/16' });
+    const content = h(
+        'div.stack',
+        !start.source && h('label', 'Name', name),
+        h('label', 'Rule', rule),
+        h('p.hint', 'Limits: requests and bytes (a second), sessions, watches, ephemerals. Tenants: address, identity, subtree.'),
+        h('p.hint', 'The rule holds on every server, and replaces a rule of the same name.'),
+    );
+    const set = await formDialog(title, content, {
+        button: 'Set the limit',
+        kind: 'wide',
+        fields: { Name: name, Rule: rule },
+        ready: () => name.value.trim() !== '' && rule.value.trim() !== '',
+        act: () => put(ruleAddress(name.value.trim()), { rule: rule.value }),
+    });
+    if (set) note(`Set the limit ${set.name}`);
+}
+
+async function removeRule({ name, rule }) {
+    const removed = await confirmAction(
+        `Remove the limit ${name}`,
+        [h('code', breakable(rule)), h('p.hint', 'If zoo.cfg has a rule of this name, that one holds again.')],
+        { button: 'Remove', act: () => remove(ruleAddress(name)) },
+    );
+    if (removed) note(`Removed the limit ${name}`);
+}
