@@ -1,7 +1,7 @@
 // The view of the audit logs of all members, newest records first. The server does the filtering.
 
 import { get } from './api.js';
-import { badge, empty, errorBox, h, loading } from './dom.js';
+import { badge, breakable, empty, errorBox, h, loading } from './dom.js';
 import { time } from './format.js';
 import { ALL, MissingNote, pathAnchor, serverColumn, sessionAnchor } from './servers.js';
 import { Table } from './table.js';
@@ -116,7 +116,7 @@ const COLUMNS = [
     { title: 'When', cell: (row) => h('span', { title: row.time }, time(Date.parse(row.time), true)) },
     {
         title: 'User',
-        cell: (row) => h('a', { href: `#/audit?${new URLSearchParams({ user: row.user ?? '' })}` }, row.user || '–'),
+        cell: (row) => h('a', { href: `#/audit?${new URLSearchParams({ user: row.user ?? '' })}` }, breakable(row.user || '–')),
     },
     { title: 'Operation', cell: (row) => h('code', row.operation) },
     {

@@ -1,6 +1,6 @@
 // Dialogs, and notes that disappear after a few seconds.
 
-import { h, errorBox } from './dom.js';
+import { breakable, h, errorBox } from './dom.js';
 import { bindFields, Draft } from './drafts.js';
 import { visible } from './format.js';
 import { icon } from './svg.js';
@@ -22,7 +22,7 @@ export function dialog(title, body, kind = '') {
         box.append(
             h(
                 'header',
-                h('h2', title),
+                h('h2', breakable(title)),
                 h(
                     'button.icon-button',
                     { type: 'button', 'aria-label': 'Close', on: { click: () => close() } },

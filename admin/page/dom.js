@@ -38,8 +38,8 @@ function set(element, key, value) {
     }
 }
 
-/// A path or a key that may wrap after each slash or dot, so that no word of it is broken.
-export const breakable = (text) => text.split(/(?<=[/.,])/).map((part, i) => [i > 0 && h('wbr'), part]);
+/// A path or a key that may wrap after its punctuation, so that no word or number of it is broken.
+export const breakable = (text) => text.split(/(?<=[/.,:_-])(?!(?<=\d\.)\d)/).map((part, i) => [i > 0 && h('wbr'), part]);
 
 /// A button with an icon. `label` is its tooltip, and its name for screen readers.
 export function iconButton(name, label, click, more = {}) {

@@ -72,9 +72,9 @@ export function limitClient(client) {
 
 /// `start` has a `source` if the rule exists. Then its name is fixed, because another name would add a rule.
 async function setRule(title, start) {
-    const field = (more) => h('input', { type: 'text', spellcheck: 'false', autocapitalize: 'off', ...more });
-    const name = field({ value: start.name });
-    const rule = field({ value: start.rule, placeholder: 'requests=1000 for address 10.1.0.0/16' });
+    const verbatim = { spellcheck: 'false', autocapitalize: 'off' };
+    const name = h('input', { ...verbatim, type: 'text', value: start.name });
+    const rule = h('textarea', { ...verbatim, rows: 4, value: start.rule, placeholder: 'requests=1000 for address 10.1.0.0/16' });
     const content = h(
         'div.stack',
         !start.source && h('label', 'Name', name),
@@ -84,10 +84,9 @@ async function setRule(title, start) {
     );
     const set = await formDialog(title, content, {
         button: 'Set the limit',
-        kind: 'wide',
         fields: { Name: name, Rule: rule },
         ready: () => name.value.trim() !== '' && rule.value.trim() !== '',
-        act: () => put(ruleAddress(name.value.trim()), { rule: rule.value }),
+        act: () => put(ruleAddress(name.value.trim()), { rule: rule.value.trim().replaceAll('\n', ' ') }),
     });
     if (set) note(`Set the limit ${set.name}`);
 }

@@ -2,7 +2,7 @@
 // whenever something changes below one of them.
 
 import { get } from './api.js';
-import { badge, empty, errorBox, flash, h, loading } from './dom.js';
+import { badge, breakable, empty, errorBox, flash, h, loading } from './dom.js';
 import { ago, count, duration, nodeLink, time } from './format.js';
 import * as live from './live.js';
 import { poll, throttled } from './poll.js';
@@ -139,7 +139,7 @@ function drawLock(lock, before) {
         { 'aria-label': lock.path, data: { path: lock.path } },
         h(
             'header',
-            h('a.name', { href: nodeLink(lock.path) }, lock.path),
+            h('a.name', { href: nodeLink(lock.path) }, breakable(lock.path)),
             badge(lock.kind.replaceAll('_', ' ')),
             badge(lock.layout, 'plain'),
             lock.deadlock ? badge('in a ring', 'bad') : null,
@@ -168,7 +168,7 @@ function place(entry, kind, role) {
         { class: kind, title: `${entry.path}\n${held ? 'held since' : 'created'} ${time(entry.held_since_ms ?? entry.since_ms, true)}` },
         kind === 'waiting' ? h('span.arrow', icon('right')) : null,
         h('span.place-role', role, entry.mode ? ` ${entry.mode}` : ''),
-        h('a.name', { href: nodeLink(entry.path) }, entry.data || entry.name),
+        h('a.name', { href: nodeLink(entry.path) }, breakable(entry.data || entry.name)),
         h(
             'span.place-foot',
             entry.session ? sessionAnchor(entry.session) : null,

@@ -1,6 +1,6 @@
 // Shows a node's stat, and defines the table of its children.
 
-import { flash, h } from './dom.js';
+import { breakable, flash, h } from './dom.js';
 import { ago, bytes, count, nodeLink, sessionLink, shortTime, time, zxidWords } from './format.js';
 
 /// Fills the list. With `same_node`, values that changed since the last call are highlighted.
@@ -62,7 +62,7 @@ export function childColumns() {
             title: 'Name',
             wide: true,
             by: 'name',
-            cell: (row) => h('span.entry', kindMark(row), ' ', h('a.name', { href: nodeLink(row.path) }, row.name)),
+            cell: (row) => h('span', kindMark(row), ' ', h('a.name', { href: nodeLink(row.path) }, breakable(row.name))),
         },
         { title: 'Children', right: true, by: 'children', cell: (row) => count(row.num_children) },
         { title: 'Data', right: true, by: 'size', cell: (row) => bytes(row.data_length) },

@@ -119,7 +119,7 @@ export function open(shell, route) {
                             { href: nodeLink(row.path) },
                             h('span.quiet', breakable(row.path.slice(0, -row.name.length))),
                             h('wbr'),
-                            h('span.entry', marked(row.name, wanted)),
+                            marked(row.name, wanted),
                         ),
                     ),
             },
@@ -163,6 +163,6 @@ export function open(shell, route) {
 function marked(name, { q, match }) {
     const part = q.slice(q.lastIndexOf('/') + 1);
     const at = part && match === 'substring' ? name.toLowerCase().indexOf(part.toLowerCase()) : -1;
-    if (at < 0) return name;
-    return [name.slice(0, at), h('mark', name.slice(at, at + part.length)), name.slice(at + part.length)];
+    if (at < 0) return breakable(name);
+    return [breakable(name.slice(0, at)), h('mark', name.slice(at, at + part.length)), breakable(name.slice(at + part.length))];
 }

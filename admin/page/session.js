@@ -1,7 +1,7 @@
 // The view of one session: its client, locks, ephemeral nodes and watches.
 
 import { get } from './api.js';
-import { badge, copyButton, empty, errorBox, h, loading, panel } from './dom.js';
+import { badge, breakable, copyButton, empty, errorBox, h, loading, panel } from './dom.js';
 import { count, duration, time } from './format.js';
 import { lockLink } from './locks.js';
 import { poll } from './poll.js';
@@ -73,7 +73,7 @@ function lockPanel({ error, total, list }) {
     const item = (lock) =>
         h(
             'li',
-            h('a.name', { href: lockLink(lock.path) }, lock.path),
+            h('a.name', { href: lockLink(lock.path) }, breakable(lock.path)),
             ' ',
             lock.holds ? badge(lock.kind === 'election' ? 'leads' : 'holds', 'good') : badge('waits'),
             lock.deadlock ? [' ', badge('in a ring', 'bad')] : null,

@@ -1,6 +1,6 @@
 // The view of all sessions of the ensemble. The server does the filtering.
 
-import { empty, h } from './dom.js';
+import { breakable, empty, h } from './dom.js';
 import { count, duration } from './format.js';
 import { Paged } from './paged.js';
 import { throttled } from './poll.js';
@@ -17,7 +17,7 @@ const COLUMNS = [
     { title: 'Session', by: (row) => row.id, cell: (row) => sessionAnchor(row.id) },
     serverColumn,
     { title: 'Client', by: (row) => row.address, cell: (row) => where(row) },
-    { title: 'Identity', by: (row) => logins(row)[0], cell: (row) => h('span', logins(row).join(' · ') || '–') },
+    { title: 'Identity', wide: true, by: (row) => logins(row)[0], cell: (row) => h('span', breakable(logins(row).join(' · ') || '–')) },
     { title: 'Timeout', right: true, by: (row) => row.timeout_ms, cell: (row) => duration(row.timeout_ms) },
     { title: 'Since', right: true, by: (row) => row.established_ms, cell: (row) => since(row) },
     { title: 'Last activity', right: true, by: (row) => row.last_activity_ms, cell: (row) => duration(row.last_activity_ms) },

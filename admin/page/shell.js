@@ -3,7 +3,7 @@
 
 import { address, curl, credentials } from './api.js';
 import { completePaths } from './completion.js';
-import { badge, copyButton, h, iconButton } from './dom.js';
+import { badge, breakable, copyButton, h, iconButton } from './dom.js';
 import { draftsButton } from './draft_list.js';
 import { count, figure, latency } from './format.js';
 import { HealthLine } from './health.js';
@@ -147,7 +147,7 @@ export class Shell {
         const fact = (name, value, title) =>
             h('span.fact', { title }, h('span.fact-name', name), h('span.fact-value', value));
         this.server.replaceChildren(
-            h('strong.host', location.host),
+            h('strong.host', breakable(location.host)),
             roleBadge(figures.role),
             fact('zxid', figures.zxid ?? '–', 'The last transaction applied by this server'),
             h(

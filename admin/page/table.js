@@ -1,6 +1,8 @@
 // A table that is updated in place. Rows are identified by a key, so that focus, selection and scroll position survive.
 
-import { h } from './dom.js';
+import { breakable, h } from './dom.js';
+
+const kindOf = (column) => (column.right ? 'right' : column.wide ? 'wide' : '');
 
 /// columns: {title, cell(row) -> node or text, by?(row) -> sort key, right?: align right, wide?: takes the remaining
 /// width}
@@ -40,11 +42,13 @@ export class Table {
     }
 
     #draw(row, element = h('tr')) {
-        element.replaceChildren(
-            ...this.columns.map((column) =>
-                h('td', { class: column.right ? 'right' : column.wide ? 'wide' : '' }, column.cell(row) ?? '–'),
-            ),
-        );
+        const cell = (column) => {
+            const title = typeof column.title === 'string' ? column.title : null; // shown in the cell on a phone
+            const content = column.cell(row) ?? '–';
+            const path = typeof content === 'string' && content.startsWith('/');
+            return h('td', { class: kindOf(column), 'data-title': title }, path ? breakable(content) : content);
+        };
+        element.replaceChildren(...this.columns.map(cell));
         return element;
     }
 
@@ -66,7 +70,7 @@ export class Table {
     #drawHead() {
         this.head.replaceChildren(
             ...this.columns.map((column, index) => {
-                const kind = column.right ? 'right' : column.wide ? 'wide' : '';
+                const kind = kindOf(column);
                 if (!column.by) return h('th', { class: kind, scope: 'col' }, column.title);
                 const mine = this.order?.column === index;
                 const sort = mine ? (this.order.down ? 'descending' : 'ascending') : 'none';

@@ -2,7 +2,7 @@
 // events update the rows in place. Arrow keys work as in the ARIA pattern for tree views.
 
 import { get } from './api.js';
-import { flash, h } from './dom.js';
+import { breakable, flash, h } from './dom.js';
 import { bytes, childOf, count, isAtOrBelow, nodeLink, parentOf, treeAddress, visible } from './format.js';
 import * as live from './live.js';
 import { throttled } from './poll.js';
@@ -263,7 +263,7 @@ export class Tree {
         row.replaceChildren(
             h('span.twisty', { class: has_children ? '' : 'leaf' }, has_children ? icon('chevron') : null),
             h('span.kind', { class: item.kind, title: item.kind }),
-            h('span.name', item.name),
+            h('span.name', breakable(item.name)),
             h(
                 'span.meta',
                 { title: `${count(item.num_children)} children, ${count(item.data_length)} bytes of data` },
@@ -351,7 +351,7 @@ export function pathLinks(path) {
     names.forEach((name, i) => {
         at += `/${name}`;
         if (i > 0) parts.push(h('span.slash', '/'), h('wbr'));
-        parts.push(i === names.length - 1 ? h('span.here', name) : h('a', { href: nodeLink(at) }, name));
+        parts.push(i === names.length - 1 ? h('span.here', breakable(name)) : h('a', { href: nodeLink(at) }, breakable(name)));
     });
     return h('span.path', { title: path }, parts);
 }

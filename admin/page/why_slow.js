@@ -2,7 +2,7 @@
 // requests and the busiest nodes, of all members.
 
 import { get } from './api.js';
-import { empty, errorBox, h, loading, panel } from './dom.js';
+import { breakable, empty, errorBox, h, loading, panel } from './dom.js';
 import { bytes, count, latency, micros, time } from './format.js';
 import { limitClient } from './limits.js';
 import { poll } from './poll.js';
@@ -73,11 +73,8 @@ export function whySlow(chosen, go, who) {
             clients.element,
         ),
         panel('Time per stage of a write', null, stages.element),
-        h(
-            'div.columns-even',
-            panel('Slow requests', null, slow.element),
-            panel('Busiest nodes', segments('By', choices('reads', 'writes', 'bytes'), chosen.by, (by) => go({ by })), nodes.element),
-        ),
+        panel('Slow requests', null, slow.element),
+        panel('Busiest nodes', segments('By', choices('reads', 'writes', 'bytes'), chosen.by, (by) => go({ by })), nodes.element),
     );
     return { summary: h('div', verdict, missing.element), element, stop: () => reading.stop() };
 }
@@ -110,7 +107,7 @@ function verdictOf({ slowest }) {
 }
 
 const timed = (average, highest, title, show = micros) =>
-    average === null ? '–' : h('span', { title }, show(average), h('span.quiet', ` / ${show(highest)}`));
+    average === null ? '–' : h('span.pair', { title }, h('span', show(average)), ' ', h('span.quiet', `/ ${show(highest)}`));
 
 const STAGE_COLUMNS = [
     serverColumn,
@@ -135,7 +132,7 @@ const SLOW_COLUMNS = [
     { title: 'When', cell: (row) => time(row.at_ms) },
     serverColumn,
     { title: 'Session', cell: (row) => sessionAnchor(row.session) },
-    { title: 'Request', wide: true, cell: (row) => h('code', row.detail) },
+    { title: 'Request', wide: true, cell: (row) => h('code', breakable(row.detail)) },
 ];
 
 const NODE_COLUMNS = [
@@ -152,7 +149,7 @@ function clientColumns(who, changed) {
         h('span.row-buttons', button('Limit', () => limitClient(row)), hasSession(row) && button('Close', () => closeSession(row.session).then(changed)));
     return [
         { title: 'Session', cell: (row) => (row.session ? sessionAnchor(row.session) : sessions(row)) },
-        { title: 'Client', wide: true, cell: (row) => h('span', h('span.mono', row.address), ' ', logins(row).join(' · ')) },
+        { title: 'Client', wide: true, cell: (row) => h('span', h('span.mono', row.address), ' ', breakable(logins(row).join(' · '))) },
         serverColumn,
         { title: 'Requests', right: true, cell: (row) => count(row.requests) },
         { title: 'Bytes', right: true, cell: (row) => bytes(row.bytes) },

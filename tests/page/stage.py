@@ -19,6 +19,7 @@ import threading
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 
 from kazoo.client import KazooClient  # noqa: E402
+from kazoo.exceptions import NodeExistsError  # noqa: E402
 from kazoo.security import OPEN_ACL_UNSAFE, make_acl  # noqa: E402
 
 import admin  # noqa: E402
@@ -87,10 +88,17 @@ class Stage:
                                  f"not all have {path}")
         return self.get(order)
 
+    def create(self, order):
+        """`nodes`: path -> data. Done when every page has them."""
+        for path, data in order["nodes"].items():
+            self._client.create(path, data.encode(), makepath=True)
+        return self._await_pages()
+
     def replace(self, order):
         """A new node at `path`, in one transaction. Everybody has `perms` on it. Done when every page has it."""
         path = order["path"]
-        self._client.ensure_path(path)
+        with contextlib.suppress(NodeExistsError):
+            self._client.create(path, makepath=True)
         transaction = self._client.transaction()
         transaction.delete(path)
         transaction.create(path, order["data"].encode(), self._acl(order.get("perms", "cdrwa")))
