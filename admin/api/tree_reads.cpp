@@ -190,6 +190,7 @@ json item_of(const core::NodeView& node) {
     put("version", node.stat.version);
     put("ctime_ms", node.stat.ctime);
     put("mtime_ms", node.stat.mtime);
+    item["czxid"] = node.readable ? json(hex(node.stat.czxid)) : json(nullptr);
     return item;
 }
 

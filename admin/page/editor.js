@@ -1,5 +1,5 @@
-// Editor for a znode's data. The user edits, reviews the differences and saves, on condition that the version has not
-// changed. If it has, the editor shows both texts and their differences, and the user merges them or picks one.
+// Editor for a znode's data. The user edits, reviews the differences and saves, on condition that the node was neither
+// changed nor replaced. Otherwise the editor shows both texts and their differences, and the user merges them or picks one.
 //
 // Line ends A text field only has \n. If all lines end in \r\n, that is restored when saving. Data with mixed line ends
 //           is edited as hex, which preserves them.

@@ -114,7 +114,7 @@ export const isAtOrBelow = (path, top) => path === top || path.startsWith(childO
 const encoded = (path) => (path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/'));
 
 /// The condition of a write: the node is still as `stat` has it. `version` may be that of its ACL.
-export const unchanged = (stat, version = stat.version) => ({ version });
+export const unchanged = (stat, version = stat.version) => ({ version, czxid: stat.czxid });
 
 /// Links within the page.
 export const nodeLink = (path) => `#/tree${encoded(path)}`;

@@ -345,7 +345,7 @@ export class NodePanel {
 
     async #transfer(ask) {
         const source = this.path;
-        const target = await ask(source);
+        const target = await ask(source, this.node.stat);
         if (!target) return;
         this.wrote(source);
         this.wrote(target);

@@ -39,7 +39,7 @@ export function copyTree(path) {
     });
 }
 
-export function moveTree(path) {
+export function moveTree(path, { czxid }) {
     const { field, ready, element } = targetField(path);
     const in_parts = h('input', { type: 'checkbox' });
     const content = h(
@@ -52,7 +52,7 @@ export function moveTree(path) {
         ),
         h('label.choice', in_parts, 'in several transactions, if one is too small'),
     );
-    const body = () => ({ to: field.value, in_parts: in_parts.checked });
+    const body = () => ({ to: field.value, in_parts: in_parts.checked, czxid });
     return formDialog(`Move ${path}`, content, {
         fields: { Target: field },
         button: 'Move',

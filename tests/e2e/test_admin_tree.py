@@ -29,6 +29,7 @@ def test_a_node_is_shown_as_clients_see_it(zk, tree, base):
         "children": {"total": 1, "next": None, "items": [
             {"name": "child", "path": base + "/child", "readable": True, "kind": "persistent", "ttl_ms": None,
              "session": None, "num_children": 0, "data_length": 0, "version": 0,
+             "czxid": hex(zk.exists(base + "/child").czxid),
              "ctime_ms": zk.exists(base + "/child").ctime, "mtime_ms": zk.exists(base + "/child").mtime}]}}
 
 

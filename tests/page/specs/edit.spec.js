@@ -141,3 +141,25 @@ test('the access control list is edited under its version', async ({ at }) => {
     ]);
     await expect(page.getByRole('region', { name: 'Stat' }).locator('dd[data-of=aversion]')).toHaveText('1');
 });
+
+test('no write reaches a node that has replaced the shown one, though its version is the same', async ({ at }) => {
+    const path = '/edit/replaced';
+    await order('replace', { path, data: 'first' });
+    const page = await at(`tree${path}`);
+    await press(page, 'Edit');
+    await editor(page, path).fill('mine');
+    await order('replace', { path, data: 'second' });
+    for (const button of ['Review', 'Save']) await press(page, button);
+    await expect(page.getByRole('region', { name: 'Conflict' })).toContainText('deleted and created again');
+    expect(await order('get', { path })).toEqual({ data: 'second', version: 0 });
+
+    const dialog = page.getByRole('dialog');
+    for (const [open, write] of [['Edit the access control list', 'Save'], ['Move', 'Move']]) {
+        await press(page, open);
+        if (open === 'Move') await dialog.getByLabel('Target path').fill('/edit/moved');
+        await order('replace', { path, data: open });
+        await press(dialog, write);
+        await expect(dialog.getByRole('alert')).toContainText('BadVersion');
+        await press(dialog, 'Cancel');
+    }
+});
