@@ -3,7 +3,8 @@
 
 import { address, curl, credentials } from './api.js';
 import { completePaths } from './completion.js';
-import { badge, copyButton, h, iconButton } from './dom.js';
+import { badge, breakable, copyButton, h, iconButton } from './dom.js';
+import { draftsButton } from './draft_list.js';
 import { count, figure, latency } from './format.js';
 import { HealthLine } from './health.js';
 import * as live from './live.js';
@@ -17,6 +18,7 @@ export const VIEWS = [
     { name: 'locks', title: 'Locks', key: 'l' },
     { name: 'ensemble', title: 'Ensemble', key: 'e' },
     { name: 'charts', title: 'Load', key: 'c' },
+    { name: 'limits', title: 'Limits', key: 'i' },
     { name: 'audit', title: 'Audit', key: 'a' },
     { name: 'settings', title: 'Settings', key: 'o' },
 ];
@@ -77,6 +79,7 @@ export class Shell {
                 'header.top',
                 this.server,
                 form,
+                draftsButton(),
                 h(
                     'div.top-tools',
                     this.who,
@@ -144,7 +147,7 @@ export class Shell {
         const fact = (name, value, title) =>
             h('span.fact', { title }, h('span.fact-name', name), h('span.fact-value', value));
         this.server.replaceChildren(
-            h('strong.host', location.host),
+            h('strong.host', breakable(location.host)),
             roleBadge(figures.role),
             fact('zxid', figures.zxid ?? '–', 'The last transaction applied by this server'),
             h(

@@ -32,13 +32,14 @@ export function copyTree(path) {
     const { field, ready, element } = targetField(`${path}-copy`);
     const hint = h('p.hint', 'The node and all below it are copied with their ACLs, except ephemeral nodes.');
     return formDialog(`Copy ${path}`, h('div.stack', element, hint), {
+        fields: { Target: field },
         button: 'Copy',
         ready,
         act: async () => told('Copied', await postSlowly(transferAddress('copy', path), { to: field.value })),
     });
 }
 
-export function moveTree(path) {
+export function moveTree(path, { czxid }) {
     const { field, ready, element } = targetField(path);
     const in_parts = h('input', { type: 'checkbox' });
     const content = h(
@@ -51,8 +52,9 @@ export function moveTree(path) {
         ),
         h('label.choice', in_parts, 'in several transactions, if one is too small'),
     );
-    const body = () => ({ to: field.value, in_parts: in_parts.checked });
+    const body = () => ({ to: field.value, in_parts: in_parts.checked, czxid });
     return formDialog(`Move ${path}`, content, {
+        fields: { Target: field },
         button: 'Move',
         danger: true,
         ready: () => ready() && field.value !== path,
@@ -78,7 +80,8 @@ export function importTree(parent) {
         h('label', 'If a node exists', existing),
     );
     const where = () => `${transferAddress('import', field.value)}?existing=${existing.value}`;
-    return formDialog('Import a subtree', content, {
+    return formDialog(`Import a subtree at ${parent}`, content, {
+        fields: { Target: field },
         button: 'Import',
         ready: () => file.files.length > 0 && ready(),
         act: async () => told('Imported', await postSlowly(where(), file.files[0])),

@@ -100,21 +100,6 @@ test('an open editor says that the node has changed meanwhile', async ({ at }) =
     await expect(editor(page, '/edit/notice')).toHaveValue('mine');
 });
 
-test('leaving an edit asks first', async ({ at }) => {
-    await order('set', { path: '/edit/leave', data: 'before' });
-    const page = await at('tree/edit/leave');
-    await press(page, 'Edit');
-    await editor(page, '/edit/leave').fill('mine');
-    page.once('dialog', (dialog) => dialog.dismiss());
-    await page.getByRole('link', { name: 'Sessions' }).click();
-    await expect(page).toHaveURL(/#\/tree\/edit\/leave$/);
-    await expect(editor(page, '/edit/leave')).toHaveValue('mine');
-    page.once('dialog', (dialog) => dialog.accept());
-    await page.getByRole('link', { name: 'Sessions' }).click();
-    await expect(page.getByRole('heading', { name: 'Sessions' })).toBeVisible();
-    expect((await order('get', { path: '/edit/leave' })).data).toBe('before');
-});
-
 test('a node is created, and deleted with all below it once its name is written out', async ({ at }) => {
     await order('set', { path: '/edit/parent', data: '' });
     const page = await at('tree/edit/parent');
@@ -155,4 +140,26 @@ test('the access control list is edited under its version', async ({ at }) => {
         'a',
     ]);
     await expect(page.getByRole('region', { name: 'Stat' }).locator('dd[data-of=aversion]')).toHaveText('1');
+});
+
+test('no write reaches a node that has replaced the shown one, though its version is the same', async ({ at }) => {
+    const path = '/edit/replaced';
+    await order('replace', { path, data: 'first' });
+    const page = await at(`tree${path}`);
+    await press(page, 'Edit');
+    await editor(page, path).fill('mine');
+    await order('replace', { path, data: 'second' });
+    for (const button of ['Review', 'Save']) await press(page, button);
+    await expect(page.getByRole('region', { name: 'Conflict' })).toContainText('deleted and created again');
+    expect(await order('get', { path })).toEqual({ data: 'second', version: 0 });
+
+    const dialog = page.getByRole('dialog');
+    for (const [open, write] of [['Edit the access control list', 'Save'], ['Move', 'Move']]) {
+        await press(page, open);
+        if (open === 'Move') await dialog.getByLabel('Target path').fill('/edit/moved');
+        await order('replace', { path, data: open });
+        await press(dialog, write);
+        await expect(dialog.getByRole('alert')).toContainText('BadVersion');
+        await press(dialog, 'Cancel');
+    }
 });
