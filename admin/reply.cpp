@@ -22,7 +22,7 @@ Refusal refusal_of(wire::ErrorCode error) {
         case kAuthFailed: return {403, "AuthFailed", "the server rejected the caller's credentials"};
         case kSessionClosedRequireAuth:
             return {403, "NoAuth", "the server requires an authentication scheme that the caller did not use"};
-        case kBadVersion: return {409, "BadVersion", "the node's version has changed"};
+        case kBadVersion: return {409, "BadVersion", "the node's version has changed, or the node was replaced"};
         case kNodeExists: return {409, "NodeExists", "the node already exists"};
         case kNotEmpty: return {409, "NotEmpty", "the node has children"};
         case kNoChildrenForEphemerals:

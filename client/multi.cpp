@@ -1,5 +1,6 @@
 #include "client/multi.hpp"
 
+#include "base/assert.hpp"
 #include "client/request_maker.hpp"
 
 #include <utility>
@@ -35,6 +36,12 @@ Multi& Multi::remove(std::string_view path, std::int32_t version) {
 Multi& Multi::check(std::string_view path, std::int32_t version) {
     operations_.push_back(
         {.op = wire::OpCode::kCheck, .path = std::string(path), .data = {}, .acl = {}, .version = version});
+    return *this;
+}
+
+Multi& Multi::if_czxid(std::optional<Zxid> czxid) {
+    ZABD_ASSERT(!operations_.empty());
+    operations_.back().czxid = czxid;
     return *this;
 }
 

@@ -11,6 +11,7 @@
 #include "client/types.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -26,6 +27,8 @@ public:
     /// Changes nothing, but makes the whole multi fail with kNoNode if there is no such node, or with kBadVersion if
     /// its version differs.
     Multi& check(std::string_view path, std::int32_t version = kAnyVersion);
+    /// Adds the condition of VersionOptions::czxid to the last operation, which must be a set, remove or check.
+    Multi& if_czxid(std::optional<Zxid> czxid);
 
     /// Adds all operations of `other` at the end.
     Multi& append(const Multi& other);
@@ -44,6 +47,7 @@ private:
         std::int64_t ttl_ms = 0;
         std::int32_t version = kAnyVersion;
         bool null_data = false;
+        std::optional<Zxid> czxid{};
     };
     std::vector<Operation> operations_;
 };

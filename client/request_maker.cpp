@@ -3,10 +3,12 @@
 #include "client/error.hpp"
 #include "client/event_queue.hpp"
 #include "client/request_frame.hpp"
+#include "wire/czxid_conditions.hpp"
 #include "wire/jute.hpp"
 
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace zabd::client {
 namespace {
@@ -39,6 +41,12 @@ void encode_create(wire::Encoder& out, OpCode op, const wire::CreateRequest& cre
 
 std::optional<std::string_view> null_if_empty(std::string_view text, bool wanted = true) {
     return wanted && text.empty() ? std::nullopt : std::optional<std::string_view>(text);
+}
+
+/// During an upgrade the client's own server checks them, so the sync brings it up to date.
+void add_czxid_conditions(Request& request, const std::vector<wire::CzxidCondition>& conditions) {
+    request.frame.append(wire::encoded(conditions)).append(wire::kCzxidMark);
+    request.after_sync = true;
 }
 
 }  // namespace
@@ -104,6 +112,7 @@ Request RequestMaker::set(std::string_view path, std::string_view data, const Ve
     request.path = absolute(path);
     request.frame = frame_of(
         0, request.op, wire::SetDataRequest{request.path, null_if_empty(data, options.null_data), options.version});
+    if (options.czxid) add_czxid_conditions(request, {{0, *options.czxid}});
     return request;
 }
 
@@ -112,6 +121,7 @@ Request RequestMaker::remove(std::string_view path, const VersionOptions& option
     check_path(request, path);
     request.path = absolute(path);
     request.frame = frame_of(0, request.op, wire::VersionedRequest{request.path, options.version});
+    if (options.czxid) add_czxid_conditions(request, {{0, *options.czxid}});
     return request;
 }
 
@@ -120,6 +130,7 @@ Request RequestMaker::set_acl(std::string_view path, const AclList& acl, const V
     check_path(request, path);
     request.path = absolute(path);
     request.frame = frame_of(0, request.op, wire::SetAclRequest{request.path, acl, options.version});
+    if (options.czxid) add_czxid_conditions(request, {{0, *options.czxid}});
     return request;
 }
 
@@ -127,7 +138,10 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
     Request request{.op = OpCode::kMulti, .timeout = options.timeout};
     wire::Encoder out(request.frame);
     wire::encode(out, wire::RequestHeader{0, request.op});
+    std::vector<wire::CzxidCondition> conditions;
     for (const auto& operation : multi.operations_) {
+        if (operation.czxid)
+            conditions.push_back({static_cast<std::int32_t>(request.operations.size()), *operation.czxid});
         if (operation.op == OpCode::kError) request.error = Errc::kBadArguments;
         wire::encode(out, wire::MultiHeader{.op = operation.op});
         auto path = absolute_new(request, operation.path, operation.mode);
@@ -145,6 +159,7 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
         request.operations.emplace_back(operation.op, std::move(path));
     }
     wire::encode(out, wire::kMultiEnd);
+    if (!conditions.empty()) add_czxid_conditions(request, conditions);
     return request;
 }
 

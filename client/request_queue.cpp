@@ -76,7 +76,8 @@ RequestQueue::Answered RequestQueue::answer(std::error_code error) {
     if (entry.guards_next) {
         guard_error_ = error;
     } else if (entry.guarded) {
-        if (const auto guard_error = std::exchange(guard_error_, {})) error = guard_error;
+        if (const auto guard_error = std::exchange(guard_error_, {}); guard_error && entry.repeatable)
+            error = guard_error;
     }
     const auto body_begin = entry.begin + wire::kFramePrefixBytes + kRequestHeaderBytes;
     return {.number = entry.number,

@@ -65,6 +65,9 @@ struct VersionOptions {
     std::int32_t version = kAnyVersion;
     Millis timeout{0};
     bool null_data = false;  // for set(), as in CreateOptions
+    /// kBadVersion also if the node has another czxid, because it was deleted and created again. Costs a sync. If the
+    /// client's server is ZooKeeper or a zabd before 0.4.0, this may be ignored.
+    std::optional<Zxid> czxid{};
 };
 
 struct NodeData {

@@ -11,8 +11,8 @@ constexpr std::size_t kReportEndBytes = 4 + kReportMark.size();
 }  // namespace
 
 std::string report_trailer(const MemberReport& report) {
-    const auto bytes =
-        encoded(report) + encoded(report.memory) + encoded(report.takes_messages) + encoded(report.memory.reach);
+    const auto bytes = encoded(report) + encoded(report.memory) + encoded(report.takes_messages) +
+                       encoded(report.memory.reach) + encoded(report.checks_czxids);
     return bytes + encoded(static_cast<std::int32_t>(bytes.size())) + std::string(kReportMark);
 }
 
@@ -28,6 +28,7 @@ std::optional<MemberReport> cut_report(std::string_view& frame) {
     decode(in, report.memory);  // zeros if these are missing
     decode(in, report.takes_messages);
     decode(in, report.memory.reach);
+    decode(in, report.checks_czxids);
     frame = frame.substr(0, end - length);
     return report;
 }

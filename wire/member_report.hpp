@@ -24,7 +24,7 @@ struct MemoryShares {
     std::int64_t own = 0;
     std::int64_t smallest_voter = 0;  // that the sender knows of, and its share
     std::int64_t smallest = 0;
-    std::int64_t reach = 0;  // by the memory that the sender has free now. Ends the report, where 0.3.0 does not read
+    std::int64_t reach = 0;  // by the memory that the sender has free now. Sent late, where 0.3.0 does not read
 
     static void fields(auto& self, auto&& visit) { visit(self.own, self.smallest_voter, self.smallest); }
     friend bool operator==(const MemoryShares&, const MemoryShares&) = default;
@@ -41,6 +41,7 @@ struct MemberReport {
     // After the fields, where 0.2.0 does not read:
     MemoryShares memory{};
     bool takes_messages = true;  // member_message.hpp
+    bool checks_czxids = true;   // czxid_conditions.hpp
 
     static void fields(auto& self, auto&& visit) {
         visit(self.receiver, self.sender, self.digest, self.sample_zxid, self.sample_digest, self.confirmed,

@@ -79,6 +79,13 @@ std::uint64_t MemberReview::memory_reach_of(ServerId server) const {
     return static_cast<std::uint64_t>(peer->second.report.memory.reach);
 }
 
+bool MemberReview::all_check_czxids(const std::set<ServerId>& servers) const {
+    return std::ranges::all_of(servers, [this](ServerId server) {
+        const auto peer = peers_.find(server);
+        return server == self_ || (peer != peers_.end() && peer->second.report.checks_czxids);
+    });
+}
+
 std::size_t MemberReview::count(bool agreeing) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(peers_, [&](const auto& entry) { return entry.second.agrees == agreeing; }));

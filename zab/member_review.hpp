@@ -45,6 +45,8 @@ public:
     [[nodiscard]] std::uint64_t state_bytes_max_of(ServerId server) const;
     /// See wire::MemoryShares. 0 unless the server serves with this one.
     [[nodiscard]] std::uint64_t memory_reach_of(ServerId server) const;
+    /// Whether each of them has announced czxid conditions in its last report, however long ago.
+    [[nodiscard]] bool all_check_czxids(const std::set<ServerId>& servers) const;
     /// This member is damaged or the odd one, and a majority without it is well.
     [[nodiscard]] bool needs_repair() const { return rounds_to_repair_ <= 0; }
 

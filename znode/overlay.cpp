@@ -15,6 +15,7 @@ constexpr std::size_t kEntriesAhead = 3;
 PendingNode pending(const Node& node) {
     PendingNode result;
     result.exists = true;
+    result.czxid = node.czxid;
     result.owner = node.owner();
     result.version = node.version();
     result.creations = node.creations();

@@ -29,6 +29,7 @@ namespace zabd::znode {
 /// The part of a node that validation needs.
 struct PendingNode {
     bool exists = false;
+    Zxid czxid{};
     std::int64_t owner = 0;  // encoded, see owner.hpp
     std::int32_t version = 0;
     std::int32_t creations = 0;

@@ -1,6 +1,7 @@
 #include "znode/prepare.hpp"
 
 #include "base/assert.hpp"
+#include "wire/czxid_conditions.hpp"
 #include "wire/requests.hpp"
 #include "wire/txns.hpp"
 #include "znode/owner.hpp"
@@ -11,6 +12,8 @@
 
 #include <memory>
 #include <optional>
+#include <set>
+#include <span>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -37,6 +40,8 @@ using Request =
 struct RequestedOperation {
     OpCode op = OpCode::kError;
     Request request;
+    std::optional<Zxid> czxid{};  // that its node must have
+    std::size_t bytes_after = 0;  // in the body
 };
 
 bool known(CreateMode mode) { return mode >= CreateMode::kPersistent && mode <= CreateMode::kPersistentSequentialTtl; }
@@ -94,6 +99,25 @@ OpCode op_by_flags(OpCode op, CreateMode mode) {
 
 bool allowed_in_multi(OpCode op) { return op != OpCode::kSetAcl && op != OpCode::kDeleteContainer; }
 
+/// Reads what follows the request's own fields. Anything but czxid conditions is ignored there, as in ZooKeeper.
+void read_czxid_conditions(wire::Decoder& in, std::span<RequestedOperation> operations) {
+    if (in.failed() || !in.rest().ends_with(wire::kCzxidMark)) return;
+    for (const auto& condition : next<std::vector<wire::CzxidCondition>>(in)) {
+        const auto index = static_cast<std::size_t>(condition.operation);
+        if (index >= operations.size() || std::holds_alternative<Creation>(operations[index].request)) return in.fail();
+        operations[index].czxid = condition.czxid;
+    }
+    if (in.rest() != wire::kCzxidMark) in.fail();
+}
+
+/// A write that is no multi. Callers must check in.failed().
+RequestedOperation decode_single(OpCode op, wire::Decoder& in) {
+    auto operation = next_operation(op, in);
+    operation.bytes_after = in.rest().size();
+    read_czxid_conditions(in, {&operation, 1});
+    return operation;
+}
+
 /// nullopt if an operation is malformed or not allowed in a multi, or the end mark is missing.
 std::optional<std::vector<RequestedOperation>> decode_multi(std::string_view body) {
     wire::Decoder in(body);
@@ -103,12 +127,36 @@ std::optional<std::vector<RequestedOperation>> decode_multi(std::string_view bod
     for (;;) {
         const auto header = next<wire::MultiHeader>(in);
         if (in.failed()) return std::nullopt;
-        if (header.done) return operations;
+        if (header.done) break;
         operations.push_back(next_operation(header.op, in));
-        auto& [op, request] = operations.back();
+        auto& [op, request, czxid, bytes_after] = operations.back();
+        bytes_after = in.rest().size();
         if (in.failed() || !allowed_in_multi(op)) return std::nullopt;
         if (const auto* creation = std::get_if<Creation>(&request)) op = op_by_flags(op, creation->node.mode);
     }
+    read_czxid_conditions(in, operations);
+    if (in.failed()) return std::nullopt;
+    return operations;
+}
+
+/// None if the write is malformed.
+std::vector<RequestedOperation> decode_write(OpCode op, std::string_view body) {
+    std::vector<RequestedOperation> operations;
+    if (op == OpCode::kMulti) return decode_multi(body).value_or(operations);
+    wire::Decoder in(body);
+    if (auto operation = decode_single(op, in); !in.failed()) operations.push_back(std::move(operation));
+    return operations;
+}
+
+std::string_view requested_path(const RequestedOperation& operation) {
+    const auto path = [](const auto& request) {
+        if constexpr (requires { request.node; }) {
+            return request.node.path;
+        } else {
+            return request.path;
+        }
+    };
+    return std::visit(path, operation.request);
 }
 
 template <class Record>
@@ -118,8 +166,6 @@ void put(const Record& record, std::string& bytes) {
 }
 
 // --- the checks ------------------------------------------------------------------------------------------------------
-
-bool version_matches(std::int32_t wanted, std::int32_t actual) { return wanted == -1 || wanted == actual; }
 
 /// Wraps around at the highest value, like ZooKeeper. Skips -1, which would make a conditional write unconditional.
 std::int32_t successor(std::int32_t version) {
@@ -151,6 +197,7 @@ public:
         : state_(state), overlay_(overlay), options_(options), context_(context) {}
 
     ErrorCode run(RequestedOperation& operation, std::string& body) {
+        czxid_wanted_ = operation.czxid;
         return std::visit([&](auto& request) { return prepare(operation.op, request, body); }, operation.request);
     }
     void prefetch_nodes(const std::vector<RequestedOperation>& operations) const;
@@ -168,6 +215,9 @@ private:
 
     [[nodiscard]] ErrorCode check_place(OpCode op, const PendingNode& parent, const HashedPath& path,
                                         const Creation& creation);
+    [[nodiscard]] bool is_expected(const PendingNode& node, std::int32_t version_wanted, std::int32_t version) const {
+        return (version_wanted == -1 || version_wanted == version) && czxid_wanted_.value_or(node.czxid) == node.czxid;
+    }
     [[nodiscard]] std::int64_t owner_of(OpCode op, const Creation& creation) const;
     [[nodiscard]] bool over_quota(std::string_view path, QuotaDelta delta);
     [[nodiscard]] bool may_add_details(std::string_view path, const PendingNode& node);
@@ -182,6 +232,7 @@ private:
     Overlay& overlay_;
     const PrepareOptions& options_;
     const WriteContext& context_;
+    std::optional<Zxid> czxid_wanted_;  // by the operation that is being checked
     Prepared prepared_;
     Permissions permissions_{context_.identities};
     std::vector<std::shared_ptr<const AclList>> checked_;  // keeps them alive for permissions_
@@ -189,11 +240,7 @@ private:
 
 void Checker::prefetch_nodes(const std::vector<RequestedOperation>& operations) const {
     Prefetch nodes(state_.tree);
-    const auto add = [&](const auto& request) {
-        if constexpr (requires { request.path; }) nodes.add(request.path, &overlay_);
-        if constexpr (requires { request.node; }) nodes.add(request.node.path, &overlay_);
-    };
-    for (const auto& operation : operations) std::visit(add, operation.request);
+    for (const auto& operation : operations) nodes.add(requested_path(operation), &overlay_);
     nodes.run();
 }
 
@@ -238,6 +285,7 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
             body);
     }
     node.exists = true;
+    node.czxid = context_.zxid;
     node.owner = owner_of(op, creation);
     node.data_bytes = static_cast<std::int64_t>(data_bytes);
     node.mtime_ms = time_ms();
@@ -269,7 +317,7 @@ ErrorCode Checker::prepare_delete(const wire::VersionedRequest& request, std::st
     if (!may(wire::kDelete, *parent) || !may_change(request.path)) return ErrorCode::kNoAuth;
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
-    if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
+    if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (node->child_count > 0) return ErrorCode::kNotEmpty;
     put(wire::DeleteTxn{request.path}, body);
     overlay_.remove(request.path, std::move(*node));
@@ -281,7 +329,7 @@ ErrorCode Checker::prepare_check(const wire::VersionedRequest& request, std::str
     const auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kRead, *node)) return ErrorCode::kNoAuth;
-    if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
+    if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     put(wire::CheckTxn{request.path, request.version}, body);
     return ErrorCode::kOk;
 }
@@ -294,7 +342,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetDataRequest& request, std::str
     if (!may(wire::kWrite, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
     const auto bytes = static_cast<std::int64_t>(request.data.value_or("").size());
     if (over_quota(request.path, {.bytes = bytes - node->data_bytes})) return ErrorCode::kQuotaExceeded;
-    if (!version_matches(request.version, node->version)) return ErrorCode::kBadVersion;
+    if (!is_expected(*node, request.version, node->version)) return ErrorCode::kBadVersion;
     if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (bytes > node->data_bytes && !grow(request.path, static_cast<std::uint64_t>(bytes - node->data_bytes)))
         return ErrorCode::kSystemError;
@@ -313,7 +361,7 @@ ErrorCode Checker::prepare(OpCode, const wire::SetAclRequest& request, std::stri
     auto node = overlay_.find(request.path);
     if (!node) return ErrorCode::kNoNode;
     if (!may(wire::kAdmin, *node) || !may_change(request.path)) return ErrorCode::kNoAuth;
-    if (!version_matches(request.version, node->aversion)) return ErrorCode::kBadVersion;
+    if (!is_expected(*node, request.version, node->aversion)) return ErrorCode::kBadVersion;
     if (!may_add_details(request.path, *node)) return ErrorCode::kSystemError;
     if (!open(*acl) && !grow(request.path, AclTable::memory_bytes_of(*acl))) return ErrorCode::kSystemError;
     node->aversion = successor(node->aversion);
@@ -391,7 +439,7 @@ void put_header(OpCode type, const WriteContext& context, std::string& txn) {
 /// Appends the transaction body of a single operation.
 ErrorCode put_operation(Checker& checker, OpCode op, std::string_view request, std::string& txn) {
     wire::Decoder in(request);
-    auto operation = next_operation(op, in);
+    auto operation = decode_single(op, in);
     return in.failed() ? ErrorCode::kMarshallingError : checker.run(operation, txn);
 }
 
@@ -499,19 +547,31 @@ void Preparer::prepare_unlisted_close(const WriteContext& context, std::string& 
 }
 
 std::vector<std::string_view> ephemerals_asked_for(OpCode op, std::string_view body) {
-    std::vector<RequestedOperation> operations;
-    if (op == OpCode::kMulti) {
-        operations = decode_multi(body).value_or(operations);
-    } else {
-        wire::Decoder in(body);
-        if (auto operation = next_operation(op, in); !in.failed()) operations.push_back(std::move(operation));
-    }
     std::vector<std::string_view> paths;
-    for (const auto& operation : operations) {
+    for (const auto& operation : decode_write(op, body)) {
         const auto* creation = std::get_if<Creation>(&operation.request);
         if (creation && makes_ephemeral(operation.op, creation->node.mode)) paths.push_back(creation->node.path);
     }
     return paths;
+}
+
+std::string resolve_czxid_conditions(OpCode op, std::string_view body, const Tree& tree) {
+    std::string plain(body);
+    const auto operations = decode_write(op, body);
+    if (operations.empty()) return plain;
+    std::set<std::string_view> deleted;  // by earlier operations
+    for (const auto& operation : operations) {
+        const auto path = requested_path(operation);
+        const auto* node = deleted.contains(path) ? nullptr : tree.find(path);
+        if (operation.op == OpCode::kDelete) deleted.insert(path);
+        if (!operation.czxid || (node && node->czxid == *operation.czxid)) continue;
+        const bool wrapped = node && (operation.op == OpCode::kSetAcl ? node->aversion() : node->version()) < 0;
+        const auto version_at = body.size() - operation.bytes_after - sizeof(std::int32_t);  // the last field
+        wire::InPlaceEncoder(&plain[version_at]).put_int(wrapped ? INT32_MAX : -2);          // 2^31 writes away
+    }
+    plain.resize(body.size() - operations.back().bytes_after);
+    if (op == OpCode::kMulti) put(wire::kMultiEnd, plain);
+    return plain;
 }
 
 bool zookeeper_can_parse(OpCode op, std::string_view body) {

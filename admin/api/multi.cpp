@@ -45,6 +45,7 @@ AskedOperation add_operation(client::Multi& multi, Body& body, const http::Reque
     } else {
         throw BadRequest{"op must be create, set, delete or check"};
     }
+    if (op != "create") multi.if_czxid(body.zxid("czxid"));
     body.finish();
     return {.op = op, .path = *path};
 }

@@ -65,7 +65,9 @@ NewValue NewValue::read(Body& body) {
         value.options.null_data = data != nullptr && data->is_null();
     }
     auto data = value.options.null_data ? std::optional(std::string()) : body.data("data");
-    value.options.version = expected_version(stat && !body.find("version") ? *stat : body);
+    auto& expected = stat && !body.find("version") ? *stat : body;
+    value.options.version = expected_version(expected);
+    value.options.czxid = (body.find("czxid") ? body : expected).zxid("czxid");
     body.finish();
     if (!data) throw BadRequest{"data is missing"};
     value.data = std::move(*data);

@@ -35,7 +35,7 @@ struct NewNode {
 /// The member version, which is required.
 [[nodiscard]] std::int32_t expected_version(Body& body);
 
-/// The body of a PUT: data and version, or the whole answer to a GET of the node, whose stat then has the version.
+/// The body of a PUT: data, version and perhaps czxid, or the whole answer to a GET of the node, whose stat has both.
 struct NewValue {
     std::string data;
     client::VersionOptions options;

@@ -33,13 +33,14 @@ asio::awaitable<http::Response> get_raw(Services& services, Call call) {
     response.content_type = "application/octet-stream";  // so no browser shows it as a page
     if (!node.data.null()) response.body = node.data.view();
     response.headers.emplace_back("X-Zabd-Version", std::to_string(node.stat.version));
+    response.headers.emplace_back("X-Zabd-Czxid", hex(node.stat.czxid));
     co_return response;
 }
 
 struct RawWrite {
     std::string path;
     std::string_view data;
-    std::optional<std::int32_t> version{};  // if it is given, the node must exist
+    std::optional<client::VersionOptions> expected{};  // if it is given, the node must exist
     std::optional<client::CreateMode> parents{};
     bool ephemeral = false;
 };
@@ -47,13 +48,15 @@ struct RawWrite {
 RawWrite raw_write_of(const Call& call) {
     Parameters parameters(call.request);
     RawWrite write{.path = checked_path(znode_path(call)), .data = call.request.body};
-    if (const auto version = parameters.number("version", client::kAnyVersion, INT32_MAX))
-        write.version = static_cast<std::int32_t>(*version);
+    const auto version = parameters.number("version", client::kAnyVersion, INT32_MAX);
+    const auto czxid = parameters.zxid("czxid");
+    if (version || czxid)
+        write.expected = {.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)), .czxid = czxid};
     write.parents = parents_asked_for(parameters);
     write.ephemeral = parameters.flag("ephemeral");
     parameters.finish();
-    if (write.version && (write.parents || write.ephemeral))
-        throw BadRequest{"with version the node must exist, so parents and ephemeral cannot be used"};
+    if (write.expected && (write.parents || write.ephemeral))
+        throw BadRequest{"with version or czxid the node must exist, so parents and ephemeral cannot be used"};
     if (write.ephemeral) require_session(call.request);
     return write;
 }
@@ -64,16 +67,18 @@ http::Response raw_written_reply(const std::string& path, const wire::Stat& stat
 
 /// nullopt: it has to be created. A request for an ephemeral node overwrites only a node of its own session.
 asio::awaitable<std::optional<http::Response>> overwrite_raw(client::Handle writer, RawWrite write) {
+    auto options = write.expected.value_or(client::VersionOptions());
     if (write.ephemeral) {
         const auto [error, stat] = co_await writer.exists(write.path, kAsValue);
         if (error) co_return failure_reply(error, write.path);
         if (!stat) co_return std::nullopt;
         if (static_cast<SessionId>(stat->ephemeral_owner) != writer.session_id())
             co_return error_reply(wire::ErrorCode::kNodeExists, write.path);
+        options.czxid = stat->czxid;
     }
-    const client::VersionOptions options{.version = write.version.value_or(client::kAnyVersion)};
     const auto [error, stat] = co_await writer.set(write.path, write.data, options, kAsValue);
-    if (error == client::Errc::kNoNode && !write.version) co_return std::nullopt;
+    if (!write.expected && (error == client::Errc::kNoNode || error == client::Errc::kBadVersion))
+        co_return std::nullopt;
     co_return error ? failure_reply(error, write.path) : raw_written_reply(write.path, stat, 200);
 }
 

@@ -79,7 +79,7 @@ asio::awaitable<http::Response> set_acl(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
-    const client::VersionOptions options{.version = expected_version(body)};
+    const client::VersionOptions options{.version = expected_version(body), .czxid = body.zxid("czxid")};
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
     const auto path = valid_path_of(call);
@@ -172,6 +172,8 @@ asio::awaitable<http::Response> delete_below(Services& services, Call call, std:
         co_return error_reply(top.error, path);
     const bool changed = top.node.readable && top.node.stat.version != options.version;
     if (options.version != client::kAnyVersion && changed) co_return error_reply(wire::ErrorCode::kBadVersion, path);
+    if (top.node.readable && options.czxid && options.czxid != top.node.stat.czxid)
+        co_return error_reply(wire::ErrorCode::kBadVersion, path);
     auto listed = co_await list_below(reader, path, *call.request.memory);
     if (listed.error != wire::ErrorCode::kOk) co_return error_reply(listed.error, path);
     if (listed.paths.size() > kDeletedMax)
@@ -192,10 +194,12 @@ asio::awaitable<http::Response> remove(Services& services, Call call) {
     Parameters parameters(call.request);
     const bool recursive = parameters.flag("recursive");
     const auto version = parameters.number("version", client::kAnyVersion, kVersionMax);
+    const auto czxid = parameters.zxid("czxid");
     parameters.finish();
     if (!version && !recursive) throw BadRequest{"the parameter version is missing; use -1 for any version"};
     if (recursive && znode::special_path(path)) throw BadRequest{path + " cannot be deleted"};
-    const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion))};
+    const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)),
+                                         .czxid = czxid};
     const auto writer = co_await writer_in_session(services, call);
     if (!writer) co_return writer.error();
     if (recursive) co_return co_await delete_below(services, std::move(call), *writer, options);

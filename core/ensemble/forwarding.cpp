@@ -1,7 +1,9 @@
 #include "core/ensemble/forwarding.hpp"
 
 #include "base/assert.hpp"
+#include "wire/czxid_conditions.hpp"
 #include "wire/requests.hpp"
+#include "znode/prepare.hpp"
 
 #include <algorithm>
 #include <string>
@@ -12,11 +14,21 @@ namespace {
 using wire::OpCode;
 using wire::PacketType;
 
+/// A ZooKeeper server sends no report, so the last one under its id may be of a zabd server that it has replaced.
+bool voters_check_czxids(const zab::Participant& zab) {
+    return !zab.hard_state().mixed() && zab.review().all_check_czxids(zab.members().joint().voters());
+}
+
 }  // namespace
 
 // --- questions -------------------------------------------------------------------------------------------------------
 
 void Forwarding::forward(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+    std::string resolved;
+    if (body.ends_with(wire::kCzxidMark) && !voters_check_czxids(core_.zab())) {
+        resolved = znode::resolve_czxid_conditions(op, body, core_.pipeline.state().tree);
+        body = resolved;
+    }
     wire::QuorumPacket packet{PacketType::kRequest, kZxidUnknown,
                               wire::encoded_request({asker.session, asker.xid, op, body})};
     if (op != OpCode::kCreateSession) packet.identities.emplace(asker.identities.begin(), asker.identities.end());

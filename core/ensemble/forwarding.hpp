@@ -2,6 +2,8 @@
 //
 // Writes    a forwarded write is in flight until its transaction is applied here, or the leader refuses it without one.
 //           The transactions come in the order of the requests, among those of other servers. A refusal may come early.
+// czxids    conditions on them go to the leader once all voters have announced them. Until then this server's tree
+//           decides, which misses a node that is replaced while the write is under way.
 // Answers   to a sync or about a session count once everything is applied here that was committed when they came.
 // Role      only a learner that serves has writes in flight. When it stops, nobody here knows what becomes of them.
 // Errors    a malformed answer closes the link. One that nobody asked for is ignored.

@@ -11,6 +11,8 @@ import pytest
 from kazoo.client import KazooClient
 
 import harness
+import mixed
+import releases
 import timings
 from admin import READER
 from admin_ensemble import AdminEnsemble
@@ -94,6 +96,70 @@ def test_the_body_of_a_get_can_be_put_back(member, path, data):
     assert refusal(member.http("PUT", f"/api/v1/tree{path}", body=got)) == (409, "BadVersion")
     zk.stop()
     zk.close()
+
+
+def conditional_writes(path, node):
+    """Method, route and body of each write that expects `node`, the answer to a GET."""
+    expected = {"version": 0, "czxid": node["stat"]["czxid"]}
+    query = f"?czxid={expected['czxid']}"
+    operations = [{"op": "set", "data": text("mine")}, {"op": "check"}, {"op": "delete"}]
+    return [("PUT", f"tree{path}", node), ("PUT", f"tree{path}", {"data": text("mine"), **expected}),
+            ("PUT", f"raw{path}{query}", b"mine"), ("PUT", f"acl{path}", {"acl": node["acl"], **expected}),
+            ("DELETE", f"tree{path}{query}&version=0", None),
+            *(("POST", "multi", {"operations": [{"op": "check", "path": "/", "version": -1},
+                                                {**one, "path": path, **expected}]}) for one in operations)]
+
+
+def check_czxid_conditions(member, path):
+    def replaced():
+        member.http("DELETE", f"/api/v1/tree{path}?version=-1")
+        assert put(member, path, b"theirs").status == 201
+        return member.get(f"/api/v1/tree{path}")[1]
+
+    def send(method, route, body):
+        return member.http(method, f"/api/v1/{route}", body=body)
+
+    for number, stale in enumerate(conditional_writes(path, replaced())):
+        node = replaced()
+        answer = send(*stale)
+        assert refusal(answer) == (409, "BadVersion"), stale
+        assert answer.json()["error"].get("operation") == (1 if "multi" in stale else None)
+        assert member.get(f"/api/v1/tree{path}")[1] == node
+        assert send(*conditional_writes(path, node)[number]).status == 200, stale
+
+
+def test_a_write_with_a_czxid_spares_a_node_that_was_replaced(member, path):
+    check_czxid_conditions(member, path)
+
+
+class MixedAdminEnsemble(AdminEnsemble, mixed.MixedEnsemble):
+    pass
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("leader", [mixed.ZOOKEEPER, "0.3.0"])
+def test_a_czxid_counts_under_a_leader_that_knows_no_such_condition(tmp_path, path, leader):
+    if leader == mixed.ZOOKEEPER:
+        older = MixedAdminEnsemble(tmp_path, mixed.led_by(leader))
+    else:
+        older = MixedAdminEnsemble(tmp_path, dict.fromkeys((1, 2, 3), mixed.ZABD))
+        older[3].use_program(releases.program_of(leader, tmp_path))
+    with older:
+        older.make_lead(3)
+        check_czxid_conditions(older.admin(1), path)
+
+
+def test_where_a_czxid_is_given_and_taken(member, path):
+    czxid = put(member, path).json()["stat"]["czxid"]
+    assert raw(member, path).headers["x-zabd-czxid"] == czxid
+    assert refusal(put(member, f"{path}/none?czxid={czxid}")) == (404, "NoNode")
+    assert refusal(put(member, f"{path}?czxid=0x0")) == (409, "BadVersion")
+    for wrong in (7, "7", None):
+        body = {"data": text(""), "version": 0, "czxid": wrong}
+        assert refusal(member.http("PUT", f"/api/v1/tree{path}", body=body)) == (400, "BadArguments")
+    put(member, f"{path}/other")
+    forced = {**member.get(f"/api/v1/tree{path}")[1], "version": -1}
+    assert member.http("PUT", f"/api/v1/tree{path}/other", body=forced).status == 200
 
 
 def test_a_body_that_would_lose_something_is_not_put_back(member, path):

@@ -2,6 +2,8 @@
 
 #include "tests/catch.hpp"
 #include "tests/unit/core/member_parts.hpp"
+#include "wire/czxid_conditions.hpp"
+#include "wire/requests.hpp"
 
 namespace zabd::core::test {
 
@@ -26,6 +28,25 @@ TEST_CASE("a forwarded write is in flight until it is applied or refused", "[cor
     CHECK(forwarding.window().writes() == 1);
     forwarding.stop_serving();
     CHECK(forwarding.window().writes() == 0);
+}
+
+TEST_CASE("czxid conditions are forwarded only while every voter announces them", "[core][forwarding]") {
+    MemberParts parts(options_of_three_voters());
+    Forwarding forwarding(parts.core, parts.clients, parts.role, parts.peers, parts.sessions, parts.syncs);
+    parts.serve_as(zab::Role::kFollowing);
+    const auto plain = wire::encoded(wire::SetDataRequest{"/", "new", 0});
+    const auto conditional =
+        plain + wire::encoded(std::vector{wire::CzxidCondition{0, Zxid{}}}) + std::string(wire::kCzxidMark);
+    const auto forwarded_after = [&](ServerId from, const wire::MemberReport& report) {
+        const auto trailer = wire::report_trailer(report);
+        std::string_view frame = trailer;
+        parts.pipeline.step_zab(zab::ReportReceived{from, wire::cut_report(frame).value()}, parts.out);
+        forwarding.forward({.session = SessionId{7}}, wire::OpCode::kSetData, conditional, parts.out);
+        return std::string(wire::decode_request(parts.sent().at(0).data.view()).value().body);
+    };
+    CHECK(forwarded_after(ServerId{2}, {}) == plain);
+    CHECK(forwarded_after(ServerId{3}, {}) == conditional);
+    CHECK(forwarded_after(ServerId{3}, {.checks_czxids = false}) == plain);
 }
 
 TEST_CASE("a learner has one question about syncs under way", "[core][forwarding]") {

@@ -2,6 +2,7 @@
 
 #include "leader.hpp"
 #include "tests/catch.hpp"
+#include "wire/czxid_conditions.hpp"
 #include "znode/owner.hpp"
 
 #include <random>
@@ -23,6 +24,10 @@ namespace {
 constexpr CreateMode kUnknownMode{7};
 const wire::Id kBobsId{"digest", "bob:hash"};
 const wire::AclList kNobody{{wire::kAllPermissions, {"digest", "nobody:hash"}}};
+
+std::string with_czxid(const std::string& body, Zxid czxid, std::int32_t operation = 0) {
+    return body + wire::encoded(std::vector{wire::CzxidCondition{operation, czxid}}) + std::string(wire::kCzxidMark);
+}
 
 template <class Txn>
 Txn body_of(const Proposal& proposal) {
@@ -826,6 +831,52 @@ TEST_CASE("proposals prepared while others are in flight are those prepared one 
     CHECK(failures > 100);
     CHECK(failures < 900);
     lagging.state.check_invariants();
+}
+
+TEST_CASE("a czxid condition refuses a node that was replaced", "[znode][prepare]") {
+    const auto [op, body] = GENERATE(table<OpCode, std::string>({
+        {OpCode::kSetData, wire::encoded(wire::SetDataRequest{"/a", "new", 0})},
+        {OpCode::kSetAcl, wire::encoded(wire::SetAclRequest{"/a", kOpen, 0})},
+        {OpCode::kDelete, wire::encoded(VersionedRequest{"/a", -1})},
+    }));
+    Leader leader;
+    leader.create("/a");
+    const auto stale = with_czxid(body, leader.stat("/a").czxid);
+    leader.propose(OpCode::kDelete, wire::encoded(VersionedRequest{"/a", -1}));
+    const auto fresh = with_czxid(body, leader.propose(OpCode::kCreate, wire::encoded(creation("/a"))).header.zxid);
+
+    SECTION("by proposals in flight") {
+        CHECK(error_of(leader.propose(op, stale)) == ErrorCode::kBadVersion);
+        const auto accepted = leader.propose(op, fresh);
+        CHECK(error_of(accepted) == ErrorCode::kOk);
+        CHECK_FALSE(accepted.bytes.contains(wire::kCzxidMark));
+    }
+    SECTION("in the tree of a learner, whose leader gets a plain request") {
+        while (!leader.in_flight.empty()) leader.apply_oldest();
+        CHECK(resolve_czxid_conditions(op, fresh, leader.state.tree) == body);
+        const auto plain = resolve_czxid_conditions(op, stale, leader.state.tree);
+        CHECK(plain.size() == body.size());
+        CHECK(error_of(leader.propose(op, plain)) == ErrorCode::kBadVersion);
+    }
+}
+
+TEST_CASE("a czxid condition in a multi belongs to one operation", "[znode][prepare]") {
+    using enum ErrorCode;
+    Leader leader;
+    leader.create("/a");
+    const auto czxid = leader.stat("/a").czxid;
+    const VersionedRequest any{"/a", -1};
+    const auto body =
+        MultiBody().add(OpCode::kDelete, any).add(OpCode::kCreate, creation("/a")).add(OpCode::kCheck, any).text();
+    for (const auto& malformed : {with_czxid(body, czxid, -1), with_czxid(body, czxid, 1), with_czxid(body, czxid, 3),
+                                  body + std::string(wire::kCzxidMark)})
+        CHECK(error_of(leader.propose(OpCode::kMulti, malformed)) == kMarshallingError);
+    const auto late = with_czxid(body, czxid, 2);
+    for (const auto& request : {late, resolve_czxid_conditions(OpCode::kMulti, late, leader.state.tree)})
+        CHECK(errors_of_multi(leader.propose(OpCode::kMulti, request)) == std::vector{kOk, kOk, kBadVersion});
+    const auto early = with_czxid(body, czxid, 0);
+    CHECK(resolve_czxid_conditions(OpCode::kMulti, early, leader.state.tree) == body);
+    CHECK(errors_of_multi(leader.propose(OpCode::kMulti, early)) == std::vector{kOk, kOk, kOk});
 }
 
 TEST_CASE("what was in flight is forgotten with the leadership", "[znode][prepare]") {
