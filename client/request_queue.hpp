@@ -6,7 +6,7 @@
 // Sent      Once its first byte is sent, a request stays until its reply or the end of the connection, even if it is
 //           cancelled: the server must get all of it.
 // Guards    A request with `after_sync` follows a sync, its guard. Both are repeated or dropped together. If the guard
-//           fails, the request fails with the guard's error.
+//           fails, a read fails with the guard's error. A write has its own result.
 #pragma once
 
 #include "base/ids.hpp"

@@ -76,4 +76,12 @@ TEST_CASE("a request fails with the error of its guard, and its bytes are freed 
     CHECK(queue.bytes() == 0);
 }
 
+TEST_CASE("a write with a czxid follows a sync, whose error does not hide its result", "[client][queue]") {
+    RequestQueue queue;
+    enqueue(queue, RequestMaker("").remove("/a", {.czxid = Zxid{7}}));
+    queue.sent(queue.bytes());
+    CHECK(queue.answer(Errc::kSystemError).op == wire::OpCode::kSync);
+    CHECK_FALSE(queue.answer({}).error);
+}
+
 }  // namespace zabd::client::tests
