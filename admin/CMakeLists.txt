@@ -1,5 +1,5 @@
 zabd_folder(zabd_admin
-    LINK zabd_server zabd_past zabd_scaling zabd_http zabd_client zabd_contenders
+    LINK zabd_server zabd_past zabd_scaling zabd_http zabd_client zabd_recipes
     nlohmann_json::nlohmann_json prometheus-cpp::core re2::re2)
 
 # Embeds the OpenAPI description as a C++ string.

@@ -1,4 +1,4 @@
-# Only the parsing of node names. The admin endpoint uses this library too.
+# Only the parsing of node names. Link lines for earlier releases name this library.
 set(names contenders.cpp queue_entries.cpp)
 add_library(zabd_contenders STATIC ${names})
 target_link_libraries(zabd_contenders PUBLIC $<BUILD_INTERFACE:zabd_options> zabd_wire)

@@ -1,14 +1,13 @@
 #include "recipes/lock_queue.hpp"
 
 #include "client/process.hpp"
+#include "recipes/lock_algorithm.hpp"
 #include "recipes/paths.hpp"
-#include "recipes/sequence_reset.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/system/system_error.hpp>
 
-#include <algorithm>
 #include <utility>
 
 namespace zabd::recipes {
@@ -20,9 +19,6 @@ using client::Errc;
 using client::Handle;
 
 namespace {
-
-/// A kazoo client that only tries the lock leaves if it sees our new twin. Without this wait, neither would get the lock.
-constexpr client::Millis kKazooGrace{200};
 
 class LockCategory : public std::error_category {
 public:
@@ -39,13 +35,6 @@ public:
     }
 };
 
-asio::awaitable<void> ensure_queue(Handle client, std::string path, LockOptions options) {
-    // kazoo creates the path once and then expects it to stay, so it must not be a container.
-    const auto mode = options.flavor == Flavor::kKazoo ? CreateMode::kPersistent : CreateMode::kContainer;
-    if (!options.container_parents) co_await ensure_parent(client, path, options.acl);
-    co_await client.ensure_path(path, with_acl(options.acl, mode));
-}
-
 std::string identifier_of(const LockOptions& options) {
     return options.identifier.empty() ? asio::ip::host_name() : options.identifier;
 }
@@ -59,23 +48,13 @@ OwnNode owned(const Handle& client, client::Twins twins) {
 template <class Create>
 asio::awaitable<std::optional<OwnNode>> create_in_queue(Handle client, std::string parent, LockOptions options,
                                                         Deadline deadline, Create create) {
-    SequenceReset reset(client, parent);
-    for (;;) {
-        bool missing = false;
-        try {
-            auto created = co_await create();
-            co_return owned(client, std::move(created));
-        } catch (const system_error& failure) {
-            missing = failure.code() == Errc::kNoNode;  // the server may delete an empty container at any time
-            if (!missing && failure.code() != Errc::kBadArguments) throw;
-        }
-        if (missing) {
-            co_await ensure_queue(client, parent, options);
-            continue;
-        }
-        const bool again = co_await reset.after_refusal(deadline);
-        if (!again) co_return std::nullopt;
-    }
+    std::optional<OwnNode> own;
+    const CreateContender create_owned = [&]() -> asio::awaitable<void> {
+        auto created = co_await create();
+        own = owned(client, std::move(created));
+    };
+    co_await enter_queue(client, std::move(parent), std::move(options), deadline, create_owned, await_deletion);
+    co_return own;
 }
 
 }  // namespace
@@ -95,14 +74,14 @@ asio::awaitable<std::optional<Grant>> LockQueue::try_win(Purpose purpose) { retu
 asio::awaitable<std::optional<Grant>> LockQueue::win_until(Purpose purpose, Deadline deadline) {
     auto own = co_await enter(purpose, deadline);
     if (!own) co_return std::nullopt;
-    const bool won = co_await while_session_lasts(client_, *own, await_turn(*own, deadline));
+    const bool won = co_await while_session_lasts(client_, *own, wait_in_queue(*own, deadline));
     if (!won) co_return std::nullopt;
     co_return Grant(client_, *std::move(own));
 }
 
 asio::awaitable<std::vector<Participant>> LockQueue::participants() {
     std::vector<std::string> names;
-    for (auto& contender : co_await list_contenders()) names.push_back(std::move(contender.name));
+    for (auto& contender : co_await read_contenders(client_, path_)) names.push_back(std::move(contender.name));
     co_return co_await read_participants(client_, path_, std::move(names));
 }
 
@@ -116,42 +95,16 @@ asio::awaitable<std::optional<OwnNode>> LockQueue::enter(Purpose purpose, Deadli
     });
 }
 
-asio::awaitable<bool> LockQueue::await_turn(OwnNode& own, Deadline deadline) {
-    for (;;) {
-        const auto queue = co_await list_contenders();
-        if (mixes_blind_dialects(queue)) fail(LockErrc::kMixedContenders, path_);
-        const auto place = place_of(queue, own.name());
-        if (!place) fail(LockErrc::kContenderGone, path_);
-        if (queue[*place].twin.empty() != own.twin().empty()) fail(LockErrc::kContenderGone, own.twin());
-        if (const auto twin = fitting_twin(queue, *place); twin != queue[*place].twin) {
-            const auto twin_path = twin.empty() ? twin : child_of(path_, twin);
-            co_await own.replace_twin(twin_path, identifier_of(options_), options_.acl);
-            if (!twin.empty()) deadline = std::max(deadline, deadline_in(kKazooGrace));
-            continue;
-        }
-        const auto* blocker = blocker_of(queue, *place);
-        if (blocker == nullptr) co_return true;
-        const bool changed = co_await await_deletion(client_, child_of(path_, blocker->name), deadline);
-        if (!changed) co_return false;
-    }
-}
-
-asio::awaitable<std::vector<Contender>> LockQueue::list_contenders() {
-    const auto [error, children] = co_await client_.children(path_, {}, as_value);
-    if (error == Errc::kNoNode) co_return std::vector<Contender>{};
-    throw_if(error, path_);
-    auto contenders = parse_contenders(children.names);
-    if (numbers_tell_order(contenders)) co_return contenders;
-
-    std::vector<Contender> present;
-    for (auto& contender : contenders) {
-        const auto stat = co_await client_.exists(child_of(path_, contender.name));
-        if (!stat) continue;
-        contender.czxid = stat->czxid;
-        present.push_back(std::move(contender));
-    }
-    order_by_czxid(present);
-    co_return present;
+asio::awaitable<bool> LockQueue::wait_in_queue(OwnNode& own, Deadline deadline) {
+    const ReplaceTwin replace = [&](const std::string& former, std::string twin) {
+        if (former != own.twin()) fail(LockErrc::kContenderGone, own.twin());
+        return own.replace_twin(std::move(twin), identifier_of(options_), options_.acl);
+    };
+    const auto place = co_await await_turn(client_, own.path(), deadline, replace, await_deletion);
+    if (place.state == QueuePlace::State::kMixed) fail(LockErrc::kMixedContenders, path_);
+    if (place.state == QueuePlace::State::kGone) fail(LockErrc::kContenderGone, path_);
+    if (place.twin != own.twin()) fail(LockErrc::kContenderGone, own.twin());
+    co_return place.state == QueuePlace::State::kFirst;
 }
 
 asio::awaitable<std::optional<OwnNode>> create_own(Handle client, std::string parent, std::string_view base,

@@ -79,8 +79,7 @@ public:
 
 private:
     boost::asio::awaitable<std::optional<OwnNode>> enter(Purpose purpose, Deadline deadline);
-    boost::asio::awaitable<bool> await_turn(OwnNode& own, Deadline deadline);
-    boost::asio::awaitable<std::vector<Contender>> list_contenders();
+    boost::asio::awaitable<bool> wait_in_queue(OwnNode& own, Deadline deadline);
 
     client::Handle client_;
     std::string path_;

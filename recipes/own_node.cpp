@@ -2,7 +2,7 @@
 
 #include "base/assert.hpp"
 #include "recipes/attempts.hpp"
-#include "recipes/paths.hpp"
+#include "recipes/lock_algorithm.hpp"
 #include "recipes/waiting.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -71,14 +71,7 @@ std::string_view OwnNode::name() const {
 asio::awaitable<void> OwnNode::replace_twin(std::string twin, std::string data, client::AclList acl) {
     ZABD_ASSERT(client_ && !twin_.empty());
     former_twin_ = std::exchange(twin_, twin);
-    client::Multi multi;
-    multi.remove(former_twin_);
-    if (!twin.empty()) multi.create(twin, data, with_acl(acl, client::CreateMode::kEphemeral));
-    for (;;) {
-        const auto [error, results] = co_await client_->multi(multi, as_value);
-        if (!error || error == client::Errc::kNoNode) break;  // kNoNode also if an earlier attempt was applied
-        if (error != client::Errc::kConnectionLoss) fail(error, former_twin_);
-    }
+    co_await recipes::replace_twin(*client_, former_twin_, twin, std::move(data), std::move(acl));
     former_twin_.clear();
 }
 

@@ -16,7 +16,8 @@ namespace zabd::recipes {
 
 class SequenceReset {
 public:
-    SequenceReset(const client::Handle& client, std::string parent) : client_(client), parent_(std::move(parent)) {}
+    SequenceReset(const client::Handle& client, std::string parent, AwaitDeletion wait = await_deletion)
+        : client_(client), parent_(std::move(parent)), wait_(std::move(wait)) {}
 
     /// True: try the create again. False: the parent still had children at the deadline.
     boost::asio::awaitable<bool> after_refusal(Deadline deadline);
@@ -24,6 +25,7 @@ public:
 private:
     client::Handle client_;
     std::string parent_;
+    AwaitDeletion wait_;
     Zxid czxid_seen_;  // of the parent, before the last attempt
 };
 

@@ -15,6 +15,7 @@
 #include <boost/system/error_code.hpp>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -52,6 +53,7 @@ boost::asio::awaitable<bool> wait_until_stale(client::Watch& watch, Deadline dea
 
 /// Waits until the node is deleted. May return earlier, so the caller checks again. False: the deadline has passed.
 boost::asio::awaitable<bool> await_deletion(client::Handle client, std::string path, Deadline deadline);
+using AwaitDeletion = std::function<decltype(await_deletion)>;
 
 /// After the deadline, a server has this long for each reply.
 inline constexpr client::Millis kReplyGrace{1'000};

@@ -1,14 +1,14 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request visits its session only to enter the queue. It waits
-// through the caller's shared session (own_clients.hpp).
+// through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
 #include "admin/api/writer.hpp"
 #include "admin/body.hpp"
 #include "admin/locks/lock_claim.hpp"
 #include "admin/owned_sessions.hpp"
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"
-#include "client/as_value.hpp"
+#include "base/number.hpp"
 #include "client/next_event.hpp"
-#include "client/recreate.hpp"
+#include "recipes/lock_algorithm.hpp"
 #include "znode/path.hpp"
 
 #include <boost/system/system_error.hpp>
@@ -16,7 +16,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <chrono>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -27,182 +26,150 @@ namespace {
 namespace asio = boost::asio;
 using nlohmann::json;
 
-constexpr int kEntryAttemptsMax = 8;  // a reset of the sequence counter takes three
-
 std::string queue_path_of(const Call& call) {
     auto path = "/" + call.rest;
     if (path == "/" || !znode::valid_path(path)) throw BadRequest{path + ": not a valid path for a lock"};
     return path;
 }
 
-http::Response interrupted_reply(std::string_view path) {
+http::Response queue_failure_reply(const boost::system::system_error& failure, std::string_view path) {
+    const std::error_code error = failure.code();
+    if (error == client::Errc::kBadArguments)
+        return error_reply(409, "NotGranted", failure.what());  // see SequenceReset
+    const bool refused = error == client::Errc::kSystemError;
+    const bool interrupted = !refused && (client::is_retryable(error) || error == client::Errc::kClosed);
+    if (!interrupted) return failure_reply(error, path);
     return error_reply(503, "NotServing",
                        fmt::format("{}: this server cannot go on, and the session may have a node in the queue: "
                                    "repeat the request at another member",
                                    path));
 }
 
-http::Response queue_failure_reply(const std::error_code& error, std::string_view path) {
-    const bool refused = error == client::Errc::kSystemError;
-    const bool interrupted = !refused && (client::is_retryable(error) || error == client::Errc::kClosed);
-    return interrupted ? interrupted_reply(path) : failure_reply(error, path);
-}
-
-/// How long a request may wait, and its seat while it does.
-class WaitLimit {
-public:
-    WaitLimit(const WaitingRoom& room, const Call& call, client::Millis limit)
-        : room_(room), call_(call), deadline_(Clock::now() + limit) {}
-
-    /// nullopt: the request may wait, and has a seat.
-    std::optional<http::Response> refusal(std::string_view path, std::string_view obstacle) {
-        if (over()) return error_reply(409, "NotGranted", fmt::format("{}: the wait is over, and {}", path, obstacle));
-        if (!seat_) seat_ = room_.enter();
-        if (!seat_) return room_.full_reply();
-        return std::nullopt;
-    }
-
-    /// Or the deadline, or the caller's leaving.
-    asio::awaitable<void> next_change(client::Watch& watch) const {
-        while (!over()) {
-            const auto until = std::min<Clock::time_point>(deadline_, Clock::now() + kWaitStep);
-            const auto event = co_await client::next_until(watch, until);
-            if (event) co_return;
-        }
-    }
-
-private:
-    using Clock = std::chrono::steady_clock;
-
-    [[nodiscard]] bool over() const { return Clock::now() >= deadline_ || call_.request.hung_up(); }
-
-    const WaitingRoom& room_;
-    const Call& call_;
-    Clock::time_point deadline_;
-    WaitingRoom::Seat seat_;
+struct VisitRefused {
+    http::Response response;
 };
 
-/// A request whose contender is refused, because the sequence counter of the lock's node is exhausted.
-class CounterReset {
+/// One request's way through recipes/lock_algorithm.hpp.
+class GrantRequest {
 public:
-    CounterReset(Services& services, const Call& call, std::string path, WaitLimit& limit)
-        : services_(services), call_(call), path_(std::move(path)), limit_(limit) {}
-
-    /// Waits until the queue is empty, and resets the counter. nullopt: try to enter again.
-    asio::awaitable<std::optional<http::Response>> after_refusal(client::Handle shared) {
-        for (;;) {
-            auto watch = shared.make_watch();
-            const client::ReadOptions watched{.watch = &watch};
-            const auto [error, queue] = co_await shared.children(path_, watched, client::kAsValue);
-            if (error == client::Errc::kNoNode) co_return std::nullopt;
-            if (error) throw boost::system::system_error(error);
-            // A node that was not seen before the refusal may be the replacement, which another request has made.
-            if (std::exchange(czxid_seen_, queue.stat.czxid) != queue.stat.czxid) co_return std::nullopt;
-            if (queue.names.empty()) break;
-            auto refusal = limit_.refusal(path_, "its sequence counter is exhausted until it has no children");
-            if (refusal) co_return refusal;
-            co_await limit_.next_change(watch);
-        }
-        const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
-        if (!writer) co_return unable_reply();
-        co_await client::recreate_node(*writer, path_);
-        co_return std::nullopt;
-    }
-
-private:
-    Services& services_;
-    const Call& call_;
-    std::string path_;
-    WaitLimit& limit_;
-    Zxid czxid_seen_;
-};
-
-/// A request from its entry into the queue to its answer.
-class LockWait {
-public:
-    LockWait(Services& services, const Call& call, LockClaim claim, SessionId session, WaitLimit& limit)
-        : services_(services), call_(call), claim_(std::move(claim)), session_(session), limit_(limit) {}
+    GrantRequest(Services& services, const Call& call, recipes::Purpose purpose, std::string identifier)
+        : services_(services),
+          call_(call),
+          path_(queue_path_of(call)),
+          purpose_(purpose),
+          identifier_(std::move(identifier)) {}
 
     /// If it throws, the node stays, and a repeated request keeps its place.
-    asio::awaitable<http::Response> answer(client::Handle shared) {
+    asio::awaitable<http::Response> answer(recipes::Deadline deadline) {
+        using State = recipes::QueuePlace::State;
+        const recipes::CreateContender create = std::bind_front(&GrantRequest::claim, this);
+        const recipes::ReplaceTwin replace = std::bind_front(&GrantRequest::replace_twin, this);
+        const recipes::AwaitDeletion wait = std::bind_front(&GrantRequest::await_change, this);
+        const recipes::LockOptions options{.container_parents = true};
+        co_await visit();
+        const auto shared = co_await writer_for(services_, call_.caller);
+        if (!shared) co_return unable_reply();
+        const bool entered = co_await recipes::enter_queue(*shared, path_, options, deadline, create, wait);
+        if (!entered) co_return not_granted_reply("its sequence counter is exhausted until it has no children");
         for (;;) {
-            auto watch = shared.make_watch();
-            const auto standing = co_await claim_.look(shared, watch);
-            if (standing == LockClaim::Standing::kGone) co_return co_await gone_reply();
-            if (standing == LockClaim::Standing::kFirst) co_return co_await grant_reply(shared);
-            auto refusal = reason_to_give_up(standing);
-            if (!refusal) {
-                co_await limit_.next_change(watch);
-                continue;
-            }
-            const auto writer = co_await writer_for(services_, call_.caller);  // anew, for the audit log's names
-            if (!writer) co_return interrupted_reply(path());
-            const bool done = co_await claim_.give_up(*writer);
-            if (done) co_return std::move(*refusal);
+            const auto place = co_await recipes::await_turn(*shared, claim_->node(), deadline, replace, wait);
+            owner_.reset();
+            if (place.state == State::kGone) co_return co_await gone_reply();
+            if (place.state == State::kFirst) co_return co_await grant_reply(*shared);
+            const bool done = co_await claim_->give_up(*shared, place);
+            if (!done) continue;
+            if (place.state == State::kBehind) co_return not_granted_reply(place.holder + " holds it");
+            co_return error_reply(409, "MixedContenders",
+                                  path_ + ": Curator and kazoo clients use this path, and ignore each other");
         }
     }
 
 private:
-    /// nullopt: the request may wait, and has a seat.
-    std::optional<http::Response> reason_to_give_up(LockClaim::Standing standing) {
-        if (standing == LockClaim::Standing::kMixed)
-            return error_reply(409, "MixedContenders",
-                               path() + ": Curator and kazoo clients use this path, and ignore each other");
-        return limit_.refusal(path(), claim_.holder() + " holds it");
+    asio::awaitable<void> visit() {
+        if (owner_) co_return;
+        auto visited = co_await services_.owned_sessions.visit(call_);
+        if (!visited) throw VisitRefused{std::move(visited.error())};
+        owner_ = std::move(*visited);
+        session_ = owner_->session_id();
+    }
+
+    asio::awaitable<void> claim() {
+        co_await visit();
+        claim_ = co_await LockClaim::enter(*owner_, path_, purpose_, identifier_);
+    }
+
+    asio::awaitable<void> replace_twin(std::string former, std::string twin) {
+        co_await visit();
+        co_await recipes::replace_twin(*owner_, former, twin, identifier_, client::open_acl());
+    }
+
+    /// Unlike recipes::await_deletion(), it needs a seat, and also ends with our own node, our server's quorum or the caller's connection.
+    asio::awaitable<bool> await_change(client::Handle shared, std::string node, recipes::Deadline deadline) {
+        owner_.reset();
+        const auto over = [&] { return recipes::has_passed(deadline) || call_.request.hung_up(); };
+        if (over()) co_return false;
+        if (!seat_) seat_ = services_.waiting_locks.enter();
+        room_full_ = !seat_;
+        if (room_full_) co_return false;
+        auto watch = shared.make_watch();
+        const client::ReadOptions watched{.watch = &watch};
+        auto present = co_await shared.exists(node, watched);
+        if (present && claim_) present = co_await shared.exists(claim_->node(), watched);
+        while (present && !over()) {
+            const auto until = std::min(deadline, recipes::deadline_in(kWaitStep));
+            const auto event = co_await client::next_until(watch, until);
+            if (event) break;
+        }
+        co_return true;
     }
 
     asio::awaitable<http::Response> grant_reply(client::Handle shared) const {
-        const auto token = co_await claim_.token(std::move(shared));
-        if (!token) co_return co_await gone_reply();
-        const json answer{
-            {"path", path()}, {"node", claim_.node()}, {"session", hex(session_)}, {"token", hex(*token)}};
-        co_return json_reply(answer);
+        const auto stat = co_await shared.exists(claim_->node());
+        if (!stat) co_return co_await gone_reply();
+        const json granted{{"path", path_},
+                           {"node", claim_->node()},
+                           {"session", hex(session_)},
+                           {"token", hex(stat->czxid)},
+                           {"fencing_token", std::to_string(stat->czxid.value)}};
+        co_return json_reply(granted);
     }
 
     asio::awaitable<http::Response> gone_reply() const {
         const bool open = co_await services_.owned_sessions.is_open(session_);
         if (!open) co_return session_ended_reply();
-        co_return error_reply(409, "ContenderGone", claim_.node() + ": the node was deleted during the wait");
+        co_return error_reply(409, "ContenderGone", claim_->node() + ": the node was deleted during the wait");
     }
 
-    [[nodiscard]] std::string path() const { return std::string(znode::parent_path(claim_.node())); }
+    [[nodiscard]] http::Response not_granted_reply(std::string_view obstacle) const {
+        if (room_full_) return services_.waiting_locks.full_reply();
+        return error_reply(409, "NotGranted", fmt::format("{}: the wait is over, and {}", path_, obstacle));
+    }
 
     Services& services_;
     const Call& call_;
-    LockClaim claim_;
-    SessionId session_;
-    WaitLimit& limit_;
+    std::string path_;
+    recipes::Purpose purpose_;
+    std::string identifier_;
+    std::shared_ptr<client::Client> owner_;  // the visit, which ends before each wait
+    SessionId session_ = SessionId::kNone;
+    std::optional<LockClaim> claim_;
+    WaitingRoom::Seat seat_;
+    bool room_full_ = false;
 };
 
 asio::awaitable<http::Response> request_grant(Services& services, bool election, Call call) {
     Parameters(call.request).finish();
     auto body = Body::or_empty(call.request.body);
-    const LockClaim::Wanted wanted{.path = queue_path_of(call),
-                                   .election = election,
-                                   .identifier = body.text("identifier").value_or(call.request.remote_address)};
+    GrantRequest request(services, call, election ? recipes::Purpose::kLatch : recipes::Purpose::kLock,
+                         body.text("identifier").value_or(call.request.remote_address));
     const client::Millis wait_max{body.number("wait_ms", 0, kWaitMsMax).value_or(kWaitMsDefault)};
     body.finish();
-    WaitLimit limit(services.waiting_locks, call, wait_max);
-    CounterReset reset(services, call, wanted.path, limit);
     try {
-        for (int attempt = 0; attempt < kEntryAttemptsMax; ++attempt) {
-            auto visit = co_await services.owned_sessions.visit(call);
-            if (!visit) co_return visit.error();
-            const auto shared = co_await writer_for(services, call.caller);
-            if (!shared) co_return unable_reply();
-            const auto session = (*visit)->session_id();
-            auto claim = co_await LockClaim::enter(**visit, wanted);
-            visit->reset();
-            if (claim) {
-                LockWait wait(services, call, std::move(*claim), session, limit);
-                co_return co_await wait.answer(*shared);
-            }
-            auto refusal = co_await reset.after_refusal(*shared);
-            if (refusal) co_return std::move(*refusal);
-        }
-        co_return interrupted_reply(wanted.path);
+        co_return co_await request.answer(recipes::deadline_in(wait_max));
+    } catch (const VisitRefused& refused) {
+        co_return refused.response;
     } catch (const boost::system::system_error& failure) {
-        co_return queue_failure_reply(failure.code(), wanted.path);
+        co_return queue_failure_reply(failure, queue_path_of(call));
     }
 }
 
@@ -210,7 +177,8 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
     const auto path = queue_path_of(call);
     if (!call.request.body.empty()) throw BadRequest{"a DELETE request cannot have a body"};
     Parameters parameters(call.request);
-    const auto token = parameters.zxid("token");
+    const auto decimal = parse_number<std::uint64_t>(parameters.text("token").value_or(""));
+    const auto token = decimal ? Zxid{*decimal} : parameters.zxid("token");
     parameters.finish();
     const auto visit = co_await services.owned_sessions.visit(call);
     if (!visit) co_return visit.error();
@@ -219,7 +187,7 @@ asio::awaitable<http::Response> release_grant(Services& services, Call call) {
         const json answer{{"path", path}, {"released", released}};
         co_return json_reply(answer);
     } catch (const boost::system::system_error& failure) {
-        co_return queue_failure_reply(failure.code(), path);
+        co_return queue_failure_reply(failure, path);
     }
 }
 

@@ -87,6 +87,7 @@ json held_since(const LockView& lock, const LockEntry& holder, const NodeGlimpse
 }
 
 json entries_json(const LockView& lock, const std::vector<LockEntry>& entries, const LockDetails& details) {
+    const bool grants = &entries == &lock.holders && lock.kind != LockKind::kBarrier && lock.kind != LockKind::kQueue;
     auto list = json::array();
     for (const auto& entry : std::span(entries).first(std::min(entries.size(), kEntriesShown))) {
         const auto& node = entry.node;
@@ -97,6 +98,7 @@ json entries_json(const LockView& lock, const std::vector<LockEntry>& entries, c
                     {"session", node.session == SessionId::kNone ? json() : json(hex(node.session))},
                     {"since_ms", node.czxid == Zxid{} ? json() : json(node.ctime_ms)},
                     {"held_since_ms", &entries == &lock.holders ? held_since(lock, entry, seen) : json()},
+                    {"fencing_token", grants && node.czxid != Zxid{} ? json(std::to_string(node.czxid.value)) : json()},
                     {"data", seen.data ? json(shown(*seen.data, Format::kAuto, kDataShown).value) : json()},
                     {"mode", nullptr}};
         if (entry.mode == LockEntry::Mode::kRead) object["mode"] = "read";

@@ -2,8 +2,7 @@
 //
 // Layout    that of recipes/lock_queue.hpp with twins. A session has one contender in a queue. It is found among the
 //           session's ephemerals, so a repeated request needs nothing from the first one, and no name occurs twice.
-// Clients   enter() and release_lock() need a client of the owner's session. The rest takes any client of the same
-//           server, so that a wait neither keeps the session alive nor stands in the way of its renewals.
+// Clients   enter() and release_lock() need a client of the owner's session. give_up() takes any client.
 // Safety    Several requests may deal with one node: a caller repeats its request at another member, while the first
 //           member has yet to notice that the caller is gone. Giving up must never delete a node that was granted. So
 //           it deletes the node in one transaction with a check that an earlier contender exists.
@@ -13,7 +12,7 @@
 #pragma once
 
 #include "base/ids.hpp"
-#include "client/client.hpp"
+#include "recipes/lock_algorithm.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
@@ -26,45 +25,19 @@ namespace zabd::admin {
 
 class LockClaim {
 public:
-    struct Wanted {
-        std::string path;
-        bool election = false;
-        std::string identifier;  // the data of a new node
-    };
-    /// Paths. The twin's is empty if there is none.
-    struct Nodes {
-        std::string contender;
-        std::string twin;
-    };
-    /// Finds the session's node, or creates it with missing parents as containers. nullopt: the parent's sequence
-    /// counter is exhausted.
-    [[nodiscard]] static boost::asio::awaitable<std::optional<LockClaim>> enter(client::Handle owner, Wanted wanted);
+    /// Finds the session's node, or creates it with `identifier` as data. For recipes::enter_queue().
+    [[nodiscard]] static boost::asio::awaitable<LockClaim> enter(client::Handle owner, std::string path,
+                                                                 recipes::Purpose purpose, std::string identifier);
+    /// Deletes the node, unless it is first or a newer request has claimed it. False: `place` is out of date.
+    [[nodiscard]] boost::asio::awaitable<bool> give_up(client::Handle client, recipes::QueuePlace place) const;
 
-    enum class Standing : std::uint8_t {
-        kFirst,
-        kBehind,
-        kGone,   // the node was deleted
-        kMixed,  // Curator and kazoo clients are in the queue, and they ignore each other
-    };
-    /// If the answer is kBehind, `watch` gets an event when it may have changed.
-    [[nodiscard]] boost::asio::awaitable<Standing> look(client::Handle client, client::Watch& watch);
-    /// After kFirst: the fencing token. nullopt: the node is gone.
-    [[nodiscard]] boost::asio::awaitable<std::optional<Zxid>> token(client::Handle client) const;
-    /// Deletes the node, unless the last look found it first or a newer request has claimed it. False: the queue has
-    /// changed, so look again.
-    [[nodiscard]] boost::asio::awaitable<bool> give_up(client::Handle client) const;
-
-    [[nodiscard]] const std::string& node() const { return nodes_.contender; }
-    /// The node that was first in the queue at the last look.
-    [[nodiscard]] const std::string& holder() const { return holder_; }
+    [[nodiscard]] const std::string& node() const { return node_; }
 
 private:
-    LockClaim(Nodes nodes, std::int32_t aversion) : nodes_(std::move(nodes)), aversion_(aversion) {}
+    LockClaim(std::string node, std::int32_t aversion) : node_(std::move(node)), aversion_(aversion) {}
 
-    Nodes nodes_;
+    std::string node_;
     std::int32_t aversion_;
-    std::string holder_;
-    std::string blocker_;  // the node before ours at the last look; empty: there was none
 };
 
 /// Deletes the session's node, whether it holds or waits; with a token, only if that is the node's. False: there was

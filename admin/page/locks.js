@@ -175,6 +175,7 @@ function place(entry, kind, role) {
             entry.address ? h('span.mono', entry.address) : null,
             logins(entry).map((login) => h('span', login)),
             serverMark(entry.server),
+            entry.fencing_token ? h('span.quiet', `token ${entry.fencing_token}`) : null,
             h('span.quiet', held ? `for ${duration(Math.max(0, Date.now() - entry.held_since_ms))}` : `came ${ago(entry.since_ms)}`),
         ),
     );

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a command under a lock, with its fencing token in ZABD_FENCING_TOKEN. Ends with the command's exit code, or stops
+# Runs a command under a lock, with its fencing token in ZABD_LOCK_TOKEN. Ends with the command's exit code, or stops
 # the command and ends with 75 if the lock may be lost.
 #
 #     examples/http/lock.sh /locks/report ./nightly.sh

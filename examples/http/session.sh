@@ -131,7 +131,7 @@ acquire() {
         elif [[ $status == 200 && $answer =~ (/_c_[a-z0-9-]+)\" ]]; then
             granted=${path#*/}${BASH_REMATCH[1]}
             ZABD_FENCING_TOKEN=$(field token)
-            export ZABD_FENCING_TOKEN
+            export ZABD_FENCING_TOKEN ZABD_LOCK_TOKEN=$((ZABD_FENCING_TOKEN))       # hexadecimal and decimal
             return 0
         else
             [[ $status != 410 ]] || break

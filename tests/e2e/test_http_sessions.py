@@ -195,6 +195,20 @@ def test_grants_follow_each_other_with_rising_tokens(members, zk, path, kind, na
         assert one.http("POST", "/api/v1/multi", body={"operations": [fence]}).status == status
 
 
+def test_a_fencing_token_is_the_czxid_in_decimal(members, path):
+    one = members[0]
+    holder = Owner(one)
+    grant = holder.done(one, "POST", f"locks{path}")
+    token = int(one.get(f"/api/v1/tree{grant['node']}")[1]["stat"]["czxid"], 16)
+    with Owner(one).waiting(one, f"locks{path}"):
+        await_queue(one, path, 2)
+        [lock] = one.get(f"/api/v1/locks?below={path}")[1]["locks"]
+    shown = [each["fencing_token"] for each in (grant, *lock["holders"], *lock["waiting"])]
+    assert shown == [str(token), str(token), None]
+    assert not holder.done(one, "DELETE", f"locks{path}?token={token + 1}")["released"]
+    assert holder.done(one, "DELETE", f"locks{path}?token={token}")["released"]
+
+
 def test_a_wait_that_is_given_up_removes_its_node(members, path):
     one, two, three = members
     held = [Owner(one).done(one, "POST", f"locks{path}")["node"]]
@@ -256,6 +270,19 @@ def test_a_twin_suits_the_library_that_is_ahead(members, zk, path, ahead, twin_e
         assert answer_on(waiting).status == 200
     owner.done(members[0], "DELETE", f"locks{path}")
     assert not children(members[0], path)
+
+
+def test_a_twin_is_numbered_during_the_wait_once_a_twin_ahead_is(members, zk, path):
+    one, guid = members[0], "_c_00000000-0000-0000-0000-000000000000-"
+    first = zk.create(f"{path}/{guid}lock-", ephemeral=True, sequence=True, makepath=True)
+    with Owner(one).waiting(one, f"locks{path}") as waiting:
+        node = await_queue(one, path, 2)[1]
+        eventually(lambda: one.get(f"/api/v1/watches?by=path&below={node}")[1]["paths"])
+        zk.create(f"{path}/twin{guid}__lock__0000000000", ephemeral=True)
+        zk.set(first, b"wakes the next contender")
+        eventually(lambda: any(name.endswith("__lock__0000000001") for name in zk.get_children(path)))
+        zk.delete(first)
+        assert answer_on(waiting).json()["node"] == node
 
 
 def test_a_lock_that_both_kazoo_and_curator_use_is_refused(members, zk, path):
@@ -346,12 +373,15 @@ def test_the_examples_go_on_when_their_member_is_killed(ensemble, path, tmp_path
 
     def job(name):
         """Writes its token into a file, and runs until that is removed."""
-        script = 'echo "${ZABD_FENCING_TOKEN:-0}" > "$0.new"; mv "$0.new" "$0"; while [ -e "$0" ]; do sleep 0.5; done'
+        script = ('echo "$ZABD_LOCK_TOKEN $ZABD_FENCING_TOKEN" > "$0.new"; mv "$0.new" "$0"; '
+                  'while [ -e "$0" ]; do sleep 0.5; done')
         return ["sh", "-c", script, tmp_path / name]
 
     def token_of(name):
         eventually((tmp_path / name).exists)
-        return int((tmp_path / name).read_text(), 16)
+        decimal, hexadecimal = (tmp_path / name).read_text().split()
+        assert hex(int(decimal)) == hexadecimal
+        return int(decimal)
 
     with contextlib.ExitStack() as stack:
         def start(kind, name, *more):

@@ -151,7 +151,7 @@ CASES = {
     "renewOwnSession": [("/api/v1/sessions/renew", 200)],
     "requestLock": [("/api/v1/locks/l", {"wait_ms": 0, "identifier": "me"}, 200),
                     ("/api/v1/locks/locks", {"wait_ms": 0}, 409)],
-    "releaseLock": [("/api/v1/locks/l", 200), ("/api/v1/locks/l?token=1", 400)],
+    "releaseLock": [("/api/v1/locks/l", 200), ("/api/v1/locks/l?token=1a", 400)],
     "requestLeadership": [("/api/v1/elections/l", 200)],
     "releaseLeadership": [("/api/v1/elections/l", 200)],
     "closeOwnSession": [("/api/v1/sessions/close", 200), ("/api/v1/sessions/close", 410)],

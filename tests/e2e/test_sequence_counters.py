@@ -103,6 +103,14 @@ def test_http_contenders_reset_the_counter_once_the_queue_is_empty(tmp_path, rou
         assert (zk.get("/a")[0], zk.get_acls("/a")[0]) == (b"kept", acl)
 
 
+def test_an_http_contender_does_not_wait_for_a_persistent_child(tmp_path):
+    with near_the_end(admin_server(tmp_path, LONG_SESSIONS), "/a") as server, client_of(server) as zk:
+        zk.create("/a/stays")
+        with Owner(server).waiting(server, "locks/a") as wait:
+            answer = answer_on(wait)
+        assert refusal(answer) == (409, "NotGranted") and "counter is exhausted" in answer.text
+
+
 def test_an_http_contender_does_not_replace_a_node_whose_acl_it_cannot_copy(tmp_path):
     with near_the_end(admin_server(tmp_path, LONG_SESSIONS), "/a") as server, client_of(server) as zk:
         before = zk.set_acls("/a", [make_acl("world", "anyone", read=True, create=True),

@@ -180,8 +180,10 @@ def test_one_member_shows_the_clients_of_another(three: AdminEnsemble, ask: Ask,
 
 def test_lock_says_for_whom_it_waits_and_locks_lists_both(three: AdminEnsemble, zk: KazooClient, ask: Ask,
                                                           base: str) -> None:
-    with started(three[2], "lock", base + "/a", "--id", "first", "--", "sh", "-c", "echo held; read line") as holder:
-        assert holder.stdout.readline() == b"held\n"
+    script = "echo $ZABD_LOCK_TOKEN; read line"
+    with started(three[2], "lock", base + "/a", "--id", "first", "--", "sh", "-c", script) as holder:
+        token = holder.stdout.readline().decode().strip()
+        assert ask("lock", base + "/a", "--json").json[0]["fencing_token"] == token
         session = hex(zk.exists(f"{base}/a/{zk.get_children(base + '/a')[0]}").ephemeralOwner)
         with started(three[2], "lock", base + "/a", "--id", "second", "--", "true") as waiter:
             assert f"waiting for {base}/a, held by 'first' (session {session})" in waiter.stderr.readline().decode()
@@ -191,6 +193,7 @@ def test_lock_says_for_whom_it_waits_and_locks_lists_both(three: AdminEnsemble, 
                 assert [(row[0], row[2], row[-1]) for row in rows] == [
                     (base + "/a", "holds", "first"), (base + "/a", "waits", "second"), (base + "/b", "holds", "third")]
                 assert rows[0][3] == session
+                assert ask("locks", base, "--json").json["locks"][0]["holders"][0]["fencing_token"] == token
                 assert "higher --limit" in ask("locks", base, "-n", "1").err
             holder.stdin.write(b"\n")
             holder.stdin.flush()

@@ -3,6 +3,7 @@
 #include "client/as_value.hpp"
 #include "recipes/leader_latch.hpp"
 #include "recipes/lock.hpp"
+#include "recipes/paths.hpp"
 #include "recipes/within.hpp"
 #include "zabctl/acl_text.hpp"
 #include "zabctl/command.hpp"
@@ -145,7 +146,7 @@ class UnderGrant : public Command {
         Contest contest(*client, path_, of_lock);
         const auto words = command_words();
         if (words.empty()) {
-            co_await list(contest, context.output);
+            co_await list(*client, contest, context.output);
             co_return;
         }
         using namespace asio::experimental::awaitable_operators;
@@ -231,12 +232,16 @@ class UnderGrant : public Command {
         return latch.participants();
     }
 
-    asio::awaitable<void> list(Contest& contest, const Output& output) {
+    asio::awaitable<void> list(client::Handle client, Contest& contest, const Output& output) {
         auto values = Json::array();
         std::vector<std::vector<std::string>> rows{{"", "WHO", "NODE"}};
         for (const auto& [name, identifier] : co_await at(path_, contenders(contest))) {
             const bool holds = values.empty();
-            values.push_back({{"id", identifier}, {"node", name}, {"holds", holds}});
+            values.push_back({{"id", identifier}, {"node", name}, {"holds", holds}, {"fencing_token", nullptr}});
+            if (holds) {
+                const auto stat = co_await at(path_, client.exists(recipes::child_of(path_, name)));
+                if (stat) values.back()["fencing_token"] = std::to_string(stat->czxid.value);
+            }
             rows.push_back({holds ? "holds" : "waits", identifier, name});
         }
         output.show(values, rows.size() == 1 ? "nobody" : table_text(rows));
