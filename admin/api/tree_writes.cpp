@@ -1,6 +1,8 @@
-// POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl.
+// POST, PUT and DELETE /api/v1/tree, and PUT /api/v1/acl. Writes use a session for the caller at this server's client
+// port (caller_sessions.hpp), so they get the same checks, log and audit as those of any client.
 #include "admin/api/node_bodies.hpp"
 #include "admin/api/tree_reads.hpp"
+#include "admin/caller_sessions.hpp"
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/caller_sessions.hpp"
@@ -75,7 +77,7 @@ asio::awaitable<http::Response> set_acl(Services& services, Call call) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto acl = body.acl("acl");
-    const client::VersionOptions options{.version = expected_version(body)};
+    const client::VersionOptions options{.version = expected_version(body), .czxid = body.zxid("czxid")};
     body.finish();
     if (!acl) throw BadRequest{"acl is missing"};
     const auto path = valid_path_of(call);
@@ -167,6 +169,8 @@ asio::awaitable<http::Response> delete_below(Services& services, Call call, std:
         co_return error_reply(top.error, path);
     const bool changed = top.node.readable && top.node.stat.version != options.version;
     if (options.version != client::kAnyVersion && changed) co_return error_reply(wire::ErrorCode::kBadVersion, path);
+    if (top.node.readable && options.czxid && options.czxid != top.node.stat.czxid)
+        co_return error_reply(wire::ErrorCode::kBadVersion, path);
     auto listed = co_await list_below(reader, path, *call.request.memory);
     if (listed.error != wire::ErrorCode::kOk) co_return error_reply(listed.error, path);
     if (listed.paths.size() > kDeletedMax)
@@ -187,10 +191,12 @@ asio::awaitable<http::Response> remove(Services& services, Call call) {
     Parameters parameters(call.request);
     const bool recursive = parameters.flag("recursive");
     const auto version = parameters.number("version", client::kAnyVersion, kVersionMax);
+    const auto czxid = parameters.zxid("czxid");
     parameters.finish();
     if (!version && !recursive) throw BadRequest{"the parameter version is missing; use -1 for any version"};
     if (recursive && znode::special_path(path)) throw BadRequest{path + " cannot be deleted"};
-    const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion))};
+    const client::VersionOptions options{.version = static_cast<std::int32_t>(version.value_or(client::kAnyVersion)),
+                                         .czxid = czxid};
     const auto writer = co_await services.sessions.named_or_shared(call);
     if (recursive) co_return co_await delete_below(services, std::move(call), writer, options);
     const auto [error] = co_await writer->remove(path, options, kAsValue);
