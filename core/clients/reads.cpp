@@ -4,6 +4,7 @@
 #include "base/big_endian.hpp"
 #include "core/request_paths.hpp"
 #include "wire/acl.hpp"
+#include "wire/owner_query.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path_list.hpp"
 
@@ -119,8 +120,18 @@ ErrorCode exists(const ReadContext& context, const wire::ReadRequest& request, w
     return found.error;
 }
 
+ErrorCode get_owner(const ReadContext& context, std::string_view path, wire::Encoder& out) {
+    const auto found = readable(context, path);
+    if (!found.node) return found.error;
+    const auto owner = std::to_string(found.node->owner());
+    wire::encode(out, wire::DataReply{std::string_view(owner), znode::stat_of(*found.node)});
+    return ErrorCode::kOk;
+}
+
 ErrorCode get_data(const ReadContext& context, const wire::ReadRequest& request, wire::Encoder& out) {
     const auto found = readable(context, request.path);
+    if (found.error == ErrorCode::kNoNode && request.path.starts_with(wire::kOwnerPrefix))
+        return get_owner(context, request.path.substr(wire::kOwnerPrefix.size()), out);
     if (!found.node) return found.error;
     if (request.watch && !add_watch(context, request.path, WatchKind::kData)) return ErrorCode::kSystemError;
     wire::encode(out, wire::DataReply{found.node->data.nullable_view(), znode::stat_of(*found.node)});
