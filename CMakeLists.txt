@@ -159,7 +159,7 @@ endfunction()
 
 # Ninja compiles in this order. The slowest come first, so that no processor is idle at the end.
 set(folders admin zabctl server core recipes client storage zabd zab znode net backup tls admin/http ops/past wire
-    simple ops/scaling ops sasl dns base session testing)
+    ops/subtree simple ops/scaling ops sasl dns base session testing)
 foreach(folder ${folders})
     if(ZABD_FUZZ)
         add_subdirectory(${folder} EXCLUDE_FROM_ALL)
@@ -169,14 +169,15 @@ foreach(folder ${folders})
 endforeach()
 
 if(ZABD_SANITIZE)       # optimizing these takes longer than all that the tests do with them
-    foreach(target admin asio client dns http net ops past program recipes sasl scaling server simple testing tls zabctl)
+    foreach(target admin asio client dns http net ops past program recipes sasl scaling server simple subtree testing
+            tls zabctl)
         target_compile_options(zabd_${target} PRIVATE -O0)
     endforeach()
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through many small functions of these
     foreach(target core zab znode)
         target_compile_options(zabd_${target} PRIVATE -finline-limit=200 --param=inline-unit-growth=150)
     endforeach()
-    foreach(target admin ops scaling past)      # -Os compiles faster, and no client's request passes through them
+    foreach(target admin ops scaling past subtree)  # -Os compiles faster, and no client's request passes through them
         target_compile_options(zabd_${target} PRIVATE $<$<CONFIG:Release>:-Os>)
     endforeach()
 endif()

@@ -16,6 +16,13 @@ std::string outside(std::int64_t min, std::int64_t max) {
     return " must be a whole number from " + std::to_string(min) + " to " + std::to_string(max);
 }
 
+std::optional<Zxid> checked_zxid(const std::optional<std::string>& text, const std::string& what) {
+    if (!text) return std::nullopt;
+    const auto zxid = parse_hex(*text);
+    if (!zxid) throw BadRequest{what + " must be a zxid such as 0x100000002"};
+    return Zxid{*zxid};
+}
+
 /// Refuses repeated members: nlohmann's parser keeps the last one silently.
 class Strict {
 public:
@@ -80,11 +87,7 @@ std::optional<std::int64_t> Parameters::number(const std::string& name, std::int
 }
 
 std::optional<Zxid> Parameters::zxid(const std::string& name) {
-    const auto value = text(name);
-    if (!value) return std::nullopt;
-    const auto zxid = parse_hex(*value);
-    if (!zxid) throw BadRequest{"the parameter " + name + " must be a zxid such as 0x100000002"};
-    return Zxid{*zxid};
+    return checked_zxid(text(name), "the parameter " + name);
 }
 
 bool Parameters::flag(const std::string& name) {
@@ -136,6 +139,8 @@ std::optional<std::string> Body::text(const std::string& name) {
     if (!value->is_string()) throw BadRequest{where(name) + " must be a string"};
     return value->get<std::string>();
 }
+
+std::optional<Zxid> Body::zxid(const std::string& name) { return checked_zxid(text(name), where(name)); }
 
 std::optional<std::string> Body::data(const std::string& name) {
     const auto* value = find(name);

@@ -73,6 +73,7 @@ public:
     [[nodiscard]] std::optional<bool> flag(const std::string& name);
     [[nodiscard]] std::optional<std::int64_t> number(const std::string& name, std::int64_t min, std::int64_t max);
     [[nodiscard]] std::optional<std::string> text(const std::string& name);
+    [[nodiscard]] std::optional<Zxid> zxid(const std::string& name);
     /// {"format": "text" | "json" | "hex" | "base64", "value": "..."}. With json the value is text that must be valid
     /// JSON. The members size and truncated of an answer may stay, unless the value is truncated.
     [[nodiscard]] std::optional<std::string> data(const std::string& name);

@@ -26,6 +26,11 @@ Multi& Multi::set(std::string_view path, std::string_view data, std::int32_t ver
     return *this;
 }
 
+Multi& Multi::set_null(std::string_view path, std::int32_t version) {
+    set(path, {}, version).operations_.back().null_data = true;
+    return *this;
+}
+
 Multi& Multi::remove(std::string_view path, std::int32_t version) {
     operations_.push_back(
         {.op = wire::OpCode::kDelete, .path = std::string(path), .data = {}, .acl = {}, .version = version});

@@ -22,6 +22,8 @@ class Multi {
 public:
     Multi& create(std::string_view path, std::string_view data = {}, const CreateOptions& options = {});
     Multi& set(std::string_view path, std::string_view data, std::int32_t version = kAnyVersion);
+    /// As set(), with null data.
+    Multi& set_null(std::string_view path, std::int32_t version = kAnyVersion);
     Multi& remove(std::string_view path, std::int32_t version = kAnyVersion);
     /// Changes nothing, but makes the whole multi fail with kNoNode if there is no such node, or with kBadVersion if
     /// its version differs.

@@ -133,7 +133,8 @@ Request RequestMaker::multi(const Multi& multi, const CallOptions& options) cons
         auto path = absolute_new(request, operation.path, operation.mode);
         switch (operation.op) {
             case OpCode::kSetData:
-                wire::encode(out, wire::SetDataRequest{path, operation.data, operation.version});
+                wire::encode(out, wire::SetDataRequest{path, null_if_empty(operation.data, operation.null_data),
+                                                       operation.version});
                 break;
             case OpCode::kDelete:
             case OpCode::kCheck: wire::encode(out, wire::VersionedRequest{path, operation.version}); break;

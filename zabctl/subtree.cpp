@@ -1,6 +1,5 @@
 #include "zabctl/subtree.hpp"
 
-#include "client/as_value.hpp"
 #include "zabctl/command_failure.hpp"
 
 #include <fmt/format.h>
@@ -77,16 +76,6 @@ void SkippedNodes::report() const {
     throw Failure(kNotAllowed, fmt::format("skipped nodes whose ACL does not permit reading: {}{}; --auth "
                                            "scheme:credentials or `addauth` adds an identity",
                                            fmt::join(first_, ", "), more));
-}
-
-asio::awaitable<WholeNode> read_whole_node(client::Client& client, std::string path) {
-    const client::ReadOptions read;
-    const client::CallOptions call;
-    const auto [data_error, node] = co_await client.get_nullable(path, read, client::kAsValue);
-    const auto [acl_error, access] = co_await client.get_acl(path, call, client::kAsValue);
-    const auto error = data_error ? data_error : acl_error;
-    if (error && error != client::Errc::kNoNode && error != client::Errc::kNoAuth) throw failure_of(error, path);
-    co_return WholeNode{.path = path, .error = error, .data = node.data, .acl = access.acl, .stat = node.stat};
 }
 
 asio::awaitable<std::vector<std::string>> all_paths(client::Client& client, std::string root) {

@@ -73,17 +73,6 @@ private:
     std::size_t count_ = 0;
 };
 
-struct WholeNode {
-    std::string path;
-    boost::system::error_code error{};  // kNoNode or kNoAuth: the fields below are not valid
-    std::optional<std::string> data{};
-    client::AclList acl{};
-    client::Stat stat{};
-};
-
-/// Reads data and ACL. Throws Failure for errors other than those of WholeNode.
-boost::asio::awaitable<WholeNode> read_whole_node(client::Client& client, std::string path);
-
 /// All paths of the subtree, parents before their children.
 boost::asio::awaitable<std::vector<std::string>> all_paths(client::Client& client, std::string root);
 

@@ -3,6 +3,7 @@
 // Access    The past is read without regard to ACLs, like a backup. An undo writes with the caller's permissions.
 #include "admin/api/audit.hpp"
 #include "admin/api/tree_reads.hpp"
+#include "admin/api/tree_transfers.hpp"
 #include "admin/api/writer.hpp"
 #include "admin/body.hpp"
 #include "admin/data_jobs.hpp"
@@ -75,7 +76,7 @@ json past_node_json(const ops::past::PastNode* node) {
             {"ephemeral", node->stat.ephemeral_owner != 0}};
 }
 
-json past_json(const ops::past::Past& past, const Authors& authors) {
+json past_json(const ops::past::Past& past, const Authors& authors, bool grouped) {
     auto changes = json::array();
     for (const auto& change : past.changes) {
         const auto author = authors.by_zxid.find(hex(change.zxid));
@@ -87,6 +88,10 @@ json past_json(const ops::past::Past& past, const Authors& authors) {
                            {"server", known ? json(std::to_underlying(author->second.server)) : json()},
                            {"operation", change.operation},
                            {"path", change.path}});
+        if (!grouped) continue;
+        changes.back()["zxid_before"] = hex(Zxid{change.zxid_first.value - 1});
+        changes.back()["nodes"] = change.nodes;
+        if (change.operation == "delete") changes.back()["czxid"] = hex(change.czxid);
     }
     const auto all = ops::past::differences(past.nodes, past.nodes_end);
     auto differences = json::array();
@@ -107,22 +112,26 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
     ops::past::PastQuery query{.path = znode_path(call),
                                .shallow = parameters.flag("shallow"),
                                .with_changes = !parameters.flag("no_changes"),
+                               .grouped = parameters.flag("grouped"),
                                .bytes_max = past_bytes_max(call)};
     if (const auto at = parameters.text("at")) query.target = target_in(*at);
     const bool binary = parameters.flag("binary");
     parameters.finish();
     if (!binary && !query.with_changes) throw BadRequest{"no_changes needs binary"};
+    if (binary && query.grouped) throw BadRequest{"grouped and binary exclude each other"};
     // The binary form has no place to say that it shows another moment than the one asked for.
     const auto begin_ms = binary ? nullptr : std::make_shared<json>();
     const auto read = [&services, query, begin_ms] { return read_past(services, query, begin_ms.get()); };
     auto past = co_await jobs.run(read);
     if (!past) co_return error_reply(past.error());
-    const auto authors = co_await find_authors(services, query.path, past->changes.size());
+    std::size_t records = 0;
+    for (const auto& change : past->changes) records = std::min(records + change.nodes, ops::past::kPastChangesMax);
+    const auto authors = co_await find_authors(services, query.path, records);
     for (auto& change : past->changes)
         if (const auto author = authors.by_zxid.find(hex(change.zxid)); author != authors.by_zxid.end())
             change.user = author->second.user;
     if (!binary) {
-        auto answer = past_json(*past, authors);
+        auto answer = past_json(*past, authors, query.grouped);
         answer["archive_begin_ms"] = *begin_ms;
         co_return json_reply(answer);
     }
@@ -133,12 +142,8 @@ boost::asio::awaitable<http::Response> get_past(Services& services, DataJobs& jo
 }
 
 http::Response undo_failure_reply(const ops::past::UndoFailure& failed) {
-    const auto response = failure_reply(failed.error, failed.path);
-    auto body = json::parse(response.body);
-    body["error"]["message"].get_ref<std::string&>() += "; " + failed.effect;
-    if (failed.error == client::Errc::kRequestTooLarge)
-        body["error"]["message"].get_ref<std::string&>() += ". Use zabctl undo --in-parts";
-    return json_reply(body, response.status);
+    const bool too_large = failed.error == client::Errc::kRequestTooLarge;
+    return failure_with_effect(failed.error, failed.path, failed.effect + (too_large ? ". Set in_parts" : ""));
 }
 
 boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& jobs, Call call) {
@@ -146,6 +151,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
     Body body(call.request.body);
     const auto to = body.text("to");
     const auto seen = body.text("unchanged_since");
+    const auto mode = body.flag("in_parts") == true ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole;
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
     const ops::past::PastQuery query{
@@ -171,7 +177,7 @@ boost::asio::awaitable<http::Response> post_undo(Services& services, DataJobs& j
     if (!plan) co_return undo_failure_reply(plan.error());
     if (const auto path = shown ? plan->first_not_in(*shown) : std::nullopt)
         co_return error_reply(409, "BadVersion", *path + " was written meanwhile; nothing was changed");
-    const auto failed = co_await ops::past::write_undo(*writer, *plan, ops::past::UndoMode::kWhole);
+    const auto failed = co_await ops::past::write_undo(*writer, *plan, mode, transaction_bounds(services));
     if (failed) co_return undo_failure_reply(*failed);
     const json answer{{"zxid", hex(past->zxid)}, {"steps", plan->steps.size()}, {"notes", plan->notes}};
     co_return json_reply(answer);

@@ -1,38 +1,33 @@
-// POST /api/v1/copy, move and import: a subtree is written to a new place.
+// POST /api/v1/copy, move and import, and the recursive delete: the HTTP side of ops/subtree.
 //
 // Access    Nodes are read with the caller's identities, and written through the caller's session with their ACLs.
-// Whole     What fits into one request is one transaction. More is written in parts; a move only if the caller says so.
-//           A move creates every copy before it deletes anything (subtree_writes.hpp).
 // Bounds    The subtree is held in memory, so its size and the number of transfers at a time are limited.
-#include "admin/api/subtree_writes.hpp"
+#include "admin/api/tree_transfers.hpp"
+
 #include "admin/api/tree_reads.hpp"
 #include "admin/api/writer.hpp"
-#include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/reply.hpp"
-#include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "ops/past/past.hpp"
-#include "wire/hidden_digests.hpp"
+#include "ops/subtree/subtree.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
-#include <span>
 #include <utility>
 
 namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
-using client::kAsValue;
 using nlohmann::json;
+using ops::subtree::FoundNode;
 
 constexpr std::size_t kTransferNodesMax = 100'000;
 constexpr std::size_t kTransferBytesMax = 64 << 20;  // of paths, data and ACLs; of an imported file
 constexpr std::size_t kTransferNodeBytes = 768;      // of memory, besides these
+constexpr std::size_t kDeletedMax = 200'000;
 constexpr std::size_t kTransfersMax = 2;
 constexpr std::string_view kUnchanged = "nothing was changed";
 
@@ -51,12 +46,15 @@ struct TransferRefused {
                                 kTransferNodesMax, kTransferBytesMax >> 20));
 }
 
-http::Response failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
-    const auto response = failure_reply(error, path);
-    auto body = json::parse(response.body);
-    auto& message = body["error"]["message"].get_ref<std::string&>();
-    message = fmt::format("{}; {}", message.substr(0, message.rfind(fmt::format("; {}", kUnchanged))), effect);
-    return json_reply(body, response.status);
+http::Response stopped_reply(const ops::subtree::Stopped& stopped) {
+    if (stopped.effect.empty() && client::may_have_been_applied(stopped.error)) return unable_reply();  // a read
+    const std::string_view effect = stopped.effect.empty() ? kUnchanged : stopped.effect;
+    if (stopped.why.empty()) return failure_with_effect(stopped.error, stopped.path, effect);
+    const auto message = fmt::format("{}; {}", stopped.why, effect);
+    if (stopped.error == client::Errc::kRequestTooLarge)
+        return error_reply(413, "TooLarge", message + ". Set in_parts");
+    if (stopped.error == client::Errc::kNoAuth) return error_reply(403, "NoAuth", message);
+    return error_reply(409, stopped.error == client::Errc::kBadVersion ? "BadVersion" : "Ephemeral", message);
 }
 
 std::string transferable(std::string path) {
@@ -65,159 +63,119 @@ std::string transferable(std::string path) {
     return path;
 }
 
-/// Afterwards this server's tree has all writes that were acknowledged before.
-asio::awaitable<std::shared_ptr<client::Client>> synced_writer(Services& services, const Call& call) {
-    auto writer = co_await writer_outside_session(services, call);
-    if (!writer) throw TransferRefused{unable_reply()};
-    const auto [error] = co_await writer->sync("/", kAsValue);
-    if (error) throw TransferRefused{unable_reply()};
-    co_return writer;
+FoundNode found_node(const core::NodeView& node) {
+    FoundNode found{{node.path, std::nullopt, node.acl, node.kind, node.ttl_ms}, node.stat};
+    if (!node.data.null()) found.data = std::string(node.data.view());
+    if (!node.readable) found.error = client::Errc::kNoAuth;
+    return found;
 }
 
-SubtreeWrites planned(const Services& services, std::vector<NodeWrite> writes, CreationCounts counts) {
-    const auto bytes_max = std::min(services.config.frame_bytes_max, client::Options().request_bytes_max);
-    return {std::move(writes), std::move(counts), bytes_max};
-}
+class CallersTree : public ops::subtree::Tree {
+public:
+    CallersTree(Services& services, const Call& call, client::Client& writer)
+        : services_(services), call_(call), writer_(writer) {}
 
-/// `copies`: how many of the writes, at the beginning, are not deletes.
-asio::awaitable<void> write_subtree(client::Client& writer, SubtreeWrites& writes, std::size_t copies) {
-    for (std::size_t written = 0; !writes.done();) {
-        const auto transaction = writes.next();
-        const auto [error, results] = co_await writer.multi(transaction.multi, kAsValue);
-        if (!error) {
-            written += transaction.writes;
-            continue;
+    asio::awaitable<std::vector<FoundNode>> look_up(std::vector<std::string> paths) override {
+        const TreeReader reader(services_.queries, call_.caller);
+        std::vector<FoundNode> nodes;
+        for (const auto& path : paths) {
+            auto answer = co_await reader.node(path);
+            answer.node.path = path;
+            answer.node.data = {};
+            auto& node = nodes.emplace_back(found_node(answer.node));
+            if (answer.error != wire::ErrorCode::kOk) node.error = static_cast<client::Errc>(answer.error);
         }
-        const auto failed = static_cast<std::size_t>(
-            std::ranges::find(results, std::error_code(error), &client::MultiResult::error) - results.begin());
-        const auto path = failed < results.size() ? transaction.paths.at(failed) : "";
-        const bool at_delete = written + failed >= copies;  // up to there, each write is one operation
-        std::string effect(kUnchanged);
-        if (client::may_have_been_applied(error))
-            effect = "look at the target before you try again";
-        else if (written >= copies)
-            effect = "the target has all nodes as they were read; the source keeps those that were not deleted yet";
-        else if (written != 0)
-            effect = fmt::format("{} of {} nodes were written, and none was deleted", written, copies);
-        const bool raced = error == client::Errc::kBadVersion || error == client::Errc::kNotEmpty ||
-                           (error == client::Errc::kNoNode && at_delete);
-        if (!raced) throw TransferRefused{failure_with_effect(error, path, effect)};
-        throw TransferRefused{error_reply(409, "BadVersion", path + " or its children changed meanwhile; " + effect)};
+        co_return nodes;
     }
+
+    asio::awaitable<std::vector<FoundNode>> read(std::string root) override {
+        std::vector<FoundNode> nodes;
+        std::size_t bytes = 0;
+        const Visit keep = [&](const core::NodeView& node) {
+            bytes += 2 * node.path.size() + call_.request.body.size() + node.data.size();  // the body has the new path
+            for (const auto& entry : node.acl) bytes += sizeof entry + entry.id.id.size();
+            if (nodes.size() == kTransferNodesMax || bytes > kTransferBytesMax) refuse_too_large();
+            call_.request.memory->reserve_now(2 * bytes + nodes.size() * kTransferNodeBytes);
+            nodes.push_back(found_node(node));
+        };
+        const core::WalkQuery query{.below = root, .deep = true, .with_data = true, .with_acl = true};
+        co_await walk(query, keep);
+        co_return nodes;
+    }
+
+    asio::awaitable<std::vector<std::string>> list(std::string root) override {
+        std::vector<std::string> paths;
+        const Visit keep = [&](const core::NodeView& node) {
+            if (paths.size() > kDeletedMax)
+                throw BadRequest{
+                    fmt::format("there are more than {} nodes below this path: delete them in parts", kDeletedMax)};
+            call_.request.memory->use(2 * sizeof(std::string) + node.path.size());
+            paths.push_back(node.path);
+        };
+        const core::WalkQuery query{.below = root, .deep = true};
+        co_await walk(query, keep);
+        co_return paths;
+    }
+
+    client::Client& writer() override { return writer_; }
+    [[nodiscard]] ops::subtree::Bounds bounds() const override { return transaction_bounds(services_); }
+
+private:
+    using Visit = std::function<void(const core::NodeView&)>;
+
+    asio::awaitable<void> walk(core::WalkQuery query, const Visit& visit) {
+        const auto check = [&](wire::ErrorCode error) {
+            if (error != wire::ErrorCode::kOk)
+                throw ops::subtree::Stopped{static_cast<client::Errc>(error), query.below};
+        };
+        co_await call_.request.memory->reserve(kPageWorkBytes);
+        const TreeReader reader(services_.queries, call_.caller);
+        auto top = co_await reader.node(query.below);
+        if (top.error != wire::ErrorCode::kNoAuth) check(top.error);
+        top.node.path = query.below;
+        visit(top.node);
+        for (bool more = top.node.readable; more; more = !query.cursor.empty()) {
+            const auto slice = co_await reader.walk(query);
+            check(slice.error);
+            for (const auto& node : slice.nodes) visit(node);
+            query.cursor = slice.next;
+        }
+    }
+
+    Services& services_;
+    const Call& call_;
+    client::Client& writer_;
+};
+
+http::Response written_reply(const std::string& path, const ops::subtree::Written& written) {
+    return json_reply(
+        {{"path", path}, {"written", written.nodes}, {"skipped", written.skipped}, {"ephemerals", written.ephemerals}});
 }
 
-// --- copy and move ---
-
-struct SourceTree {
-    std::vector<NodeWrite> creations;  // of the copies, parents first
-    std::vector<NodeWrite> deletes;    // if it is moved; in the same order
-    CreationCounts counts;
-    std::size_t ephemerals = 0;
-    std::size_t bytes = 0;
-};
-
-struct Relocation {
-    std::string from, to;
-    bool moves = false;
-    bool in_parts = false;
-};
-
-Relocation relocation_of(const Call& call, bool moves) {
+asio::awaitable<http::Response> relocate(Services& services, const Call& call, bool moves) {
     Parameters(call.request).finish();
     Body body(call.request.body);
     const auto to = body.text("to");
     const bool in_parts = moves && body.flag("in_parts").value_or(false);
+    const auto czxid = moves ? body.zxid("czxid") : std::nullopt;
     body.finish();
     if (!to) throw BadRequest{"to is missing"};
-    Relocation wanted{transferable(znode_path(call)), transferable(*to), moves, in_parts};
+    const ops::subtree::Relocation wanted{transferable(znode_path(call)), transferable(*to), moves, in_parts, czxid};
     if (znode::is_at_or_below(wanted.to, wanted.from))
         throw BadRequest{fmt::format("the target {} is inside the source {}", wanted.to, wanted.from)};
-    return wanted;
+    const auto writer = co_await writer_outside_session(services, call);
+    if (!writer) co_return unable_reply();
+    CallersTree tree(services, call, *writer);
+    const auto written = co_await ops::subtree::relocate(tree, wanted);
+    co_return written_reply(wanted.to, written);
 }
-
-void add_source_node(const core::NodeView& node, const Relocation& wanted, SourceTree& source) {
-    if (!node.readable) refuse_transfer(403, "NoAuth", node.path + ": the caller may not read it");
-    if (node.kind == znode::Kind::kEphemeral) {
-        if (wanted.moves || node.path == wanted.from)
-            refuse_transfer(409, "Ephemeral", node.path + " is ephemeral, and belongs to its session");
-        ++source.ephemerals;
-        return;
-    }
-    if (wire::hides_digests(node.acl))
-        refuse_transfer(403, "NoAuth", node.path + ": copying the digests in its ACL needs the admin permission");
-    ops::past::ExportedNode copy{wanted.to + node.path.substr(wanted.from.size()), std::nullopt, node.acl, node.kind,
-                                 node.ttl_ms};
-    if (!node.data.null()) copy.data = std::string(node.data.view());
-    source.bytes += node.path.size() + copy.path.size() + node.data.size();
-    for (const auto& entry : node.acl) source.bytes += sizeof entry + entry.id.id.size();
-    if (source.creations.size() == kTransferNodesMax || source.bytes > kTransferBytesMax) refuse_too_large();
-    if (wanted.moves) {
-        source.deletes.push_back({NodeWrite::Action::kDelete, {node.path, {}, {}}, node.stat.version, copy.path});
-        source.counts.emplace(node.path, ops::past::creations_of(node.stat));
-    }
-    source.creations.push_back({.node = std::move(copy)});
-}
-
-asio::awaitable<core::NodeView> readable_node(const TreeReader& reader, std::string path) {
-    auto answer = co_await reader.node(path);
-    if (answer.error != wire::ErrorCode::kOk) throw TransferRefused{error_reply(answer.error, path)};
-    co_return std::move(answer.node);
-}
-
-/// Reads every parent before its children, as CreationCounts demands.
-asio::awaitable<SourceTree> read_source(const TreeReader& reader, const Relocation& wanted, http::Reservation& memory) {
-    co_await memory.reserve(kPageWorkBytes);
-    SourceTree source;
-    if (wanted.moves) {
-        const std::string path(znode::parent_path(wanted.from));
-        const auto parent = co_await readable_node(reader, path);
-        source.counts.emplace(path, ops::past::creations_of(parent.stat));
-    }
-    const auto top = co_await readable_node(reader, wanted.from);
-    add_source_node(top, wanted, source);
-    std::string cursor;
-    do {
-        core::WalkQuery query{.below = wanted.from, .deep = true, .cursor = cursor, .nodes_max = kSliceNodes};
-        query.with_data = query.with_acl = true;
-        const auto slice = co_await reader.walk(std::move(query));
-        if (slice.error != wire::ErrorCode::kOk) throw TransferRefused{error_reply(slice.error, wanted.from)};
-        for (const auto& node : slice.nodes) add_source_node(node, wanted, source);
-        memory.reserve_now(2 * source.bytes + source.creations.size() * kTransferNodeBytes);
-        cursor = slice.next;
-    } while (!cursor.empty());
-    co_return source;
-}
-
-asio::awaitable<http::Response> relocate(Services& services, const Call& call, bool moves) {
-    const auto wanted = relocation_of(call, moves);
-    const auto writer = co_await synced_writer(services, call);
-    const TreeReader reader(services.queries, call.caller);
-    auto source = co_await read_source(reader, wanted, *call.request.memory);
-    const auto nodes = source.creations.size();
-    std::ranges::move(source.deletes | std::views::reverse, std::back_inserter(source.creations));
-    auto writes = planned(services, std::move(source.creations), std::move(source.counts));
-    if (moves && !wanted.in_parts && !writes.fit_one_transaction())
-        refuse_transfer(413, "TooLarge", "the move does not fit into one transaction, and in_parts is not set");
-    co_await write_subtree(*writer, writes, nodes);
-    const json answer{{"path", wanted.to}, {"written", nodes}, {"skipped", 0}, {"ephemerals", source.ephemerals}};
-    co_return json_reply(answer);
-}
-
-// --- import ---
-
-struct ImportPlan {
-    std::vector<NodeWrite> writes;
-    std::vector<ops::past::ExportedNode> acls;  // to set afterwards, because a transaction cannot
-    std::size_t skipped = 0;
-    std::size_t ephemerals = 0;
-};
 
 /// The nodes with their new paths. Lets other requests in between.
-asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_view text, const std::string& root,
-                                                                   http::Reservation& memory) {
+asio::awaitable<std::vector<ops::subtree::ExportedNode>> parse_import(std::string_view text, const std::string& root,
+                                                                      http::Reservation& memory) {
     const auto executor = co_await asio::this_coro::executor;
-    ops::past::ExportReader reader;
-    std::vector<ops::past::ExportedNode> nodes;
+    ops::subtree::ExportReader reader;
+    std::vector<ops::subtree::ExportedNode> nodes;
     for (std::size_t lines = 1, path_bytes = 0; !text.empty(); ++lines) {
         const auto line = text.substr(0, text.find('\n'));
         text.remove_prefix(std::min(line.size() + 1, text.size()));
@@ -236,60 +194,20 @@ asio::awaitable<std::vector<ops::past::ExportedNode>> parse_import(std::string_v
     co_return nodes;
 }
 
-/// For each node, what is at its path now. Without data.
-asio::awaitable<std::vector<core::NodeAnswer>> present_nodes(Services& services, const Caller& caller,
-                                                             std::span<const ops::past::ExportedNode> nodes) {
-    std::vector<std::string> paths;
-    for (const auto& node : nodes) paths.push_back(node.path);
-    auto query = [paths = std::move(paths), who = caller.identities](server::QueryContext& context) {
-        std::vector<core::NodeAnswer> answers;
-        for (const auto& path : paths) answers.emplace_back(context.core().inspect().node(path, who)).node.data = {};
-        return answers;
-    };
-    co_return co_await ask(services.queries, std::move(query));
-}
-
-void plan_import(ops::past::ExportedNode node, const core::NodeAnswer& present, std::string_view existing,
-                 ImportPlan& plan) {
-    if (node.kind == znode::Kind::kEphemeral) {
-        ++plan.ephemerals;
-    } else if (present.error == wire::ErrorCode::kNoNode) {
-        plan.writes.push_back({.node = std::move(node)});
-    } else if (existing == "overwrite") {
-        if (present.node.acl != node.acl) plan.acls.push_back({node.path, {}, node.acl});
-        plan.writes.push_back({NodeWrite::Action::kSet, std::move(node), client::kAnyVersion});
-    } else if (existing == "skip" || node.path == znode::kRootPath) {
-        ++plan.skipped;
-    } else {
-        refuse_transfer(409, "NodeExists", node.path + ": the node already exists");
-    }
-}
-
 asio::awaitable<http::Response> import_subtree(Services& services, const Call& call) {
     Parameters parameters(call.request);
-    const auto existing = parameters.text("existing").value_or("fail");
+    const auto existing = ops::subtree::kExistingNames.find(parameters.text("existing").value_or("fail"));
     parameters.finish();
-    if (existing != "fail" && existing != "skip" && existing != "overwrite")
+    if (existing == ops::subtree::kExistingNames.end())
         throw BadRequest{"the parameter existing must be fail, skip or overwrite"};
     const auto root = transferable(znode_path(call));
     auto nodes = co_await parse_import(call.request.body, root, *call.request.memory);
-    const auto writer = co_await synced_writer(services, call);
-    ImportPlan plan;
-    for (std::span rest(nodes); !rest.empty();) {
-        const auto slice = rest.first(std::min(rest.size(), kSliceNodes));
-        rest = rest.subspan(slice.size());
-        const auto present = co_await present_nodes(services, call.caller, slice);
-        for (std::size_t i = 0; i < slice.size(); ++i) plan_import(std::move(slice[i]), present[i], existing, plan);
-    }
-    const auto written = plan.writes.size();
-    auto writes = planned(services, std::move(plan.writes), {});
-    co_await write_subtree(*writer, writes, written);
-    for (const auto& node : plan.acls) {
-        const auto [error, stat] = co_await writer->set_acl(node.path, node.acl, kAsValue);
-        if (error) co_return failure_with_effect(error, node.path, "all data were written, but not all ACLs");
-    }
-    const json answer{{"path", root}, {"written", written}, {"skipped", plan.skipped}, {"ephemerals", plan.ephemerals}};
-    co_return json_reply(answer);
+    const auto writer = co_await writer_outside_session(services, call);
+    if (!writer) co_return unable_reply();
+    CallersTree tree(services, call, *writer);
+    ops::subtree::Written written;
+    co_await ops::subtree::import_nodes(tree, std::move(nodes), existing->second, written);
+    co_return written_reply(root, written);
 }
 
 enum class Transfer : std::uint8_t { kCopy, kMove, kImport };
@@ -308,10 +226,37 @@ asio::awaitable<http::Response> transfer(Services& services, Call call, Transfer
         co_return co_await std::move(task);
     } catch (const TransferRefused& refused) {
         co_return refused.response;
+    } catch (const ops::subtree::Stopped& stopped) {
+        co_return stopped_reply(stopped);
     }
 }
 
 }  // namespace
+
+http::Response failure_with_effect(const std::error_code& error, std::string_view path, std::string_view effect) {
+    const auto response = failure_reply(error, path);
+    auto body = json::parse(response.body);
+    auto& message = body["error"]["message"].get_ref<std::string&>();
+    message = fmt::format("{}; {}", message.substr(0, message.rfind(fmt::format("; {}", kUnchanged))), effect);
+    return json_reply(body, response.status);
+}
+
+ops::subtree::Bounds transaction_bounds(const Services& services) {
+    return {std::min(services.config.frame_bytes_max, client::Options().request_bytes_max)};
+}
+
+asio::awaitable<http::Response> delete_subtree(Services& services, const Call& call, client::Client& writer,
+                                               ops::subtree::Condition condition) {
+    const auto path = znode_path(call);
+    CallersTree tree(services, call, writer);
+    try {
+        const auto deleted = co_await ops::subtree::remove_all(tree, path, condition);
+        const json answer{{"path", path}, {"deleted", deleted}};
+        co_return json_reply(answer);
+    } catch (const ops::subtree::Stopped& stopped) {
+        co_return stopped_reply(stopped);
+    }
+}
 
 void add_transfer_routes(Router& router, Services& services) {
     const auto handler = [&services, running = std::make_shared<std::size_t>(0)](Transfer what) {

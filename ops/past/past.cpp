@@ -3,16 +3,18 @@
 #include "backup/replay.hpp"
 #include "backup/time_search.hpp"
 #include "base/text.hpp"
+#include "ops/past/change_list.hpp"
+#include "ops/subtree/transaction.hpp"
 #include "wire/jute.hpp"
 #include "znode/acl_rules.hpp"
 #include "znode/path.hpp"
 
 #include <algorithm>
-#include <deque>
 
 namespace zabd::ops::past {
 namespace {
 
+using subtree::creations_of;
 using znode::is_at_or_below;
 
 constexpr std::size_t kPastNodeBytes = 256;  // besides path and data
@@ -37,6 +39,7 @@ bool add_touches(wire::OpCode type, std::string_view body, std::vector<Touch>& t
         case kDelete:
         case kDeleteContainer: return add("delete");
         case kSetData: return add("setData");
+        case kCheck: return add("check");
         case kSetAcl: return add("setACL");
         case kCloseSession:
             if (const auto closed = wire::decoded<wire::CloseSessionTxn>(body))
@@ -86,7 +89,8 @@ public:
         if (!passed_) keep_moment();
         past_.zxid_end = query_.with_changes ? replay_.zxid_seen() : past_.zxid;
         if (query_.with_changes) past_.nodes_end = subtree();
-        past_.changes.assign(changes_.begin(), changes_.end());
+        past_.changes = changes_.last();
+        past_.changes_total = changes_.total();
         for (auto& [path, counts] : counters_) {
             note_counter(path);
             if (counts.highest > counts.then) past_.counters.push_back({path, counts.highest});
@@ -134,14 +138,16 @@ private:
         const bool unlisted = header.type == wire::OpCode::kCloseSession && transaction.body.empty();
         const auto ephemerals = unlisted ? tree.ephemerals_of(header.session) : std::vector<std::string>();
         for (const auto& path : ephemerals) touches.push_back({"delete", path});
-        std::erase_if(touches, [this](const Touch& touch) { return !is_needed(touch.path); });
+        const auto check = std::ranges::find(touches, std::string_view("check"), &Touch::operation);
+        const auto checked = check == touches.end() ? std::string_view() : check->path;
+        std::erase_if(touches,
+                      [this](const Touch& touch) { return touch.operation == "check" || !is_needed(touch.path); });
         for (const auto& [operation, path] : touches) {
             if (operation == "delete") note_counter(path);
             if (!passed_ || !is_asked(path)) continue;
-            ++past_.changes_total;
-            changes_.push_back(
-                {header.zxid, header.time_ms, header.session, std::string(operation), std::string(path)});
-            if (changes_.size() > kPastChangesMax) changes_.pop_front();
+            PastChange change{header.zxid, header.time_ms, header.session, std::string(operation), std::string(path)};
+            if (const auto* node = operation == "delete" ? tree.find(path) : nullptr) change.czxid = node->czxid;
+            changes_.add(std::move(change), checked, tree.node_count());
         }
         return !touches.empty() || header.type == wire::OpCode::kCloseSession;
     }
@@ -192,7 +198,7 @@ private:
     bool passed_ = false;  // the moment
     std::size_t base_bytes_ = 0;
     std::size_t checks_ = 0;
-    std::deque<PastChange> changes_;
+    ChangeList changes_{query_};
     struct Counts {
         std::int64_t then = 0;
         std::int64_t highest = 0;
@@ -202,11 +208,6 @@ private:
 };
 
 }  // namespace
-
-std::int64_t creations_of(const wire::Stat& stat) {
-    // The cversion is negative from 2^30 creations on, and -1 in a new root.
-    return (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2;
-}
 
 std::optional<Past> Past::parse(std::string bytes) {
     if (auto past = wire::decoded<Past>(bytes)) return past;

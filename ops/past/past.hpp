@@ -36,6 +36,10 @@ struct PastChange {
     std::string operation{};  // "create", "setData", "setACL", "delete"
     std::string path{};
     std::string user{};  // transactions have none; a server adds it from its audit log
+    // The rest is not in the binary form. Of a recursive delete, the fields above are those of its root.
+    Zxid czxid{};  // of a deleted node
+    Zxid zxid_first{};
+    std::size_t nodes = 1;
 
     static void fields(auto& self, auto&& visit) {
         visit(self.zxid, self.time_ms, self.session, self.operation, self.path, self.user);
@@ -49,7 +53,6 @@ struct PastCounter {
 
     static void fields(auto& self, auto&& visit) { visit(self.path, self.count); }
 };
-[[nodiscard]] std::int64_t creations_of(const wire::Stat& stat);
 
 /// Lists of nodes have parents before their children.
 struct Past {
@@ -77,6 +80,7 @@ struct PastQuery {
     backup::Target target{};
     bool shallow = false;              // only the node and its children
     bool with_changes = true;          // false: nothing after the moment is read
+    bool grouped = false;              // a recursive delete is one change
     std::size_t bytes_max = SIZE_MAX;  // of memory for the subtree, roughly
 };
 

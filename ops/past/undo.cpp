@@ -2,10 +2,10 @@
 
 #include "client/as_value.hpp"
 #include "client/client.hpp"
-#include "wire/jute.hpp"
 #include "znode/owner.hpp"
 #include "znode/path.hpp"
 
+#include <algorithm>
 #include <span>
 
 namespace zabd::ops::past {
@@ -14,10 +14,6 @@ namespace {
 namespace asio = boost::asio;
 using client::kAsValue;
 using Steps = std::span<const UndoStep>;
-
-constexpr std::size_t kUndoPartBytes = 256 << 10;
-constexpr std::size_t kUndoWholeBytes = 64 << 20;  // far more than a server takes
-constexpr std::size_t kOperationBytes = 64;        // besides path and data
 
 /// Adds the node to `nodes` and its children to `paths`.
 asio::awaitable<std::error_code> read_node(client::Client& client, std::string path, std::vector<PastNode>& nodes,
@@ -34,68 +30,18 @@ asio::awaitable<std::error_code> read_node(client::Client& client, std::string p
     co_return error;
 }
 
-struct UndoPart {
-    client::Multi multi;
-    std::vector<std::string_view> paths;  // of its operations
-};
-
-void add_creation(const UndoStep& step, client::Multi& multi) {
-    const auto& node = step.then;
-    client::CreateOptions options{.acl = &node.acl};
-    if (znode::kind_of(node.owner) == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
-    if (znode::kind_of(node.owner) == znode::Kind::kTtl) {
-        options.mode = client::CreateMode::kPersistentTtl;
-        options.ttl = Millis(znode::ttl_of(node.owner));
-    }
-    multi.create(node.path, node.data, options);
-}
-
-/// Cuts the steps into transactions.
-class UndoParts {
-public:
-    UndoParts(Steps steps, UndoMode mode)
-        : steps_(steps), bytes_max_(mode == UndoMode::kInParts ? kUndoPartBytes : kUndoWholeBytes) {}
-
-    [[nodiscard]] bool empty() const { return steps_.empty(); }
-
-    UndoPart next() {
-        UndoPart part;
-        for (std::size_t bytes = 0; !steps_.empty();) {
-            const auto& step = steps_.front();
-            const bool advances = step.action == UndoStep::Action::kAdvance;
-            bytes += advances ? 2 * (step.then.path.size() + kOperationBytes) : wire::encoded(step.then).size();
-            if (bytes > bytes_max_ && !part.multi.empty()) break;
-            add(step, part.multi);
-            part.paths.resize(part.multi.size(), step.then.path);
-            if (advances && ++padded_ < step.padding) continue;
-            steps_ = steps_.subspan(1);
-            padded_ = 0;
-        }
-        return part;
-    }
-
-private:
-    static void add(const UndoStep& step, client::Multi& multi) {
-        const auto& path = step.then.path;
-        if (step.action == UndoStep::Action::kCreate) add_creation(step, multi);
-        if (step.action == UndoStep::Action::kDelete) multi.remove(path, step.now.stat.version);
-        if (step.action == UndoStep::Action::kSetData) multi.set(path, step.then.data, step.now.stat.version);
-        if (step.action != UndoStep::Action::kAdvance) return;
-        const auto child = (path == "/" ? "" : path) + "/zabd-undo";
-        multi.create(child).remove(child);
-    }
-
-    Steps steps_;
-    std::size_t bytes_max_;
-    std::size_t padded_ = 0;  // of the first step
-};
-
-asio::awaitable<UndoFailure> write_part(client::Client& client, const UndoPart& part) {
-    const auto [error, results] = co_await client.multi(part.multi, kAsValue);
-    UndoFailure outcome{error};
-    for (std::size_t index = 0; index < results.size() && index < part.paths.size() && outcome.path.empty(); ++index)
-        if (results[index].error == outcome.error) outcome.path = part.paths[index];
-    co_return outcome;
+/// Of kAdvance, it adds one child.
+void add_undo_step(const UndoStep& step, subtree::Transaction& part) {
+    const auto& then = step.then;
+    const subtree::ExportedNode node{then.path, then.data, then.acl, znode::kind_of(then.owner),
+                                     znode::ttl_of(then.owner)};
+    if (step.action == UndoStep::Action::kCreate) part.create(node);
+    if (step.action == UndoStep::Action::kDelete) part.remove(node.path, {step.now.stat.version, step.now.stat.czxid});
+    if (step.action == UndoStep::Action::kSetData) part.set(node, step.now.stat.version);
+    if (step.action != UndoStep::Action::kAdvance) return;
+    const auto child = (node.path == "/" ? "" : node.path) + "/zabd-undo";
+    part.create({child, "", client::open_acl()});
+    part.remove(child);
 }
 
 asio::awaitable<void> set_acls_back(client::Client& client, Steps steps, UndoFailure& failed) {
@@ -133,9 +79,10 @@ asio::awaitable<std::expected<UndoPlan, UndoFailure>> prepare_undo(client::Clien
     co_return plan_undo(std::move(then), now, past.counters);
 }
 
-asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan, UndoMode mode) {
+asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan, UndoMode mode,
+                                                       subtree::Bounds bounds) {
     UndoFailure outcome;
-    std::size_t acls_set = 0, parts_written = 0;
+    std::size_t acls_set = 0, done = 0;
     for (const auto& step : plan.steps) {
         if (step.action != UndoStep::Action::kSetAcl || outcome.error) break;
         const client::VersionOptions options{.version = step.now.stat.aversion};
@@ -143,17 +90,25 @@ asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, c
         outcome = {error, step.then.path};
         if (!error) ++acls_set;
     }
-    for (UndoParts rest(Steps(plan.steps).subspan(acls_set), mode); !rest.empty() && !outcome.error;) {
-        const auto part = rest.next();
-        if (mode == UndoMode::kWhole && !rest.empty()) {
+    std::size_t total = 0;
+    std::vector<std::size_t> ends;  // of the remaining steps, if an advance counts once for each child
+    for (const auto& step : Steps(plan.steps).subspan(acls_set))
+        ends.push_back(total += std::max<std::size_t>(step.padding, 1));
+    const subtree::Transaction::AddStep add = [&](std::size_t index, subtree::Transaction& part) {
+        add_undo_step(plan.steps[acls_set + (std::ranges::upper_bound(ends, index) - ends.begin())], part);
+    };
+    while (done < total && !outcome.error) {
+        const auto part = subtree::Transaction::cut(done, total, bounds, add);
+        if (mode == UndoMode::kWhole && part.end() != total) {
             outcome = {make_error_code(client::Errc::kRequestTooLarge)};
             break;
         }
-        outcome = co_await write_part(client, part);
-        if (!outcome.error) ++parts_written;
+        const auto written = co_await part.commit(client);
+        outcome = {written.error, written.path};
+        if (!outcome.error) done = part.end();
     }
     if (!outcome.error) co_return std::nullopt;
-    if (parts_written != 0 || client::may_have_been_applied(outcome.error)) {
+    if (done != 0 || client::may_have_been_applied(outcome.error)) {
         outcome.effect = "some of it may have been written: undo again to complete it";
     } else {
         co_await set_acls_back(client, Steps(plan.steps).first(acls_set), outcome);

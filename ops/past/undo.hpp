@@ -6,15 +6,12 @@
 #pragma once
 
 #include "ops/past/undo_plan.hpp"
+#include "ops/subtree/transaction.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
 #include <expected>
 #include <system_error>
-
-namespace zabd::client {
-class Client;
-}
 
 namespace zabd::ops::past {
 
@@ -32,6 +29,6 @@ enum class UndoMode : std::uint8_t { kWhole, kInParts };  // the second for more
 
 /// nullopt: done.
 boost::asio::awaitable<std::optional<UndoFailure>> write_undo(client::Client& client, const UndoPlan& plan,
-                                                              UndoMode mode);
+                                                              UndoMode mode, subtree::Bounds bounds);
 
 }  // namespace zabd::ops::past

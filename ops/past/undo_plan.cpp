@@ -1,5 +1,6 @@
 #include "ops/past/undo_plan.hpp"
 
+#include "ops/subtree/transaction.hpp"
 #include "znode/path.hpp"
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@
 namespace zabd::ops::past {
 namespace {
 
+using subtree::creations_of;
 using Action = UndoStep::Action;
 
 bool is_ephemeral(const PastNode& node) { return node.stat.ephemeral_owner != 0; }

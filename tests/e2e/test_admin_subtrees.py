@@ -160,6 +160,40 @@ def test_a_move_is_one_transaction_and_leaves_nothing(tree, zk, base):
     assert {line["stat"]["czxid"] for line in export(tree, f"{base}/b")} == {hex(zk.exists(base).pzxid)}
 
 
+def test_zabctl_keeps_containers_and_ttls(server, tree, zk, base):
+    nodes = fill(tree, zk, f"{base}/a")
+    zabctl(server, "--auth", f"digest:{BEN}", "cp", f"{base}/a", f"{base}/b")
+    run(os.environ["ZABCTL_BINARY"], "--server", server.address + base, "--auth", f"digest:{BEN}", "mv", "/b", "/c")
+    assert content(tree, f"{base}/c") == nodes
+    zabctl(server, "mv", f"{base}/c/box", f"{base}/box")
+    assert tree.get(f"{base}/box")["kind"] == "container"
+    zabctl(server, "get", f"/zookeeper/zabd_owner{base}/a/own", code=9)
+
+
+def test_a_move_and_a_recursive_delete_spare_a_replaced_node(tree, zk, base):
+    a, b = f"{base}/a", f"{base}/b"
+    former = hex(zk.exists(zk.create(a)).czxid)
+    zk.delete(a)
+    zk.create(f"{a}/child", makepath=True)
+    refused(send(tree, "move", a, b, czxid=former), 409, "BadVersion")
+    refused(tree.ask("DELETE", a, f"?recursive=true&czxid={former}"), 409, "BadVersion")
+    refused(send(tree, "move", a, b, czxid="7"), 400, "BadArguments")
+    assert send(tree, "move", a, b, czxid=hex(zk.exists(a).czxid)).status == 200
+    assert tree.ask("DELETE", b, f"?recursive=true&czxid={zk.exists(b).czxid:#x}").json()["deleted"] == 2
+
+
+def test_a_refused_recursive_delete_deletes_nothing_or_says_how_much(tree, zk, base):
+    zk.create(f"{base}/kept/child", makepath=True)
+    zk.set_acls(f"{base}/kept", [make_acl("world", "anyone", read=True)])
+    zk.create(f"{base}/free")
+    assert "nothing was changed" in refused(tree.ask("DELETE", base, "?recursive=true"), 403, "NoAuth")
+    assert zk.exists(f"{base}/free")
+    for number in range(30):
+        zk.create(f"{base}/{number:040000}")
+    message = refused(tree.ask("DELETE", base, "?recursive=true"), 403, "NoAuth")
+    assert f"; {34 - len(export(tree, base))} of 34 nodes were deleted" in message
+
+
 def test_only_the_servers_own_nodes_are_protected(server, tree, zk):
     zk.create("/zookeeper-old/a", makepath=True)
     zabctl(server, "setquota", "-n", 10, "/zookeeper-old")
@@ -255,7 +289,7 @@ def test_both_exports_are_imported(server, tree, zk, base):
     assert content(tree, f"{base}/api") == nodes
     file = zabctl(server, "--auth", f"digest:{BEN}", "export", f"{base}/a")
     assert upload(server, f"{base}/zabctl", file.encode()).status == 200
-    assert content(tree, f"{base}/zabctl") == {path: ("persistent", None, *node[2:]) for path, node in nodes.items()}
+    assert content(tree, f"{base}/zabctl") == nodes
 
 
 def test_an_import_treats_existing_nodes_as_it_is_told(server, zk, base):

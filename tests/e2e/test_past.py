@@ -158,6 +158,24 @@ def test_more_than_a_transaction_holds_needs_in_parts(server: WithAdmin, client:
     assert client.get("/app")[0] == b"old" and sorted(client.get_children("/app/a")) == ["1", "2", "deep"]
 
 
+def test_a_recursive_delete_in_parts_is_one_change_and_comes_back(server: WithAdmin, client: KazooClient) -> None:
+    names = [f"{number:01000}" for number in range(1100)]       # more than a transaction or the list of changes holds
+    for half in (names[:550], names[550:]):
+        with client.transaction() as batch:
+            for name in half:
+                batch.create(f"/app/a/{name}")
+    then, czxid = hex(zxid_of(server)), hex(client.exists("/app/a").czxid)
+    assert server.http("DELETE", "/api/v1/tree/app/a/deep?version=-1").status == 200
+    assert server.http("DELETE", "/api/v1/tree/app/a?recursive=true").status == 200
+    single, whole = server.get(f"/api/v1/past/app?at={then}&grouped=true")[1]["changes"]
+    assert (single["nodes"], whole["nodes"], whole["path"], whole["czxid"]) == (1, 1101, "/app/a", czxid)
+    assert int(whole["zxid"], 16) - int(whole["zxid_before"], 16) > 1
+    undo = {"to": whole["zxid_before"], "unchanged_since": whole["zxid"]}
+    assert server.http("POST", "/api/v1/undo/app/a", body=undo).error == "TooLarge"
+    assert server.http("POST", "/api/v1/undo/app/a", body={**undo, "in_parts": True}).status == 200
+    assert sorted(client.get_children("/app/a")) == names
+
+
 def test_undo_takes_no_sequence_number_back(server: WithAdmin, client: KazooClient) -> None:
     def take(count: int) -> int:
         numbers = [client.create_async("/app/ids/", sequence=True) for _ in range(count)]

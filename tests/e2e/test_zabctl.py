@@ -259,6 +259,16 @@ def test_set_and_delete_heed_versions(ask, zk, base):
     assert ask("delete", base, "--json").json == {"path": base}
 
 
+def test_subtrees_are_written_as_a_whole_or_the_error_says_how_far(ask, zk, base):
+    file = b'{"path":""}\n{"path":"/x"}\n{"path":"/x/y"}\n{"path":"/no/parent"}\n'
+    assert "nothing was imported" in ask("import", base + "/a", stdin=file, code=NO_NODE).err
+    assert zk.get_children(base) == []
+    assert "; 3 nodes were imported" in ask("import", base + "/a", "-b", "3", stdin=file, code=NO_NODE).err
+    assert ask("cp", base + "/a", base + "/b").out == "3 nodes copied\n"
+    assert ask("mv", base + "/b", base + "/c").out == "3 nodes moved\n"
+    assert sorted(zk.get_children(base)) == ["a", "c"] and zk.exists(base + "/c/x/y").czxid == zk.exists(base).pzxid
+
+
 def test_deleteall_deletes_a_subtree_of_several_batches(ask, zk, base):
     parents = [zk.create_async(f"{base}/{name}") for name in range(10)]
     for made in parents + [zk.create_async(f"{base}/{name % 10}/{name}") for name in range(100)]:

@@ -366,8 +366,31 @@ def test_mv_loses_no_write_that_comes_at_the_last_moment(three: AdminEnsemble, z
         (zk.set if change == "set" else zk.create)(f"{base}/a{path}", b"late")
     with serving(before_multi(three[2].port, 1, write)) as proxy:
         told = ask("mv", base + "/a", base + "/b", server=proxy, code=BAD_VERSION)
-    assert "/dir/leaf meanwhile; nothing was moved" in told.err
+    assert f"{'/dir' if change == 'again' else '/dir/leaf'} meanwhile; nothing was moved" in told.err
     assert tree_of(zk, base + "/a") == nodes | {path: (b"late", [OPEN])} and not zk.exists(base + "/b")
+
+
+def test_mv_notices_a_replaced_source_and_ignores_a_new_sibling(three: AdminEnsemble, zk: KazooClient, ask: Ask,
+                                                                base: str) -> None:
+    def replace() -> None:
+        zk.delete(base, recursive=True)
+        zk.create(base + "/a", b"late", makepath=True)
+    zk.create(base + "/a")
+    for act, code in ((replace, BAD_VERSION), (lambda: zk.create(base + "/sibling"), OK)):
+        with serving(before_multi(three[2].port, 1, act)) as proxy:
+            ask("mv", base + "/a", base + "/b", server=proxy, code=code)
+    assert zk.get(base + "/b")[0] == b"late"
+
+
+def test_import_and_deleteall_count_only_their_own_writes(three: AdminEnsemble, zk: KazooClient, ask: Ask,
+                                                          base: str) -> None:
+    file = b'{"path":"/a"}\n{"path":"/b"}\n{"path":"/c"}\n'
+    with serving(before_multi(three[2].port, 1, lambda: zk.create(base + "/b"))) as proxy:
+        told = ask("import", base, "--existing", "skip", stdin=file, server=proxy)
+    assert told.out == "2 nodes imported, 1 skipped\n"
+    with serving(before_multi(three[2].port, 1, lambda: zk.delete(base + "/b"))) as proxy:
+        assert ask("deleteall", base, "--json", server=proxy).json["deleted"] == 3
+    assert not zk.exists(base)
 
 
 def test_a_large_subtree_moves_in_parts(three: AdminEnsemble, zk: KazooClient, ask: Ask, base: str) -> None:

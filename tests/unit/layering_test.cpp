@@ -63,7 +63,8 @@ const std::map<std::string, Folder> kFolders{
     {"simple", {.pure = false, .may_include = {"client", "recipes"}}},
     {"ops", {.pure = false, .may_include = {"base", "wire", "zab", "client"}}},
     {"ops/scaling", {.pure = false, .may_include = {"base", "wire", "zab", "client", "ops"}}},
-    {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client"}}},
+    {"ops/past", {.pure = false, .may_include = {"base", "wire", "znode", "backup", "client", "ops/subtree"}}},
+    {"ops/subtree", {.pure = false, .may_include = {"base", "wire", "znode", "client"}}},
     {"testing", {.pure = false, .may_include = {"client"}}},
     {"admin/http", {.pure = false, .may_include = {"base", "net", "tls"}}},
     {"admin",
@@ -73,7 +74,7 @@ const std::map<std::string, Folder> kFolders{
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "client", "admin/http", "admin",
-                      "backup", "wire", "ops", "ops/past", "ops/scaling"}}},
+                      "backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree"}}},
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/takeover",
@@ -81,7 +82,7 @@ const std::map<std::string, Folder> kFolders{
     {"zabctl",
      {.pure = false,
       .may_include = {"base", "zab", "sasl", "client", "recipes", "backup", "wire", "ops", "ops/past", "ops/scaling",
-                      "znode"}}},
+                      "ops/subtree", "znode"}}},
 };
 
 /// Rooms divide a folder by subject, and are no layers: they are under the rules of their folder.

@@ -173,7 +173,7 @@ class At : public Command {
                                 one.data ? "  " + data_change(*one.then, *one.now) : "");
         }
         std::vector<std::vector<std::string>> rows{{"TIME", "ZXID", "SESSION", "USER", "OPERATION", "PATH"}};
-        for (const auto& [zxid, time_ms, session, operation, path, user] : past.changes) {
+        for (const auto& [zxid, time_ms, session, operation, path, user, czxid, zxid_first, nodes] : past.changes) {
             value["changes"].push_back({{"zxid", hex(zxid)},
                                         {"time_ms", time_ms},
                                         {"session", hex(session)},
@@ -224,8 +224,9 @@ class Undo : public Command {
                 !path.empty())
                 throw failure(ops::past::UndoFailure{make_error_code(client::Errc::kBadVersion), path});
         }
+        const ops::subtree::Bounds bounds{context.client_options().request_bytes_max};
         const auto failed = co_await ops::past::write_undo(
-            *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole);
+            *client, *plan, in_parts_ ? ops::past::UndoMode::kInParts : ops::past::UndoMode::kWhole, bounds);
         if (failed) throw failure(*failed);
         context.output.show(
             {{"zxid", hex(past.zxid)}, {"steps", steps}, {"notes", plan->notes}},

@@ -3,16 +3,18 @@
 //     {"path": "/child", "data": "text", "acl": ["world:anyone:r"]}
 //
 // Paths are relative to the exported root, whose path is "". An open ACL (world:anyone:cdrwa) is omitted. Null data are
-// empty, with "null": true. Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
+// empty, with "null": true. Containers and TTL nodes have "kind", and the latter "ttl_ms".
+// Memory holds one batch of nodes and the names that a Walk keeps, however large the tree is.
 // `import` also reads the export of the HTTP endpoint. It reads its input twice, first only to check it.
-#include "client/as_value.hpp"
-#include "ops/past/export_reader.hpp"
+#include "ops/subtree/export_reader.hpp"
 #include "wire/hidden_digests.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/commands/atomic_file.hpp"
 #include "zabctl/commands/progress.hpp"
 #include "zabctl/concurrently.hpp"
+#include "zabctl/remote_tree.hpp"
 #include "zabctl/subtree.hpp"
+#include "znode/path.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -21,7 +23,6 @@
 #include <cstring>
 #include <fstream>
 #include <iostream>
-#include <map>
 #include <optional>
 #include <sstream>
 
@@ -29,15 +30,16 @@ namespace zabd::zabctl {
 namespace {
 
 namespace asio = boost::asio;
-using client::kAsValue;
 
 // --- export ---
 
-Json exported_line(const WholeNode& node, const std::string& relative) {
+Json exported_line(const ops::subtree::FoundNode& node, const std::string& relative) {
     Json line{{"path", relative}};
     put_data(line, node.data.value_or(""));
     if (!node.data) line["null"] = true;
     if (node.acl != client::open_acl()) line["acl"] = json_of(node.acl);
+    if (node.kind == znode::Kind::kContainer) line["kind"] = "container";
+    if (node.kind == znode::Kind::kTtl) line["kind"] = "ttl", line["ttl_ms"] = node.ttl_ms;
     return line;
 }
 
@@ -68,7 +70,8 @@ class Export : public Command {
             file.emplace();
         }
         to_terminal_ = file_.empty() ? ::isatty(STDOUT_FILENO) == 1 : file->is_terminal();
-        co_await write(*client, file ? file->stream() : std::cout, context.output);
+        RemoteTree tree(context, *client);
+        co_await write(tree, file ? file->stream() : std::cout, context.output);
         if (file) file->commit();
         if (!std::cout.flush()) throw Failure(kFailed, fmt::format("cannot write: {}", std::strerror(errno)));
         context.output.message(fmt::format("zabctl: {} nodes exported", nodes_));
@@ -81,10 +84,10 @@ class Export : public Command {
         skipped_.report();
     }
 
-    asio::awaitable<void> write(client::Client& client, std::ostream& out, const Output& output) {
-        Walk walk(client, path_, strict_ ? Unreadable::kFail : Unreadable::kSkip);
+    asio::awaitable<void> write(RemoteTree& tree, std::ostream& out, const Output& output) {
+        Walk walk(tree.writer(), path_, strict_ ? Unreadable::kFail : Unreadable::kSkip);
         Progress progress(output, "nodes exported");
-        while (const auto written = co_await write_batch(client, walk, out)) {
+        while (const auto written = co_await write_batch(tree, walk, out)) {
             if (!out) throw Failure(kFailed, fmt::format("cannot write {}: {}", file_, std::strerror(errno)));
             nodes_ += *written;
             progress.add(*written);
@@ -92,18 +95,18 @@ class Export : public Command {
     }
 
     /// Returns the number of lines written; nullopt at the end of the walk.
-    asio::awaitable<std::optional<std::size_t>> write_batch(client::Client& client, Walk& walk, std::ostream& out) {
-        std::vector<asio::awaitable<WholeNode>> batch;
+    asio::awaitable<std::optional<std::size_t>> write_batch(RemoteTree& tree, Walk& walk, std::ostream& out) {
+        std::vector<std::string> batch;
         while (batch.size() < kConcurrent) {
             const auto visit = co_await walk.next();
             if (!visit) break;
             if (of_the_server(visit->path)) continue;
-            batch.push_back(read_whole_node(client, visit->path));
+            batch.push_back(visit->path);
         }
         if (batch.empty()) co_return std::nullopt;
         std::size_t written = 0;
-        for (const auto& node : co_await all(std::move(batch))) {
-            if (node.error == client::Errc::kNoAuth) skip(node.path);
+        for (const auto& node : co_await tree.read_each(std::move(batch))) {
+            if (node.error && node.error != client::Errc::kNoNode) skip(node);
             if (node.error || node.stat.ephemeral_owner != 0) continue;
             const auto line = exported_line(node, relative(node.path)).dump();
             out << (to_terminal_ ? json_for_terminal(line) : line) << '\n';
@@ -113,9 +116,10 @@ class Export : public Command {
         co_return written;
     }
 
-    void skip(const std::string& path) {
-        if (strict_ || path == path_) throw failure_of(make_error_code(client::Errc::kNoAuth), path);
-        skipped_.add(path);
+    void skip(const ops::subtree::FoundNode& node) {
+        if (strict_ || node.path == path_ || node.error != client::Errc::kNoAuth)
+            throw failure_of(node.error, node.path);
+        skipped_.add(node.path);
     }
 
     /// When "/" is exported, skip /zookeeper, which every server creates itself.
@@ -129,26 +133,6 @@ class Export : public Command {
 };
 
 // --- import ---
-
-enum class Existing : std::uint8_t { kFail, kSkip, kOverwrite };
-
-/// Returns whether the node was written; false if it was skipped.
-asio::awaitable<bool> import_node(client::Client& client, std::string path, ops::past::ExportedNode node,
-                                  Existing existing) {
-    client::CreateOptions options{.ttl = client::Millis(node.ttl_ms), .acl = &node.acl, .null_data = !node.data};
-    if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
-    if (node.kind == znode::Kind::kTtl) options.mode = client::CreateMode::kPersistentTtl;
-    const auto data = node.data.value_or("");
-    const auto [error, created] = co_await client.create(path, data, options, kAsValue);
-    if (!error) co_return true;
-    const bool may_exist = existing != Existing::kFail || path == "/";
-    if (error != client::Errc::kNodeExists || !may_exist) throw failure_of(error, path);
-    if (existing != Existing::kOverwrite) co_return false;
-    const client::VersionOptions any_version{.null_data = !node.data};
-    co_await at(path, client.set(path, data, any_version));
-    co_await at(path, client.set_acl(path, node.acl));
-    co_return true;
-}
 
 /// The nodes of an export that has been checked to its end.
 class CheckedExport {
@@ -172,7 +156,7 @@ public:
     }
 
     /// nullopt: the end.
-    std::optional<ops::past::ExportedNode> next() {
+    std::optional<ops::subtree::ExportedNode> next() {
         for (std::string line; std::getline(*in_, line);) {
             auto node = reader_.read_line(line);
             if (!node) refuse(node.error().where);
@@ -192,49 +176,51 @@ private:
     std::ifstream file_;
     std::stringstream copy_;
     std::istream* in_ = nullptr;
-    ops::past::ExportReader reader_;
+    ops::subtree::ExportReader reader_;
     bool checked_ = false;
 };
 
 class Import : public Command {
     std::string path_;
     std::string file_ = "-";
-    Existing existing_ = Existing::kFail;
-    std::size_t ephemerals_ = 0;
+    ops::subtree::Existing existing_ = ops::subtree::Existing::kFail;
+    std::size_t batch_ = SIZE_MAX;
     std::size_t acls_hidden_ = 0;
 
     void declare(CLI::App& app) override {
-        static const std::map<std::string, Existing> kExisting{
-            {"fail", Existing::kFail}, {"skip", Existing::kSkip}, {"overwrite", Existing::kOverwrite}};
         path_argument(app, path_);
         app.add_option("-f,--file", file_, "File written by `export`, the page or the HTTP API; - means standard input")
             ->type_name("FILE")
             ->capture_default_str();
         app.add_option("--existing", existing_,
                        "What to do with nodes that already exist: fail, skip or overwrite (default: fail)")
-            ->transform(CLI::CheckedTransformer(kExisting).description(""))
+            ->transform(CLI::CheckedTransformer(ops::subtree::kExistingNames).description(""))
             ->type_name("WHAT");
+        app.add_option("-b,--batch", batch_, "Most nodes in one transaction (default: all, if they fit)")
+            ->type_name("N")
+            ->check(above_zero());
     }
 
     asio::awaitable<void> run(Context& context) override {
+        if (!znode::valid_path(path_)) throw failure_of(make_error_code(client::Errc::kBadArguments), path_);
         CheckedExport in(file_);
         auto* client = co_await context.client();
         const auto parent = path_.substr(0, path_.rfind('/'));
         if (!parent.empty()) co_await at(parent, client->ensure_path(parent));
-        std::size_t read = 0;
-        std::size_t written = 0;
+        RemoteTree tree(context, *client, batch_);
+        ops::subtree::Written written;
         {
             Progress progress(context.output, "nodes imported");
-            for (auto batch = next_batch(*client, in); !batch.empty(); batch = next_batch(*client, in)) {
-                progress.add(batch.size());
-                read += batch.size();
-                for (const bool one : co_await all(std::move(batch))) written += one ? 1 : 0;
+            for (auto nodes = next_nodes(in); !nodes.empty(); nodes = next_nodes(in)) {
+                progress.add(nodes.size());
+                co_await reported_as("imported",
+                                     ops::subtree::import_nodes(tree, std::move(nodes), existing_, written));
             }
         }
-        context.output.show({{"path", path_}, {"imported", written}, {"skipped", read - written}},
-                            fmt::format("{} nodes imported, {} skipped", written, read - written));
-        if (ephemerals_ != 0)
-            context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", ephemerals_));
+        context.output.show({{"path", path_}, {"imported", written.nodes}, {"skipped", written.skipped}},
+                            fmt::format("{} nodes imported, {} skipped", written.nodes, written.skipped));
+        if (written.ephemerals != 0)
+            context.output.message(fmt::format("zabctl: {} ephemeral nodes were left out", written.ephemerals));
         if (acls_hidden_ != 0) {
             context.output.message(
                 fmt::format("zabctl: warning: the export lacks the password digests in the ACLs of {} nodes; no user "
@@ -243,21 +229,19 @@ class Import : public Command {
         }
     }
 
-    /// The operations start in the order of the file, so parents are created before their children.
-    std::vector<asio::awaitable<bool>> next_batch(client::Client& client, CheckedExport& in) {
-        std::vector<asio::awaitable<bool>> batch;
-        while (batch.size() < kConcurrent) {
+    /// More than a transaction holds, or all that are left.
+    std::vector<ops::subtree::ExportedNode> next_nodes(CheckedExport& in) {
+        constexpr std::size_t kHeldBytes = 4 << 20;
+        std::vector<ops::subtree::ExportedNode> nodes;
+        for (std::size_t bytes = 0; bytes < kHeldBytes;) {
             auto node = in.next();
             if (!node) break;
-            if (node->kind == znode::Kind::kEphemeral) {
-                ++ephemerals_;
-                continue;
-            }
-            acls_hidden_ += wire::hides_digests(node->acl) ? 1 : 0;
-            const auto path = node->path_below(path_);
-            batch.push_back(import_node(client, path, std::move(*node), existing_));
+            acls_hidden_ += node->kind != znode::Kind::kEphemeral && wire::hides_digests(node->acl) ? 1 : 0;
+            node->path = node->path_below(path_);
+            bytes += sizeof *node + node->path.size() + node->bytes().size() + node->acl.size() * sizeof(wire::Acl);
+            nodes.push_back(std::move(*node));
         }
-        return batch;
+        return nodes;
     }
 };
 

@@ -1,9 +1,7 @@
-#include "client/as_value.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/commands/multi.hpp"
 #include "zabctl/commands/operations.hpp"
-#include "zabctl/concurrently.hpp"
-#include "zabctl/subtree.hpp"
+#include "zabctl/remote_tree.hpp"
 
 namespace zabd::zabctl {
 namespace {
@@ -74,37 +72,22 @@ class Delete : public Command {
     }
 };
 
-asio::awaitable<void> remove_if_there(client::Client& client, std::string path) {
-    const client::VersionOptions any;
-    const auto [error] = co_await client.remove(path, any, client::kAsValue);
-    if (error && error != client::Errc::kNoNode) throw failure_of(error, path);
-}
-
 class DeleteAll : public Command {
     std::string path_;
-    std::size_t batch_ = kConcurrent;
+    std::size_t batch_ = SIZE_MAX;
 
     void declare(CLI::App& app) override {
         path_argument(app, path_);
-        app.add_option("-b,--batch", batch_, "Number of delete requests in flight at once")
+        app.add_option("-b,--batch", batch_, "Most nodes in one transaction (default: all, if they fit)")
             ->type_name("N")
-            ->check(above_zero())
-            ->capture_default_str();
+            ->check(above_zero());
     }
 
     asio::awaitable<void> run(Context& context) override {
         auto* client = co_await context.client();
-        const auto paths = co_await all_paths(*client, path_);
-        // In reverse order, so that children are deleted before their parents. Servers apply the requests of a session
-        // in the order in which they were sent.
-        std::size_t deleted = 0;
-        while (deleted < paths.size()) {
-            std::vector<asio::awaitable<void>> batch;
-            for (; deleted < paths.size() && batch.size() < batch_; ++deleted) {
-                batch.push_back(remove_if_there(*client, paths[paths.size() - 1 - deleted]));
-            }
-            co_await all(std::move(batch));
-        }
+        RemoteTree tree(context, *client, batch_);
+        const ops::subtree::Condition any;
+        const auto deleted = co_await reported_as("deleted", ops::subtree::remove_all(tree, path_, any));
         context.output.show({{"path", path_}, {"deleted", deleted}});
     }
 };

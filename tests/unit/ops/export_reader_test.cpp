@@ -1,10 +1,10 @@
-#include "ops/past/export_reader.hpp"
+#include "ops/subtree/export_reader.hpp"
 
 #include "tests/catch.hpp"
 
 #include <string>
 
-namespace zabd::ops::past {
+namespace zabd::ops::subtree {
 namespace {
 
 /// A line of the HTTP export. A member in `more` replaces the usual one.
@@ -104,4 +104,4 @@ TEST_CASE("a faulty export is refused with its line", "[export]") {
     CHECK(nodes.error().where.substr(0, c.error.size()) == c.error);
 }
 
-}  // namespace zabd::ops::past
+}  // namespace zabd::ops::subtree

@@ -3,6 +3,7 @@
 #include "backup/catalog.hpp"
 #include "backup/format.hpp"
 #include "backup/line.hpp"
+#include "ops/past/change_list.hpp"
 #include "tests/catch.hpp"
 #include "tests/unit/storage/memory_file_system.hpp"
 #include "wire/jute.hpp"
@@ -69,6 +70,32 @@ TEST_CASE("only the subtree that is asked for counts towards the limit, also in 
     const auto big = look_at("/app/big");
     REQUIRE_FALSE(big);
     CHECK(big.error().where.contains("too large"));
+}
+
+TEST_CASE("a delete absorbs the deletes below it that belong to it", "[ops][past]") {
+    struct Step {
+        const char* path;
+        std::int64_t time_ms = 0;
+        const char* checked = "";
+        int session = 1;
+    };
+    using Sizes = std::vector<std::size_t>;
+    const auto sizes = [](const std::vector<Step>& steps) {
+        ChangeList list(PastQuery{.path = "/", .grouped = true});
+        Counter counter = 0;
+        for (const auto& step : steps)
+            list.add({Zxid::of(1, ++counter), step.time_ms, SessionId{step.session}, "delete", step.path}, step.checked,
+                     0);
+        Sizes found;
+        for (const auto& change : list.last()) found.push_back(change.nodes);
+        return found;
+    };
+    CHECK(sizes({{"/a/x/1"}, {"/a/y/1"}, {"/a/x"}, {"/a/y"}, {"/a"}}) == Sizes{5});
+    CHECK(sizes({{"/a/x"}, {"/a/y/1", 4000}, {"/a/y", 8000}, {"/a", 12'000}}) == Sizes{4});
+    CHECK(sizes({{"/a/x"}, {"/a/y", 0, "", 2}, {"/a"}}) == Sizes{1, 2});
+    CHECK(sizes({{"/ab"}, {"/a"}, {"/a"}}) == Sizes{1, 1, 1});
+    CHECK(sizes({{"/a/x"}, {"/a", 6000}}) == Sizes{1, 1});
+    CHECK(sizes({{"/a/x", 0, "/a"}, {"/b"}, {"/a", 60'000, "/a"}}) == Sizes{1, 2});
 }
 
 }  // namespace zabd::ops::past

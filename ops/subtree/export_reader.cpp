@@ -1,4 +1,4 @@
-#include "ops/past/export_reader.hpp"
+#include "ops/subtree/export_reader.hpp"
 
 #include "base/base64.hpp"
 #include "base/text.hpp"
@@ -14,7 +14,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace zabd::ops::past {
+namespace zabd::ops::subtree {
 namespace {
 
 using nlohmann::json;
@@ -79,6 +79,22 @@ void check_path(const std::string& path) {
     if (!znode::valid_path(path)) throw BadLine(fmt::format("'{}' is not a valid path", printable(path)));
 }
 
+znode::Kind kind_named(const std::string& name) {
+    if (name == "persistent") return znode::Kind::kPersistent;
+    if (name == "ephemeral") return znode::Kind::kEphemeral;
+    if (name == "container") return znode::Kind::kContainer;
+    if (name == "ttl") return znode::Kind::kTtl;
+    throw BadLine(fmt::format("unknown kind of node: '{}'", printable(name)));
+}
+
+void read_kind(const json& line, ExportedNode& node) {
+    node.kind = kind_named(string_of(line, "kind"));
+    if (node.kind == znode::Kind::kTtl) {
+        node.ttl_ms = member_of(line, "ttl_ms", json::value_t::number_unsigned).get<std::int64_t>();
+        if (node.ttl_ms <= 0 || node.ttl_ms > znode::kTtlMsMax) throw BadLine("\"ttl_ms\" is out of range");
+    }
+}
+
 ExportedNode node_of_zabctl(const json& line) {
     ExportedNode node{
         .path = string_of(line, "path"), .data = "", .acl = {{wire::kAllPermissions, {"world", "anyone"}}}};
@@ -88,6 +104,7 @@ ExportedNode node_of_zabctl(const json& line) {
     if (line.contains("data_base64")) node.data = decoded(string_of(line, "data_base64"), "base64");
     if (flag_of(line, "null") && node.data->empty()) node.data.reset();
     if (line.contains("acl")) node.acl = acl_in(line, acl_of_word);
+    if (line.contains("kind")) read_kind(line, node);
     return node;
 }
 
@@ -97,14 +114,6 @@ std::optional<std::string> data_of_http(const json& line) {
     const auto& data = member_of(line, "data", json::value_t::object);
     if (flag_of(data, "truncated")) throw BadLine("the data is cut off: export without data_max");
     return decoded(string_of(data, "value"), string_of(data, "format"));
-}
-
-znode::Kind kind_named(const std::string& name) {
-    if (name == "persistent") return znode::Kind::kPersistent;
-    if (name == "ephemeral") return znode::Kind::kEphemeral;
-    if (name == "container") return znode::Kind::kContainer;
-    if (name == "ttl") return znode::Kind::kTtl;
-    throw BadLine(fmt::format("unknown kind of node: '{}'", printable(name)));
 }
 
 std::optional<ExportedNode> node_of_http(const json& line, const std::string& root) {
@@ -120,11 +129,7 @@ std::optional<ExportedNode> node_of_http(const json& line, const std::string& ro
     if (path != root) node.path = path.substr(root == "/" ? 0 : root.size());
     node.data = data_of_http(line);
     node.acl = acl_in(line, acl_of_object);
-    node.kind = kind_named(string_of(line, "kind"));
-    if (node.kind == znode::Kind::kTtl) {
-        node.ttl_ms = member_of(line, "ttl_ms", json::value_t::number_unsigned).get<std::int64_t>();
-        if (node.ttl_ms <= 0 || node.ttl_ms > znode::kTtlMsMax) throw BadLine("\"ttl_ms\" is out of range");
-    }
+    read_kind(line, node);
     return node;
 }
 
@@ -182,4 +187,4 @@ Result<std::vector<ExportedNode>> read_export(std::string_view text) {
     return nodes;
 }
 
-}  // namespace zabd::ops::past
+}  // namespace zabd::ops::subtree

@@ -20,16 +20,17 @@
 #include <string_view>
 #include <vector>
 
-namespace zabd::ops::past {
+namespace zabd::ops::subtree {
 
 struct ExportedNode {
     std::string path;                 // below the exported root: "" for the root itself, otherwise a valid path
     std::optional<std::string> data;  // nullopt: null data
     wire::AclList acl;                // not empty
-    /// Always kPersistent in zabctl's format. An import leaves out kEphemeral: such nodes belong to their sessions.
+    /// An import leaves out kEphemeral: such nodes belong to their sessions.
     znode::Kind kind = znode::Kind::kPersistent;
     std::int64_t ttl_ms = 0;  // above 0 for kTtl
 
+    [[nodiscard]] std::string_view bytes() const { return data ? std::string_view(*data) : ""; }
     /// Where the node goes if the exported root goes to `root`.
     [[nodiscard]] std::string path_below(std::string_view root) const;
 };
@@ -53,4 +54,4 @@ private:
 /// All nodes of a whole export, in its order.
 [[nodiscard]] Result<std::vector<ExportedNode>> read_export(std::string_view text);
 
-}  // namespace zabd::ops::past
+}  // namespace zabd::ops::subtree

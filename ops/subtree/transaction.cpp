@@ -1,0 +1,95 @@
+#include "ops/subtree/transaction.hpp"
+
+#include "base/assert.hpp"
+#include "client/as_value.hpp"
+#include "client/client.hpp"
+#include "znode/path.hpp"
+
+#include <algorithm>
+
+namespace zabd::ops::subtree {
+namespace {
+
+constexpr std::size_t kPartBytes = 128 << 10;  // other clients wait while a transaction is applied
+constexpr std::size_t kPartSteps = 500;        // a rate limit counts each operation, and delays the next request
+constexpr std::size_t kOperationBytes = 40;    // besides path, data and ACL
+constexpr std::size_t kAclEntryBytes = 12;
+
+}  // namespace
+
+Transaction Transaction::cut(std::size_t begin, std::size_t end, Bounds bounds, const AddStep& add) {
+    const auto filled = [&](std::size_t steps, std::size_t bytes_max) {
+        Transaction made;
+        made.bytes_ = kOperationBytes;
+        made.chroot_bytes_ = bounds.chroot_bytes;
+        for (made.end_ = begin; made.end_ < begin + steps && made.bytes_ <= bytes_max; ++made.end_)
+            add(made.end_, made);
+        return made;
+    };
+    if (begin == 0 && end <= bounds.steps)
+        if (auto all = filled(end, bounds.request_bytes); all.bytes_ <= bounds.request_bytes) return all;
+    const auto bytes_max = std::min(bounds.request_bytes, kPartBytes);
+    auto part = filled(std::min({end - begin, bounds.steps, kPartSteps}), bytes_max);
+    if (part.bytes_ <= bytes_max) return part;
+    return filled(std::max(part.end_, begin + 2) - begin - 1, SIZE_MAX);  // without the step that did not fit
+}
+
+void Transaction::create(const ExportedNode& node) {
+    ZABD_ASSERT(node.kind != znode::Kind::kEphemeral);
+    client::CreateOptions options{.acl = &node.acl, .null_data = !node.data};
+    if (node.kind == znode::Kind::kContainer) options.mode = client::CreateMode::kContainer;
+    if (node.kind == znode::Kind::kTtl) {
+        options.mode = client::CreateMode::kPersistentTtl;
+        options.ttl = client::Millis(node.ttl_ms);
+    }
+    multi_.create(node.path, node.bytes(), options);
+    note(node.path, node.bytes().size());
+    for (const auto& entry : node.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
+}
+
+void Transaction::set(const ExportedNode& node, std::int32_t version) {
+    node.data ? multi_.set(node.path, *node.data, version) : multi_.set_null(node.path, version);
+    note(node.path, node.bytes().size());
+}
+
+void Transaction::remove(const std::string& path, const Condition& condition) {
+    multi_.remove(path, condition.version);
+    note(path);
+}
+
+void Transaction::check(const std::string& path, const Condition& condition) {
+    multi_.check(path, condition.version);
+    note(path);
+}
+
+void Transaction::check_creations(const std::string& parent, std::int64_t count) {
+    const auto prefix = (parent == znode::kRootPath ? "" : parent) + "/zabd-move-";
+    multi_.create(prefix, "", {.mode = client::CreateMode::kPersistentSequential});
+    note(parent, kOperationBytes);
+    multi_.remove(prefix + znode::sequence_suffix(static_cast<std::int32_t>(count)));
+    note(parent, kOperationBytes);
+    parents_checked_.insert(parent);
+}
+
+void Transaction::note(const std::string& path, std::size_t bytes_more) {
+    origins_.emplace_back(path, end_);
+    bytes_ += kOperationBytes + chroot_bytes_ + path.size() + bytes_more;
+}
+
+boost::asio::awaitable<Transaction::Outcome> Transaction::commit(client::Client& client) const {
+    Outcome outcome;
+    if (empty()) co_return outcome;
+    const auto [error, results] = co_await client.multi(multi_, client::kAsValue);
+    if (!error) co_return outcome;
+    outcome.error = error;
+    const auto failed = std::ranges::find(results, outcome.error, &client::MultiResult::error);
+    std::tie(outcome.path, outcome.step) = origins_.at(failed == results.end() ? 0 : failed - results.begin());
+    co_return outcome;
+}
+
+std::int64_t creations_of(const wire::Stat& stat) {
+    // The cversion is negative from 2^30 creations on, and -1 in a new root.
+    return (static_cast<std::uint32_t>(stat.cversion) + static_cast<std::uint32_t>(stat.num_children)) / 2;
+}
+
+}  // namespace zabd::ops::subtree

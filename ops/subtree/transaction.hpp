@@ -1,0 +1,70 @@
+// Cuts many writes into transactions. A step is a group of operations that stay together.
+#pragma once
+
+#include "client/multi.hpp"
+#include "ops/subtree/export_reader.hpp"
+
+#include <boost/asio/awaitable.hpp>
+
+#include <functional>
+#include <set>
+
+namespace zabd::client {
+class Client;
+}
+
+namespace zabd::ops::subtree {
+
+struct Bounds {
+    std::size_t request_bytes = 900'000;  // below the default jute.maxbuffer
+    std::size_t steps = SIZE_MAX;         // of one transaction
+    std::size_t chroot_bytes = 0;         // the client adds them to each path
+};
+
+struct Condition {
+    std::int32_t version = client::kAnyVersion;
+    std::optional<Zxid> czxid{};
+};
+
+class Transaction {
+public:
+    /// May be called several times for a step, and must add the same operations each time.
+    using AddStep = std::function<void(std::size_t step, Transaction&)>;
+    struct Outcome {
+        std::error_code error;
+        std::string path{};  // of the operation that failed; of the first one if the request failed as a whole
+        std::size_t step = 0;
+    };
+
+    /// All steps, if `begin` is 0 and they fit. Otherwise a small part from `begin` on, of at least one step.
+    [[nodiscard]] static Transaction cut(std::size_t begin, std::size_t end, Bounds bounds, const AddStep& add);
+
+    void create(const ExportedNode& node);
+    void set(const ExportedNode& node, std::int32_t version = client::kAnyVersion);
+    void remove(const std::string& path, const Condition& condition = {});
+    void check(const std::string& path, const Condition& condition = {});
+    /// Fails with NoNode unless exactly `count` children were ever created below `parent`, and adds one to that count.
+    /// It creates a sequential child, and deletes it by the expected name.
+    void check_creations(const std::string& parent, std::int64_t count);
+
+    [[nodiscard]] bool empty() const { return multi_.empty(); }
+    [[nodiscard]] std::size_t size() const { return multi_.size(); }
+    [[nodiscard]] std::size_t end() const { return end_; }  // the first step that it lacks
+    [[nodiscard]] const std::set<std::string>& parents_checked() const { return parents_checked_; }
+    [[nodiscard]] boost::asio::awaitable<Outcome> commit(client::Client& client) const;
+
+private:
+    void note(const std::string& path, std::size_t bytes_more = 0);
+
+    client::Multi multi_;
+    std::vector<std::pair<std::string, std::size_t>> origins_;  // the path and the step of each operation
+    std::set<std::string> parents_checked_;
+    std::size_t bytes_ = 0;
+    std::size_t chroot_bytes_ = 0;
+    std::size_t end_ = 0;
+};
+
+/// How many children were ever created below a node. It is the number of the next sequential one.
+[[nodiscard]] std::int64_t creations_of(const wire::Stat& stat);
+
+}  // namespace zabd::ops::subtree
