@@ -74,6 +74,8 @@ export const remove = (path, parameters) => call('DELETE', address(path, paramet
 
 /// Like post(), for work that may take long. `body` may be a file.
 export const postSlowly = (path, body) => call('POST', path, body, undefined, SLOW_TIMEOUT_MS);
+export const getSlowly = (path, query) => call('GET', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
+export const removeSlowly = (path, query) => call('DELETE', address(path, query), undefined, undefined, SLOW_TIMEOUT_MS);
 
 /// Downloads lines of JSON as a file. If the last line, which marks the end, is missing, nothing is saved.
 export async function download(path, parameters, name) {

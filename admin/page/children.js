@@ -3,7 +3,7 @@
 import { get } from './api.js';
 import { note } from './dialog.js';
 import { errorBox, h, loading } from './dom.js';
-import { count, nodes, treeAddress } from './format.js';
+import { count, treeAddress } from './format.js';
 import { childColumns } from './node_stat.js';
 import { throttled } from './poll.js';
 import { Table } from './table.js';
@@ -136,7 +136,7 @@ export class Children {
 
     async #delete() {
         const rows = this.#rowsSelected();
-        if (await deleteChildren(rows)) note(`Deleted ${nodes(rows.length)} below ${this.path}`);
+        await deleteChildren(rows, this.wrote);
         this.wrote();
         this.refresh();
     }

@@ -96,8 +96,8 @@ export function confirmAction(title, explanation, { button, typed = null, act })
     return formDialog(title, content, { button, danger: true, act, ready });
 }
 
-/// Shows a note for a few seconds; errors stay until the user dismisses them.
-export function note(text, kind = 'good') {
+/// Shows a note for a few seconds; errors and notes with a `button` stay until the user dismisses them.
+export function note(text, kind = 'good', button = null) {
     let list = document.querySelector('.notes');
     if (!list) {
         list = h('div.notes', { role: 'status', 'aria-live': 'polite' });
@@ -108,9 +108,10 @@ export function note(text, kind = 'good') {
         'div.note',
         { class: kind },
         h('span', text),
+        button,
         h('button.icon-button', { type: 'button', 'aria-label': 'Dismiss', on: { click: dismiss } }, icon('close')),
     );
     list.append(one);
     while (list.children.length > 4) list.firstChild.remove();
-    if (kind !== 'bad') setTimeout(dismiss, 5000);
+    if (kind !== 'bad' && !button) setTimeout(dismiss, 5000);
 }

@@ -361,8 +361,7 @@ export class NodePanel {
 
     async remove() {
         const { node } = this;
-        if (!(await deleteNode(node))) return;
-        note(`Deleted ${node.path}`);
+        if (!(await deleteNode(node, () => this.wrote(node.path)))) return;
         this.wrote(node.path);
         location.hash = nodeLink(parentOf(node.path));
     }

@@ -1,10 +1,10 @@
 // The history of a node and of all nodes below it, and bringing them back to an earlier moment.
 
-import { get, post } from './api.js';
+import { getSlowly, postSlowly } from './api.js';
 import { formDialog, note } from './dialog.js';
 import { diffView } from './diff.js';
 import { errorBox, h, loading } from './dom.js';
-import { count, pastAddress, time, undoAddress, zone } from './format.js';
+import { count, nodes, pastAddress, time, undoAddress, zone } from './format.js';
 import { typedMoment } from './moments.js';
 import { MissingNote, serverMark } from './servers.js';
 import { Table } from './table.js';
@@ -21,12 +21,11 @@ function table(label, columns, rows) {
 }
 
 function changesView(past, choose) {
-    const before = (change) => `0x${(BigInt(change.zxid) - 1n).toString(16)}`;
     const button = (change) =>
-        h('button.small', { type: 'button', on: { click: () => choose(before(change)) } }, 'Before this');
+        h('button.small', { type: 'button', on: { click: () => choose(change.zxid_before) } }, 'Before this');
     const columns = [
         { title: 'Time', cell: (change) => time(change.time_ms) },
-        { title: 'Operation', cell: (change) => change.operation },
+        { title: 'Operation', cell: ({ operation, nodes: n }) => (n > 1 ? `${operation}, ${nodes(n)}` : operation) },
         { title: 'Node', cell: (change) => change.path, wide: true },
         { title: 'User or session', cell: (change) => h('span', change.user ?? change.session, ' ', serverMark(change.server)) },
         { title: 'Go back', cell: button },
@@ -68,6 +67,38 @@ function momentView({ ms }, { archive_begin_ms }) {
     return ms === undefined ? '' : h('p', `As of ${time(ms, ms % 1000 !== 0)}`);
 }
 
+async function undo(path, to, unchanged_since) {
+    const { notes } = await postSlowly(undoAddress(path), { to, unchanged_since, in_parts: true });
+    notes.forEach((text) => note(text, 'bad'));
+}
+
+async function undoDelete({ path, czxid, recursive }) {
+    const { changes } = await getSlowly(pastAddress(path), { grouped: true });
+    const change = changes.findLast((one) => one.path === path && one.czxid && one.czxid === (czxid ?? one.czxid));
+    if (!change) throw new Error('the history of the last hour does not have this delete');
+    await undo(path, recursive ? change.zxid_before : `0x${(BigInt(change.zxid) - 1n).toString(16)}`, change.zxid);
+}
+
+/// Says that `what` was deleted, with a button that brings it back. `deleted` has {path, czxid, recursive} of each
+/// request. After a failure, the button goes on with the rest.
+export function offerUndo(what, deleted, wrote) {
+    const rest = [...deleted];
+    const click = async () => {
+        button.disabled = true;
+        try {
+            for (; rest.length; rest.shift()) await undoDelete(rest[0]);
+            button.closest('.note').remove();
+            note(`Brought back ${what}`);
+        } catch (error) {
+            note(`Cannot bring back ${rest[0].path}: ${error.message}`, 'bad');
+            button.disabled = false;
+        }
+        wrote();
+    };
+    const button = h('button.small', { type: 'button', on: { click } }, 'Undo');
+    note(`Deleted ${what}`, 'good', button);
+}
+
 /// Resolves to true if the user has brought the nodes back.
 export function showHistory(path) {
     const field = h('input', { type: 'text', autocomplete: 'off', placeholder: '10m, 15:00, yesterday, or a zxid' });
@@ -79,7 +110,7 @@ export function showHistory(path) {
         view.replaceChildren(loading('Reading the past'));
         try {
             const moment = typedMoment(at);
-            const past = await get(pastAddress(path), { at: moment.at });
+            const past = await getSlowly(pastAddress(path), { at: moment.at, grouped: true });
             if (at !== field.value) return;
             shown = { at, past };
             view.replaceChildren(momentView(moment, past), ...changesView(past, load));
@@ -93,9 +124,8 @@ export function showHistory(path) {
     }
 
     async function bringBack() {
-        const { notes } = await post(undoAddress(path), { to: shown.past.zxid, unchanged_since: shown.past.zxid_end });
+        await undo(path, shown.past.zxid, shown.past.zxid_end);
         note(`Brought back ${path}`);
-        notes.forEach((text) => note(text, 'bad'));
         return true;
     }
 

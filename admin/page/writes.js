@@ -1,10 +1,11 @@
 // Dialogs to create and delete nodes.
 
 import { aclFields } from './acl.js';
-import { get, post, remove } from './api.js';
+import { get, post, removeSlowly } from './api.js';
 import { confirmAction, formDialog } from './dialog.js';
 import { h } from './dom.js';
-import { bytes, childOf, count, nameOf, nodes, treeAddress, visible } from './format.js';
+import { bytes, childOf, count, nameOf, nodes, parentOf, treeAddress, visible } from './format.js';
+import { offerUndo } from './past.js';
 
 const LISTED = 10;
 const OPEN = [{ scheme: 'world', id: 'anyone', perms: 'cdrwa' }];
@@ -54,10 +55,24 @@ export function createChild(parent) {
     });
 }
 
+const undoHint = () =>
+    h('p.hint', 'Undo needs zabd.archive.directory, unless the log still has its first transaction. Ephemerals stay deleted.');
+
+/// A node without children is deleted only if it still has this version. Returns what offerUndo() needs.
+async function deleteShown({ path, czxid, version, num_children }) {
+    const recursive = num_children > 0;
+    await removeSlowly(treeAddress(path), { czxid, recursive, version: recursive ? -1 : (version ?? -1) });
+    return { path, czxid, recursive };
+}
+
 /// Resolves to true if the node was deleted. If it has children, they are deleted too, and the user must type its name
-/// first.
-export function deleteNode(node) {
+/// first. `wrote()` is called after an undo.
+export function deleteNode(node, wrote) {
     const { path, stat } = node;
+    const act = async () => {
+        offerUndo(path, [await deleteShown({ ...stat, path })], wrote);
+        return true;
+    };
     if (stat.num_children === 0) {
         return confirmAction(
             `Delete ${nameOf(path)}`,
@@ -66,13 +81,7 @@ export function deleteNode(node) {
                 h('code', path),
                 ` and its ${bytes(stat.data_length)} of data will be deleted, if it still has version ${stat.version}.`,
             ),
-            {
-                button: 'Delete',
-                act: async () => {
-                    await remove(treeAddress(path), { version: stat.version });
-                    return true;
-                },
-            },
+            { button: 'Delete', act },
         );
     }
     const size = h('span.quiet', 'Counting the nodes below');
@@ -89,21 +98,14 @@ export function deleteNode(node) {
     );
     return confirmAction(
         `Delete ${nameOf(path)} and all nodes below`,
-        h('div.stack', h('p', h('code', path), ' and all nodes below it will be deleted.'), h('p', size)),
-        {
-            button: 'Delete all',
-            typed: nameOf(path),
-            act: async () => {
-                await remove(treeAddress(path), { version: -1, recursive: true });
-                return true;
-            },
-        },
+        h('div.stack', h('p', h('code', path), ' and all nodes below it will be deleted.'), h('p', size), undoHint()),
+        { button: 'Delete all', typed: nameOf(path), act },
     );
 }
 
-/// `rows` are items of a list of children. Resolves to true if all were deleted. A row without children is deleted only
-/// if it is still as it was shown. After a failure, the button goes on with the rest.
-export function deleteChildren(rows) {
+/// `rows` are items of a list of children. After a failure, the button goes on with the rest.
+export async function deleteChildren(rows, wrote) {
+    const deleted = [];
     const deep = rows.some((row) => row.num_children > 0);
     const rest = [...rows];
     const progress = h('p.quiet', { role: 'status' });
@@ -114,20 +116,21 @@ export function deleteChildren(rows) {
         rows.slice(0, LISTED).map(line),
         rows.length > LISTED && h('li.quiet', `and ${count(rows.length - LISTED)} more`),
     );
-    return confirmAction(`Delete ${nodes(rows.length)}${deep ? ' and all nodes below' : ''}`, [list, progress], {
+    const title = `Delete ${nodes(rows.length)}${deep ? ' and all nodes below' : ''}`;
+    await confirmAction(title, [list, undoHint(), progress], {
         button: deep ? 'Delete all' : 'Delete',
         typed: deep ? 'delete' : null,
         act: async () => {
             while (rest.length && progress.isConnected) {
-                const { path, version, num_children } = rest[0];
-                const how = num_children > 0 ? { version: -1, recursive: true } : { version: version ?? -1 };
-                await remove(treeAddress(path), how).catch((error) => {
+                try {
+                    deleted.push(await deleteShown(rest[0]));
+                } catch (error) {
                     if (error.status !== 404) throw error;
-                });
+                }
                 rest.shift();
                 progress.textContent = `${count(rows.length - rest.length)} of ${count(rows.length)} are deleted.`;
             }
-            return true;
         },
     });
+    if (deleted.length) offerUndo(`${nodes(deleted.length)} below ${parentOf(rows[0].path)}`, deleted, wrote);
 }

@@ -16,6 +16,32 @@ test('the history of a node shows its changes as text, and brings it back', asyn
     await expect(data(page)).toContainText('<b>good</b>');
 });
 
+test('a recursive delete can be undone at once, and is one entry in the history', async ({ at }) => {
+    for (const name of ['a/deep', 'b']) await order('set', { path: `/past/razed/${name}`, data: name });
+    const page = await at('tree/past/razed');
+    const button = (name) => page.getByRole('button', { name, exact: true });
+    const confirmAndUndo = async (typed, what) => {
+        await page.getByRole('dialog').getByRole('textbox').fill(typed);
+        await button('Delete all').click();
+        await expect(button('Undo')).toBeVisible();
+        await expect(order('get', { path: '/past/razed/a' })).rejects.toThrow('NoNode');
+        await keep(page, what);
+        await button('Undo').click();
+        await expect(button('Undo')).toHaveCount(0);
+        for (const name of ['a/deep', 'b']) expect((await order('get', { path: `/past/razed/${name}` })).data).toBe(name);
+    };
+    await expect(page.getByLabel('Select b')).toBeVisible();
+    await page.getByLabel('Select all that are shown').check();
+    await button('Delete selected').click();
+    await confirmAndUndo('delete', 'undo-selected');
+    await page.reload();
+    await button('Delete').click();
+    await confirmAndUndo('razed', 'undo');
+    await button('History').click();
+    const deletes = page.getByRole('table', { name: 'Changes' }).getByRole('cell', { name: /^delete/ });
+    await expect(deletes).toHaveText(['delete, 4 nodes', 'delete', 'delete, 2 nodes']);
+});
+
 test.describe('in another zone than the server', () => {
     test.use({ timezoneId: 'Asia/Kathmandu' });
 
