@@ -1,9 +1,8 @@
 // POST and DELETE /api/v1/locks/PATH and elections/PATH. A request visits its session only to enter the queue. It waits
 // through the caller's shared session, so a wait neither keeps the session alive nor delays its renewals.
-#include "admin/caller_sessions.hpp"
 #include "admin/body.hpp"
-#include "admin/locks/lock_claim.hpp"
 #include "admin/caller_sessions.hpp"
+#include "admin/locks/lock_claim.hpp"
 #include "admin/reply.hpp"
 #include "admin/waiting_room.hpp"
 #include "base/number.hpp"
@@ -45,10 +44,6 @@ http::Response queue_failure_reply(const boost::system::system_error& failure, s
                                    path));
 }
 
-struct VisitRefused {
-    http::Response response;
-};
-
 /// One request's way through recipes/lock_algorithm.hpp.
 class GrantRequest {
 public:
@@ -86,9 +81,7 @@ public:
 private:
     asio::awaitable<void> visit() {
         if (owner_) co_return;
-        auto visited = co_await services_.sessions.visit(call_);
-        if (!visited) throw VisitRefused{std::move(visited.error())};
-        owner_ = std::move(*visited);
+        owner_ = co_await services_.sessions.visit(call_);
         session_ = owner_->session_id();
     }
 
@@ -165,8 +158,6 @@ asio::awaitable<http::Response> request_grant(Services& services, bool election,
     body.finish();
     try {
         co_return co_await request.answer(recipes::deadline_in(wait_max));
-    } catch (const VisitRefused& refused) {
-        co_return refused.response;
     } catch (const boost::system::system_error& failure) {
         co_return queue_failure_reply(failure, queue_path_of(call));
     }
