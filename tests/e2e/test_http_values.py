@@ -6,7 +6,6 @@ import itertools
 import pytest
 from kazoo.client import KazooClient
 
-import harness
 import mixed
 import releases
 import timings

@@ -24,7 +24,7 @@ def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.P
     settings = {"ssl.quorum.keyStore.location": certificates.server.pem, "admin.forceHttps": "true",
                 "ssl.quorum.trustStore.location": certificates.authority.certificate, "admin.needClientAuth": "true",
                 "zabd.admin.operatorCertificate.1": "CN=ann"}
-    with admin_server(tmp_path, secure_settings(certificates, **settings), tokens=False) as server:
+    with admin_server(tmp_path, {**secure_settings(certificates), **settings}, tokens=False) as server:
         assert "x509:CN=ann" in curl(certificates, ann, server.admin_port, "/api/v1/whoami")
         assert "reader" in curl(certificates, certificates.app, server.admin_port, "/api/v1/whoami")
         for own in (None, certificates.stranger):
@@ -36,7 +36,8 @@ def test_certificates_have_roles(certificates: Certificates, tmp_path: pathlib.P
         assert server.http("POST", "/api/v1/tree/anns", body=own_node, token=None,
                            context=context(certificates, ann)).status == 201
         for own, status in ((certificates.app, 403), (ann, 200)):
-            assert server.http("GET", "/api/v1/raw/anns", token=None, context=context(certificates, own)).status == status
+            tls = context(certificates, own)
+            assert server.http("GET", "/api/v1/raw/anns", token=None, context=tls).status == status
 
 
 def test_one_port_for_http_and_https(certificates: Certificates, tmp_path: pathlib.Path) -> None:
