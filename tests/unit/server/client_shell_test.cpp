@@ -17,6 +17,8 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     [[nodiscard]] ServerFigures figures() const override { return {}; }
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
+    void connect(const LocalClient&, net::Descriptor) override {}
+    void look_up(const LocalClient&, core::TreeQuery, LookupHandler) override {}
 
     CoreDriver driver;
 };
