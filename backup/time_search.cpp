@@ -79,8 +79,11 @@ private:
         const bool clock_was_ahead = present_ && present_->point.time_ms + Crossings::kSkewMs <= names.back().time_ms;
         end_ = clock_was_ahead ? kZxidUnknown : end_of_doubt(*line_, time_ms_);
         auto first = std::ranges::find_if(names, [this](const Name& name) { return name.time_ms > time_ms_; });
+        // A member whose clock has stepped back may have archived later transactions under an early time.
+        if (first != names.end()) first = std::ranges::lower_bound(names, first->zxid, {}, &Name::zxid);
         for (std::ptrdiff_t back = 1;; back *= 2) {
             first = std::ranges::prev(first, back, names.begin());
+            while (first != names.begin() && std::prev(first)->time_ms - first->time_ms >= Crossings::kApartMs) --first;
             auto found = read_from(*first);
             if (!found || first->zxid == names.front().zxid || found->front() != first->zxid) return found;
         }

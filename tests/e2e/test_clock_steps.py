@@ -8,7 +8,7 @@ import pytest
 import wire
 from admin import admin_server
 from admin_ensemble import AdminEnsemble
-from backups import archiving, await_archived, create, restored_tree, session, zabctl, zabd
+from backups import archiving, await_archived, create, restored_tree, session, zabctl, zabd, zxid_of
 from waiting import eventually
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
@@ -71,6 +71,26 @@ def test_a_step_of_a_members_clock_moves_no_moment(role, offset, tmp_path):
     with ensemble:
         number = ensemble.leader() if role == "leader" else ensemble.followers()[0]
         check_moments(ensemble.admin(number), clocks[number], tmp_path / "archive", offset, tmp_path)
+
+
+def test_a_later_state_that_is_archived_under_an_early_time_is_not_taken_for_the_moment(tmp_path):
+    archive = tmp_path / "archive"
+    server = admin_server(tmp_path / "server", archiving(archive, baseIntervalSeconds=1))
+    clock = Clock(server)
+    with server, session(server) as link:
+        create(server, "/app")
+        moment = write(server, archive, b"before")
+        right = zxid_of(server)
+        link.result(wire.Op.SET_DATA, wire.set_data("/app", b"later"))
+        await_archived(server, archive)
+        earliest = min(archive.glob("2*"))
+        clock.set("-2h")
+        eventually(lambda: min(archive.glob("2*")) < earliest)
+        write(server, archive, b"meanwhile")
+        clock.set("+0")
+        write(server, archive, b"mistake")
+    asked = zabd("restore", "--from", archive, "--to", tmp_path / "x", "--at", moment, code=2).stderr
+    assert f"it may be {right:#x} or" in asked
 
 
 @pytest.mark.parametrize("offset", ["+2h", "-2h"])
