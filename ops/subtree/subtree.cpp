@@ -55,6 +55,15 @@ void require(const FoundNode& node, const Condition& condition = {}) {
     if (condition.czxid && condition.czxid != node.stat.czxid) throw changed_meanwhile(node.path);
 }
 
+/// A server closes the connection if a request exceeds its jute.maxbuffer, which no client can ask for. True: go on from
+/// `begin` with the smaller `bounds`.
+asio::awaitable<bool> shrink_after_loss(Tree& tree, const Transaction& lost, std::size_t begin, Bounds& bounds) {
+    const auto steps = lost.end() - begin;
+    if (steps == 1) co_return false;
+    bounds.steps = (steps + 3) / 4;
+    co_return co_await lost.may_be_repeated(tree.writer());
+}
+
 /// A move creates every copy first, and then deletes a node only if it is still the one that was copied:
 /// 1. Its version shows a write, and NotEmpty shows a new child.
 /// 2. If it was deleted and created again, it may have the same version. Its parent's count of creations shows that.
@@ -200,14 +209,18 @@ public:
 
     asio::awaitable<void> run() {
         co_await plan(0, nodes_.size());
+        auto bounds = tree_.bounds();
         for (std::size_t done = 0; done < nodes_.size();) {
-            const auto part =
-                Transaction::cut(done, nodes_.size(), tree_.bounds(), std::bind_front(&Importer::add, this));
+            const auto part = Transaction::cut(done, nodes_.size(), bounds, std::bind_front(&Importer::add, this));
             const auto outcome = co_await part.commit(tree_.writer());
             if (outcome.error == Errc::kNodeExists && !plans_[outcome.step].exists) {  // a race, or a repeated line
                 plan_existing(outcome.step, {});
                 co_await plan(outcome.step + 1, part.end());
                 continue;
+            }
+            if (outcome.error == Errc::kConnectionLoss) {
+                const bool goes_on = co_await shrink_after_loss(tree_, part, done, bounds);
+                if (goes_on) continue;
             }
             if (outcome.error) throw stopped_by(outcome, written_.nodes, part.size(), effect());
             for (; done < part.end(); ++done)
@@ -274,6 +287,82 @@ private:
     Written& written_;
 };
 
+/// Follows what other clients create and delete in the subtree meanwhile.
+class Remover {
+public:
+    /// `paths`: children first, and so the root last.
+    Remover(Tree& tree, std::vector<std::string> paths, Condition condition)
+        : tree_(tree), paths_(std::move(paths)), root_(paths_.back()), condition_(condition), bounds_(tree.bounds()) {}
+
+    asio::awaitable<std::size_t> run() {
+        while (done_ < paths_.size()) {
+            const auto part = Transaction::cut(done_, paths_.size(), bounds_, std::bind_front(&Remover::add, this));
+            const auto outcome = co_await part.commit(tree_.writer());
+            if (outcome.error == Errc::kNoNode && outcome.path == root_) break;
+            if (!outcome.error) {
+                done_ = part.end();
+                continue;
+            }
+            const bool goes_on = co_await recover(part, outcome);
+            if (!goes_on) throw stopped_by(outcome, done_, part.end() - done_, effect());
+        }
+        co_return done_;
+    }
+
+private:
+    static constexpr std::size_t kRacesMax = 3;  // after so many, a large transaction is unlikely ever to succeed
+    static constexpr std::size_t kRacingSteps = 64;
+    static constexpr std::size_t kListingsMax = 32;  // then the others create nodes faster than we delete them
+
+    void add(std::size_t step, Transaction& part) const {
+        if (part.empty() && paths_.size() > 1) part.check(root_, condition_);
+        part.remove(paths_[step], paths_[step] == root_ ? condition_ : Condition());
+    }
+
+    asio::awaitable<bool> recover(const Transaction& part, const Transaction::Outcome& failed) {
+        if (failed.error == Errc::kConnectionLoss) co_return co_await shrink_after_loss(tree_, part, done_, bounds_);
+        if (++races_ == kRacesMax) bounds_.steps = std::min(bounds_.steps, kRacingSteps);
+        if (failed.error == Errc::kNotEmpty && ++listings_ <= kListingsMax)
+            co_return co_await add_children(failed.path);
+        if (failed.error != Errc::kNoNode) co_return false;
+        std::vector<std::string> untried(place(failed.step + 1), place(part.end()));
+        const auto found = co_await tree_.look_up(std::move(untried));
+        auto kept = place(failed.step);
+        for (const auto& node : found)
+            if (exists(node, effect())) *kept++ = node.path;
+        paths_.erase(kept, place(part.end()));
+        co_return true;
+    }
+
+    asio::awaitable<bool> add_children(std::string parent) {
+        const client::ReadOptions options;
+        const auto [error, children] = co_await tree_.writer().children(parent, options, kAsValue);
+        if (error) co_return error == Errc::kNoNode;
+        parent += '/';
+        std::set<std::string> unknown;
+        for (const auto& name : children.names) unknown.insert(parent + name);
+        for (auto path = place(done_); path != paths_.end(); ++path) unknown.erase(*path);
+        paths_.insert(place(done_), unknown.begin(), unknown.end());
+        co_return true;
+    }
+
+    std::vector<std::string>::iterator place(std::size_t step) {
+        return paths_.begin() + static_cast<std::ptrdiff_t>(step);
+    }
+    [[nodiscard]] std::string effect() const {
+        return fmt::format("{} of {} nodes were deleted", done_, paths_.size());
+    }
+
+    Tree& tree_;
+    std::vector<std::string> paths_;
+    std::string root_;
+    Condition condition_;
+    Bounds bounds_;
+    std::size_t done_ = 0;
+    std::size_t races_ = 0;
+    std::size_t listings_ = 0;
+};
+
 }  // namespace
 
 asio::awaitable<Written> relocate(Tree& tree, const Relocation& wanted) {
@@ -290,8 +379,6 @@ asio::awaitable<void> import_nodes(Tree& tree, std::vector<ExportedNode> nodes, 
 }
 
 asio::awaitable<std::size_t> remove_all(Tree& tree, std::string root, Condition condition) {
-    constexpr std::size_t kRacesMax = 3;  // after so many, a large transaction is unlikely ever to succeed
-    constexpr std::size_t kRacingSteps = 64;
     co_await catch_up(tree, root);
     auto paths = co_await tree.list(root);
     if (condition.czxid) {  // after the listing, so that the list is not that of a later node
@@ -299,33 +386,9 @@ asio::awaitable<std::size_t> remove_all(Tree& tree, std::string root, Condition 
         require(now, condition);
     }
     std::ranges::reverse(paths);
-    const Transaction::AddStep add = [&](std::size_t step, Transaction& part) {
-        if (part.empty() && paths.size() > 1) part.check(root, condition);
-        part.remove(paths[step], paths[step] == root ? condition : Condition());
-    };
-    auto bounds = tree.bounds();
-    std::size_t done = 0;
-    for (std::size_t races = 0; done < paths.size();) {
-        const auto part = Transaction::cut(done, paths.size(), bounds, add);
-        const auto outcome = co_await part.commit(tree.writer());
-        if (!outcome.error) {
-            done = part.end();
-            continue;
-        }
-        const auto effect = fmt::format("{} of {} nodes were deleted", done, paths.size());
-        if (outcome.error != Errc::kNoNode) throw stopped_by(outcome, done, part.end() - done, effect);
-        if (outcome.path == root) break;
-        const auto first = paths.begin() + static_cast<std::ptrdiff_t>(outcome.step);
-        const auto last = paths.begin() + static_cast<std::ptrdiff_t>(part.end());
-        std::vector<std::string> untried(first + 1, last);
-        const auto found = co_await tree.look_up(std::move(untried));
-        auto kept = first;
-        for (const auto& node : found)
-            if (exists(node, effect)) *kept++ = node.path;
-        paths.erase(kept, last);
-        if (++races == kRacesMax) bounds.steps = std::min(bounds.steps, kRacingSteps);
-    }
-    co_return done;
+    if (paths.empty()) co_return 0;
+    Remover remover(tree, std::move(paths), condition);
+    co_return co_await remover.run();
 }
 
 }  // namespace zabd::ops::subtree

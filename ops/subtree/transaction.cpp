@@ -43,6 +43,7 @@ void Transaction::create(const ExportedNode& node) {
         options.ttl = client::Millis(node.ttl_ms);
     }
     multi_.create(node.path, node.bytes(), options);
+    if (!witness_) witness_ = {node.path, false};
     note(node.path, node.bytes().size());
     for (const auto& entry : node.acl) bytes_ += kAclEntryBytes + entry.id.scheme.size() + entry.id.id.size();
 }
@@ -53,6 +54,7 @@ void Transaction::set(const ExportedNode& node, std::int32_t version) {
 }
 
 void Transaction::remove(const std::string& path, const Condition& condition) {
+    if (!witness_) witness_ = {path, true};
     multi_.remove(path, condition.version).if_czxid(condition.czxid);
     note(path);
 }
@@ -85,6 +87,13 @@ boost::asio::awaitable<Transaction::Outcome> Transaction::commit(client::Client&
     const auto failed = std::ranges::find(results, outcome.error, &client::MultiResult::error);
     std::tie(outcome.path, outcome.step) = origins_.at(failed == results.end() ? 0 : failed - results.begin());
     co_return outcome;
+}
+
+boost::asio::awaitable<bool> Transaction::may_be_repeated(client::Client& client) const {
+    if (!witness_) co_return true;
+    const client::ReadOptions options{.linearizable = true};
+    const auto [error, stat] = co_await client.exists(witness_->first, options, client::kAsValue);
+    co_return !error && stat.has_value() == witness_->second;
 }
 
 std::int64_t creations_of(const wire::Stat& stat) {

@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import itertools
+import json
 import os
 import re
 import threading
@@ -12,7 +13,7 @@ import pytest
 from kazoo.client import KazooClient
 from kazoo.security import make_acl, make_digest_acl
 
-from admin import READER
+from admin import READER, admin_server
 from admin_ensemble import AdminEnsemble
 from admin_tree import BEN, EVE, SUPER, Tree, basic, digest, export, refused
 from backups import run
@@ -314,3 +315,11 @@ def test_a_faulty_import_writes_nothing(server, tree, zk, base):
     refused(upload(server, f"{base}/b", b'{"path":""}\n{"path":"/no/parent"}'), 404, "NoNode")
     assert zk.get_children(base) == ["a"]
     assert upload(server, f"{base}/b", file).json()["written"] == 5
+
+
+def test_zabctl_finds_the_size_of_request_that_the_server_takes(tmp_path):
+    file = tmp_path / "nodes"
+    with admin_server(tmp_path / "server", {"jute.maxbuffer": "4096"}) as small:
+        file.write_text('{"path":""}\n' + "".join(f'{{"path":"/{number}"}}\n' for number in range(300)))
+        assert zabctl(small, "import", "/a", "-f", file) == "301 nodes imported, 0 skipped\n"
+        assert json.loads(zabctl(small, "deleteall", "/a", "--json"))["deleted"] == 301

@@ -393,6 +393,16 @@ def test_import_and_deleteall_count_only_their_own_writes(three: AdminEnsemble, 
     assert told.out == "2 nodes imported, 1 skipped\n"
     with serving(before_multi(three[2].port, 1, lambda: zk.delete(base + "/b"))) as proxy:
         assert ask("deleteall", base, "--json", server=proxy).json["deleted"] == 3
+    zk.sync(base)
+    assert not zk.exists(base)
+
+
+def test_deleteall_also_deletes_what_is_created_meanwhile(three: AdminEnsemble, zk: KazooClient, ask: Ask,
+                                                          base: str) -> None:
+    zk.create(base + "/queue/old", makepath=True)
+    with serving(before_multi(three[2].port, 1, lambda: zk.create(base + "/queue/a/b/c/d", makepath=True))) as proxy:
+        assert ask("deleteall", base, "--json", server=proxy).json["deleted"] == 7
+    zk.sync(base)
     assert not zk.exists(base)
 
 
