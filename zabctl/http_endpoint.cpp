@@ -25,9 +25,10 @@ HttpEndpoint given_endpoint(const Settings& settings, std::string given) {
     const auto host = given.substr(0, given.find('/'));
     HttpEndpoint endpoint{.host = parse_server(host.empty() ? settings.server : host).hosts.front(),
                           .timeout = settings.timeout};
-    if (!host.contains(':')) endpoint.host.port = kHttpPort;
     if (const auto path = trimmed(std::string_view(given).substr(host.size()), "/"); !path.empty())
         endpoint.prefix = '/' + std::string(path);
+    const std::uint16_t proxy_port = tls ? 443 : 80;
+    if (!host.contains(':')) endpoint.host.port = endpoint.prefix.empty() ? kHttpPort : proxy_port;
     if (tls) endpoint.tls = settings.tls.value_or(client::Tls{});
     return endpoint;
 }
