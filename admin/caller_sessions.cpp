@@ -84,10 +84,11 @@ void CallerSessions::stop() {
 }
 
 /// A client would notice only after its timeout.
-asio::awaitable<void> CallerSessions::require_serving() const {
-    auto query = [](server::QueryContext& context) { return context.core().status().serving; };
-    const bool serving = co_await ask(queries_, query);
-    if (!serving) fail_unserved("this server has no quorum: try another member");
+asio::awaitable<core::Status> CallerSessions::require_serving() const {
+    auto query = [](server::QueryContext& context) { return context.core().status(); };
+    auto status = co_await ask(queries_, query);
+    if (!status.serving) fail_unserved("this server has no quorum: try another member");
+    co_return status;
 }
 
 CallerClient CallerSessions::connect(const Caller& caller, client::Options options) const {
@@ -102,8 +103,10 @@ CallerClient CallerSessions::connect(const Caller& caller, client::Options optio
 // --- shared sessions -------------------------------------------------------------------------------------------------
 
 asio::awaitable<CallerClient> CallerSessions::shared(const Caller& caller) {
-    co_await require_serving();
+    const auto status = co_await require_serving();
     if (!shared_.contains(caller.identities)) {
+        // On a full disk, the reserve for sessions is for clients that can still read.
+        if (!status.has_room_for_writes) throw RequestFailed{error_reply(wire::ErrorCode::kSystemError, "")};
         make_room();
         shared_.emplace(caller.identities, std::make_shared<Shared>(Shared{connect(caller, {})}));
     }

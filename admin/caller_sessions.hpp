@@ -74,7 +74,7 @@ private:
     };
     struct Turns;
 
-    boost::asio::awaitable<void> require_serving() const;
+    boost::asio::awaitable<core::Status> require_serving() const;
     [[nodiscard]] CallerClient connect(const Caller& caller, client::Options options) const;
     /// Null: the session has ended, or the secret is wrong.
     boost::asio::awaitable<CallerClient> try_visit(const Call& call, SessionSecret secret);

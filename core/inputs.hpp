@@ -70,6 +70,7 @@ struct ClientOpened {
 struct Lookup {
     ClientOpened client;
     TreeQuery query;
+    bool continues = false;  // work that an earlier lookup has begun, and so it is never refused
 };
 /// The client has shown a certificate that this server trusts. Before the client's first frame, once for each spelling
 /// of the subject. The first spelling is its name, and the others only match ACLs.

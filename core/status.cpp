@@ -44,6 +44,7 @@ Status Core::status() const {
     status.digest_logged = pipeline.durable_state().digest;
     status.connections = clients.connections().all().size();
     status.connected_sessions = clients.connections().owner_count();
+    status.has_room_for_writes = member.has_room_for(wire::OpCode::kSetData, 0);
     status.outstanding = clients.outstanding();
     status.write_window_bytes = member.window().size();
     status.sessions = pipeline.sessions().size();

@@ -116,6 +116,7 @@ struct Status {
     std::int64_t reply_bytes_max = -1;
     std::uint64_t auth_failures = 0;
     std::uint64_t sessions_expired = 0;
+    bool has_room_for_writes = true;
     std::uint64_t writes_refused = 0;  // since the start, because the disk was full
     Millis uptime{0};
     std::uint64_t latency_ms_max_recent = 0;  // of the last second or two

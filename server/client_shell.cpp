@@ -28,10 +28,10 @@ void ClientShell::connect(const LocalClient& client, net::Descriptor socket) {
     parts_.core.give(core::ClientOpened{connection, client.address, 0, client.identities});
 }
 
-void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) {
+void ClientShell::look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) {
     const ConnectionId connection{++lookup_id_last_};
     lookups_.emplace(connection, std::move(handler));
-    parts_.core.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query)});
+    parts_.core.give(core::Lookup{{connection, client.address, 0, client.identities}, std::move(query), continues});
     parts_.feed.settle();
 }
 

@@ -54,7 +54,7 @@ public:
 
     /// See QueryContext.
     void connect(const LocalClient& client, net::Descriptor socket);
-    void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler);
+    void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler);
 
     void carry_out(core::SendToClient& output) { server_->send(output.connection, parts_.core.bytes_of(output)); }
     void carry_out(core::CloseClient& output) { server_->close_after_send(output.connection); }

@@ -34,7 +34,7 @@ public:
     /// the server is stopping or handing over.
     virtual void connect(const LocalClient& client, net::Descriptor socket) = 0;
     /// See core::Lookup. The handler is called on the io thread, and must not use the server. A stop drops it.
-    virtual void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) = 0;
+    virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
 
 protected:
     ~QueryContext() = default;

@@ -102,8 +102,8 @@ private:
         void connect(const LocalClient& client, net::Descriptor socket) override {
             impl_.clients_.connect(client, std::move(socket));
         }
-        void look_up(const LocalClient& client, core::TreeQuery query, LookupHandler handler) override {
-            impl_.clients_.look_up(client, std::move(query), std::move(handler));
+        void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) override {
+            impl_.clients_.look_up(client, std::move(query), continues, std::move(handler));
         }
 
     private:

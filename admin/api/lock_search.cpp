@@ -33,13 +33,17 @@ std::map<std::string, std::size_t> limits_in(const std::map<std::string, NodeGli
     return limits;
 }
 
+/// Uses queries and no TreeReader: an open view of the locks must not use up the rates of their owners.
 class LockSearch {
 public:
     LockSearch(server::Queries& queries, const Caller& caller, std::string below)
-        : queries_(queries), reader_(queries, caller), who_(caller.identities), below_(std::move(below)) {}
+        : queries_(queries), who_(caller.identities), below_(std::move(below)) {}
 
     asio::awaitable<FoundLocks> run(std::size_t queues_max) {
-        const auto top = co_await reader_.node(below_, 0);
+        auto query = [path = below_, who = who_](server::QueryContext& context) {
+            return context.core().inspect().node(path, who);
+        };
+        const auto top = co_await ask(queries_, std::move(query));
         found_.error = top.error;
         if (top.error != wire::ErrorCode::kOk) co_return std::move(found_);
         co_await see_ephemerals();
@@ -105,7 +109,6 @@ private:
         core::WalkQuery query{.below = std::move(path)};
         do {
             query.nodes_max = std::min(kSliceNodes, max - listed);
-            // No lookup: an open view of the locks must not use up the rates of their owners.
             auto walk = [query, who = who_](server::QueryContext& context) {
                 return context.core().inspect().walk(query, who);
             };
@@ -120,7 +123,6 @@ private:
     }
 
     server::Queries& queries_;
-    const TreeReader reader_;
     const std::vector<wire::Id> who_;
     const std::string below_;
     LockFinder finder_;

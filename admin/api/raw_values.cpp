@@ -23,7 +23,7 @@ using client::kAsValue;
 asio::awaitable<http::Response> get_raw(Services& services, Call call) {
     Parameters(call.request).finish();
     const auto path = znode_path(call);
-    const TreeReader reader(services.queries, call.caller);
+    const TreeReader reader(services.queries, call);
     const auto read = [&] { return reader.node(path); };
     const auto cost = [](const core::NodeAnswer& found) { return found.node.data.size(); };
     const auto answer = co_await read_reserving(*call.request.memory, read, cost);

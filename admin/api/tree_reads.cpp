@@ -10,6 +10,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace zabd::admin {
@@ -96,7 +97,7 @@ asio::awaitable<http::Response> show(TreeReader reader, WantedChildren wanted, h
 }
 
 asio::awaitable<http::Response> get_tree(Services& services, Call call) {
-    TreeReader reader(services.queries, call.caller);
+    TreeReader reader(services.queries, call);
     Parameters parameters(call.request);
     const bool recursive = parameters.flag("recursive");
     const bool size = parameters.flag("size");
@@ -112,10 +113,16 @@ asio::awaitable<http::Response> get_tree(Services& services, Call call) {
 }  // namespace
 
 asio::awaitable<core::TreeAnswer> TreeReader::look_up(core::TreeQuery query) const {
-    auto begin = [caller = caller_, query = std::move(query)](server::QueryContext& context, auto done) mutable {
-        context.look_up(caller, std::move(query), std::move(done));
+    auto begin = [caller = caller_, continues = std::exchange(begun_, true), query = std::move(query)](
+                     server::QueryContext& context, auto done) mutable {
+        context.look_up(caller, std::move(query), continues, std::move(done));
     };
-    return ask_and_wait<core::TreeAnswer>(queries_, std::move(begin));
+    // Some clients close their side right after the request, and still read a prompt answer.
+    const auto prompt_until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+    auto answer = co_await ask_and_wait<core::TreeAnswer>(queries_, std::move(begin));
+    if (std::chrono::steady_clock::now() > prompt_until && hung_up_())
+        std::visit([](auto& unwanted) { unwanted = {.error = wire::ErrorCode::kThrottledOp}; }, answer);
+    co_return answer;
 }
 
 asio::awaitable<core::NodeAnswer> TreeReader::node(std::string path, std::size_t data_bytes_used) const {

@@ -21,10 +21,12 @@ namespace zabd::admin {
 
 inline constexpr std::size_t kSliceNodes = 256;  // nodes per query
 
-/// Reads nodes as a client of the core: within the permissions and the limits of a caller.
+/// Reads nodes as a client of the core: within the permissions and the limits of a caller. Only the first read can be
+/// refused for a rate (kThrottledOp). A later one fails in that way if the caller has left while it waited.
 class TreeReader {
 public:
-    TreeReader(server::Queries& queries, const Caller& caller) : queries_(queries), caller_(caller) {}
+    TreeReader(server::Queries& queries, const Call& call)
+        : queries_(queries), caller_(call.caller), hung_up_(call.request.hung_up) {}
 
     [[nodiscard]] boost::asio::awaitable<core::NodeAnswer> node(std::string path,
                                                                 std::size_t data_bytes_used = SIZE_MAX) const;
@@ -36,6 +38,8 @@ private:
 
     server::Queries& queries_;
     Caller caller_;
+    std::function<bool()> hung_up_;
+    mutable bool begun_ = false;
 };
 
 inline constexpr std::size_t kSliceBytes = 256 << 10;  // of memory for a slice of usual nodes

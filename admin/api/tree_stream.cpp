@@ -73,8 +73,8 @@ asio::awaitable<void> write_nodes(TreeReader reader, WantedTree wanted, std::str
         memory.reset(0);
         co_await memory.reserve(kSliceBytes);
         const auto slice = co_await read_reserving(memory, read, cost);
-        // The node was deleted, or the tree was replaced: the missing end line shows it.
-        if (slice.error != wire::ErrorCode::kOk) co_return;
+        // The node was deleted, or the tree was replaced. The answer breaks off, so that no client takes it as whole.
+        if (slice.error != wire::ErrorCode::kOk) throw boost::system::system_error(asio::error::operation_aborted);
         for (const auto& node : slice.nodes) append_line(text, node, wanted);
         nodes += slice.nodes.size();
         query.cursor = slice.next;

@@ -69,13 +69,12 @@ FoundNode found_node(const core::NodeView& node) {
 class CallersTree : public ops::subtree::Tree {
 public:
     CallersTree(Services& services, const Call& call, client::Client& writer)
-        : services_(services), call_(call), writer_(writer) {}
+        : services_(services), call_(call), reader_(services.queries, call), writer_(writer) {}
 
     asio::awaitable<std::vector<FoundNode>> look_up(std::vector<std::string> paths) override {
-        const TreeReader reader(services_.queries, call_.caller);
         std::vector<FoundNode> nodes;
         for (const auto& path : paths) {
-            auto answer = co_await reader.node(path, 0);
+            auto answer = co_await reader_.node(path, 0);
             answer.node.path = path;
             answer.node.data = {};
             auto& node = nodes.emplace_back(found_node(answer.node));
@@ -125,13 +124,12 @@ private:
                 throw ops::subtree::Stopped{static_cast<client::Errc>(error), query.below};
         };
         co_await call_.request.memory->reserve(kPageWorkBytes);
-        const TreeReader reader(services_.queries, call_.caller);
-        auto top = co_await reader.node(query.below, query.with_data ? SIZE_MAX : 0);
+        auto top = co_await reader_.node(query.below, query.with_data ? SIZE_MAX : 0);
         if (top.error != wire::ErrorCode::kNoAuth) check(top.error);
         top.node.path = query.below;
         visit(top.node);
         for (bool more = top.node.readable; more; more = !query.cursor.empty()) {
-            const auto slice = co_await reader.walk(query);
+            const auto slice = co_await reader_.walk(query);
             check(slice.error);
             for (const auto& node : slice.nodes) visit(node);
             query.cursor = slice.next;
@@ -140,6 +138,7 @@ private:
 
     Services& services_;
     const Call& call_;
+    TreeReader reader_;
     client::Client& writer_;
 };
 

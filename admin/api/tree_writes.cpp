@@ -56,7 +56,7 @@ asio::awaitable<http::Response> set(Services& services, Call call) {
     const auto value = NewValue::read(body);
     const auto path = valid_path_of(call);
     if (value.acl) {  // an edit of it must not be lost silently
-        const TreeReader reader(services.queries, call.caller);
+        const TreeReader reader(services.queries, call);
         const auto now = co_await reader.node(path);
         if (now.node.readable && json_of(now.node.acl) != *value.acl)
             throw BadRequest{"acl differs from the node's: leave it out, and set it with PUT /api/v1/acl"};

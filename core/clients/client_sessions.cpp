@@ -163,6 +163,7 @@ void ClientSessions::on(const Lookup& lookup, Outputs& out) {
     ++core_.status.traffic.received;
     auto& client = connections_.at(lookup.client.connection);
     client.lookup = std::make_unique<TreeQuery>(lookup.query);
+    if (lookup.continues) lookups_.reserve_place(client);
     client.heard = core_.now.monotonic;
     client.timeout = core_.options.session_timeout_max;  // Tenants wakes a client in each third of it
     scheduler_.wake(client);

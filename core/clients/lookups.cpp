@@ -23,15 +23,6 @@ std::string read_frame_of(wire::OpCode op, std::string_view path) {
     return wire::encoded(wire::RequestHeader{0, op}) + wire::encoded(wire::ReadRequest{path});
 }
 
-std::string multi_read_frame_of(const std::vector<NodeView>& nodes) {
-    auto frame = wire::encoded(wire::RequestHeader{0, wire::OpCode::kMultiRead});
-    for (const auto& node : nodes) {
-        frame += wire::encoded(wire::MultiHeader{wire::OpCode::kGetData});
-        frame += wire::encoded(wire::ReadRequest{node.path});
-    }
-    return frame + wire::encoded(wire::kMultiEnd);
-}
-
 LookedUp look_up(const WalkContext& context, const NodeQuery& query) {
     auto answer = find_node(context, query.path);
     const auto data = answer.node.data.size();
@@ -41,12 +32,10 @@ LookedUp look_up(const WalkContext& context, const NodeQuery& query) {
 
 LookedUp look_up(const WalkContext& context, const WalkQuery& query) {
     auto answer = walk(context, query);
-    auto frame =
-        query.with_data ? multi_read_frame_of(answer.nodes) : read_frame_of(wire::OpCode::kGetChildren2, query.below);
     std::size_t bytes = 0;
     for (const auto& node : answer.nodes) bytes += sizeof(wire::Stat) + node.bytes();
     const auto nodes_read = 1 + answer.nodes_read;
-    return {std::move(answer), std::move(frame), bytes, nodes_read};
+    return {std::move(answer), read_frame_of(wire::OpCode::kGetChildren2, query.below), bytes, nodes_read};
 }
 
 }  // namespace

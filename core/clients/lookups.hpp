@@ -2,10 +2,10 @@
 //
 // Client    A lookup is a client with one request. It waits for its turn and for its tenants' rates, and counts in the
 //           load figures. It needs no leader, so the tree can be inspected without a quorum.
-// Charge    It counts as the request that a ZooKeeper client would send: getData for a node, getChildren2 for a slice
-//           of names, and a multiRead of each node for a slice with data.
+// Charge    It counts as the request that a ZooKeeper client would send, with the bytes of its own answer: getData
+//           for a node, and getChildren2 of the root for a slice.
 // Bound     A caller holds an HTTP connection while it waits. If kDelayedMax wait for rates, further lookups that would
-//           have to wait are refused with kThrottledOp, and are not charged.
+//           have to wait are refused with kThrottledOp, and are not charged. See Lookup::continues.
 #pragma once
 
 #include "core/clients/client_state.hpp"
@@ -27,6 +27,8 @@ public:
     Lookups(const CoreContext& core, Tenants& tenants, Loads& loads, Replies& replies)
         : core_(core), tenants_(tenants), loads_(loads), replies_(replies) {}
 
+    /// The client may wait, however many others do.
+    void reserve_place(const Client& client) { delayed_.insert(client.id); }
     /// In the client's turn. Answers and closes it, or else Tenants will wake it again.
     void serve(Client& client, Outputs& out);
 

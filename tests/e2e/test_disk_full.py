@@ -8,6 +8,7 @@ import pytest
 import harness
 import timings
 import wire
+from admin import admin_server
 from small_disk import SmallDisk
 from waiting import eventually, throughout
 from wire import Err, Mode, Op
@@ -181,3 +182,14 @@ def test_a_disk_that_takes_no_write_at_all_is_borne(only_zabd, tmp_path):
             server.restart()
         with wire.open_session(server) as link:
             assert link.result(Op.GET_DATA, wire.get_data("/w"))[0] == b"last"
+
+
+def test_refused_http_writes_open_no_sessions(disk, tmp_path):
+    with admin_server(tmp_path / "server", dataDir=disk.path / "data", preAllocSize=SEGMENT_KIB) as server:
+        writer = Writer(server, "/a")
+        disk.fill()
+        writer.write_until(Err.SYSTEM_ERROR)
+        eventually(lambda: writer.link.call(Op.SET_DATA, wire.set_data("/a", b"")).err != Err.OK)
+        for number in range(1, 20):
+            assert server.http("PUT", "/api/v1/raw/a", body=b"x", source=f"127.0.1.{number}").error == "SystemError"
+        assert server.get("/api/v1/sessions")[1]["total"] <= 2      # the first one may have taken the last bytes

@@ -1,5 +1,6 @@
 """An HTTP caller is a client like any other: ACLs, limits, load figures and the audit log see who it is."""
 
+import http.client
 import socket
 from concurrent.futures import ThreadPoolExecutor
 
@@ -62,6 +63,16 @@ def test_a_limited_reader_waits_until_the_token_removes_its_rule(server):
         assert get(server, "/config", ANN) == 200 and not waiting.done()
         assert server.http("DELETE", "/api/v1/limits/test", source=BOB).status == 200
         assert waiting.result() == 200
+
+
+def test_an_export_that_cannot_go_on_breaks_off(server):
+    assert put(server, "/a", ANN, bytes(100_000)) == 201
+    limit(server, f"bytes=1 for address {harness.HOST}")
+    with server.stream("/api/v1/tree/a?recursive=true&data=true") as export:
+        assert server.http("DELETE", "/api/v1/tree/a?version=0", source=ANN).status == 200
+        assert server.http("DELETE", "/api/v1/limits/test").status == 200
+        with pytest.raises(http.client.IncompleteRead):
+            export.read()
 
 
 def test_changing_a_limit_does_not_make_the_token_a_super_user(server):

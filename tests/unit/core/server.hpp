@@ -130,8 +130,8 @@ public:
     void disconnect(ConnectionId id) { step(ClientClosed{id}); }
 
     /// Its answer comes to lookups().
-    void look_up(TreeQuery query, std::string_view address = "127.0.0.1") {
-        step(Lookup{{ConnectionId{++connections_}, address}, std::move(query)});
+    void look_up(TreeQuery query, std::string_view address = "127.0.0.1", bool continues = false) {
+        step(Lookup{{ConnectionId{++connections_}, address}, std::move(query), continues});
     }
     [[nodiscard]] const std::vector<TreeAnswer>& lookups() const { return lookups_; }
 

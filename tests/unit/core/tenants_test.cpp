@@ -223,18 +223,20 @@ TEST_CASE("lookups share the rate of their tenant, and only a few of them wait",
     server.core().check_invariants();
 }
 
-TEST_CASE("an export from above a subtree pays its rate, and sees the tree as it is after the wait",
+TEST_CASE("an export that has begun waits however many others do, and sees the tree as it is after the wait",
           "[core][tenants]") {
-    Server server(with_rule("requests=2 for subtree /slow"));
+    Server server(with_rule("requests=20 for address *"));
     const auto super = log_in(server, "super:secret");
     for (const auto* path : {"/slow", "/slow/a", "/slow/b", "/slow/c"})
         REQUIRE(server.create(super, path) == ErrorCode::kOk);
-    for (int i = 0; i < 2; ++i) server.look_up(core::WalkQuery{.below = "/", .deep = true, .with_data = true});
-    CHECK(server.lookups().size() == 1);
+    const core::WalkQuery all{.below = "/", .deep = true, .with_data = true};
+    for (int i = 0; i < 50; ++i) server.look_up(all);
+    server.look_up(all, "127.0.0.1", true);
+    CHECK(server.lookups().size() == 50 - 16);
     server.ask(super, 1, OpCode::kSetAcl,
                wire::SetAclRequest{"/slow", wire::AclList{{wire::kRead, {"digest", "ben:hash"}}}, -1});
     pass(server, 1s);
-    REQUIRE(server.lookups().size() == 2);
+    REQUIRE(server.lookups().size() == 51);
     const auto nodes = [&](int i) { return std::get<core::WalkAnswer>(server.lookups()[i]).nodes.size(); };
-    CHECK(nodes(1) == nodes(0) - 3);
+    CHECK(nodes(50) == nodes(0) - 3);
 }

@@ -18,7 +18,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
     void connect(const LocalClient&, net::Descriptor) override {}
-    void look_up(const LocalClient&, core::TreeQuery, LookupHandler) override {}
+    void look_up(const LocalClient&, core::TreeQuery, bool, LookupHandler) override {}
 
     CoreDriver driver;
 };
