@@ -10,7 +10,7 @@ test('from a lock, one click leads to its holder on another server and to its ot
     await order('contend', { path: '/ring/a', name: 'emil' });
     const page = await at('locks?below=/ring');
     const holder = page.getByRole('region', { name: '/ring/a' }).locator('.holder');
-    await expect(holder).toContainText(new RegExp(`127\\.0\\.0\\.1:\\d+digest:doraserver ${server}for \\d`));
+    await expect(holder).toContainText(new RegExp(`127\\.0\\.0\\.1:\\d+digest:doraserver ${server}token \\d+for \\d`));
     await expect(page.getByRole('alert')).toContainText('Sessions wait for each other');
     await keep(page, 'ring');
 
