@@ -131,8 +131,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
             auto options = admin_options(config);
             options.body_bytes_max = SIZE_MAX;  // each route has its own limit
             const auto memory = server::memory_budget(config, server::memory_limit()).limit;
-            options.memory_bytes_max = [memory](std::size_t reserved) {
-                return server::measured_account(memory).buffer_bytes_max(reserved);
+            options.memory_bytes_max = [memory](std::size_t used) {
+                return server::measured_account(memory).buffer_bytes_max(used);
             };
             endpoint.emplace(io, std::move(options), std::move(handler));
             const auto listening = endpoint->listen(config.admin.address, config.admin.port);

@@ -100,7 +100,7 @@ Request Connection::take_request() {
         return self && self->transport_.peer_has_closed();
     };
     request.body_source = [this](std::string& body, std::uint64_t bytes_max) { return read_more(body, bytes_max); };
-    shared_->memory->bytes_max = shared_->options.memory_bytes_max(shared_->memory->bytes_reserved);
+    shared_->memory->bytes_max = shared_->options.memory_bytes_max(shared_->memory->bytes_used);
     request.memory = std::make_shared<Reservation>(shared_->memory);
     return request;
 }

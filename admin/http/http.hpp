@@ -94,7 +94,7 @@ using Handler = std::function<boost::asio::awaitable<Response>(Request)>;
 struct Options {
     std::size_t head_bytes_max = 8 << 10;
     std::size_t body_bytes_max = kPlainBodyBytesMax;
-    /// For all requests, given what they have reserved. Called for each new one.
+    /// For all requests, given what they have in use. Called for each new one.
     std::function<std::size_t(std::size_t)> memory_bytes_max = [](std::size_t) { return MemoryPool{}.bytes_max; };
     std::size_t connections_max = 256;
     /// Further connections are closed at once. One takes two descriptors during its TLS handshake.

@@ -19,6 +19,11 @@ void Reservation::resize(std::size_t bytes) {
     pool_->bytes_reserved += bytes;
 }
 
+void Reservation::set_used(std::size_t bytes) {
+    pool_->bytes_used -= std::exchange(used_, bytes);
+    pool_->bytes_used += bytes;
+}
+
 bool Reservation::try_reserve(std::size_t bytes) {
     const auto wanted = used_ + bytes;
     if (wanted <= reserved_) return true;

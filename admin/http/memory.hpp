@@ -25,6 +25,7 @@ struct MemoryPool {
     std::size_t bytes_max = SIZE_MAX / 2;
     std::chrono::milliseconds wait_max{0};
     std::size_t bytes_reserved = 0;
+    std::size_t bytes_used = 0;  // of these. The process may not hold the rest yet
 };
 
 /// The share of one request.
@@ -44,11 +45,11 @@ public:
     void reserve_now(std::size_t bytes);
     /// The same, after waiting for up to MemoryPool::wait_max. Meanwhile it keeps only what is in use.
     boost::asio::awaitable<void> reserve(std::size_t bytes);
-    void use(std::size_t bytes) { reserve_now(bytes), used_ += bytes; }
+    void use(std::size_t bytes) { reserve_now(bytes), set_used(used_ + bytes); }
     /// From now on the request has exactly `bytes`. Throws NoMemory.
-    void keep(std::size_t bytes) { used_ = 0, reserve_now(bytes), reset(bytes); }
+    void keep(std::size_t bytes) { set_used(0), reserve_now(bytes), reset(bytes); }
     /// The same, even if that exceeds the bound.
-    void reset(std::size_t bytes) { resize(used_ = bytes); }
+    void reset(std::size_t bytes) { set_used(bytes), resize(bytes); }
 
     /// The most that one request can have.
     [[nodiscard]] std::size_t bytes_max() const { return pool_->bytes_max / 4 * 3; }
@@ -56,6 +57,7 @@ public:
 private:
     [[nodiscard]] bool could_fit(std::size_t bytes) const { return used_ + bytes <= bytes_max(); }
     void resize(std::size_t bytes);
+    void set_used(std::size_t bytes);
 
     std::shared_ptr<MemoryPool> pool_;
     std::size_t reserved_ = 0;

@@ -353,10 +353,12 @@ TEST_CASE("large reservations leave room for small ones, and tiny ones always pa
         CHECK(small.try_reserve(Reservation::kSmallBytes));
         CHECK_FALSE(other.try_reserve(Reservation::kTinyBytes + 1));
         CHECK(other.try_reserve(Reservation::kTinyBytes));
+        CHECK(pool->bytes_used == 0);
         CHECK_NOTHROW(large.use(large.bytes_max()));
     }
     small.keep(1);
     CHECK(pool->bytes_reserved == Reservation::kTinyBytes + 1);
+    CHECK(pool->bytes_used == 1);
 }
 
 TEST_CASE("a request waits for memory until another one is answered", "[net][http][memory]") {
