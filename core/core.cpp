@@ -97,6 +97,8 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
     pipeline_.look_after_memory(out);
+    progress_.measure(pipeline_.zab().lived(), pipeline_.zxid_applied(),
+                      member_.serving() && (pipeline_.zab().in_flight() != 0 || member_.window().writes() != 0));
 }
 
 void Core::Impl::on(const TimeSpent& spent, Outputs& out) {

@@ -3,7 +3,7 @@
 // Use       step() with every input, each batch opened by TimeIs. Carry out `out.items` in order, clear, go on.
 // Inputs    inputs.hpp: time, clients, the disk, other servers, the operator.
 // Outputs   outputs.hpp: frames to clients and servers, orders for the log, the hard state and the checkpoint, events.
-// Queries   status() for the figures; inspect() to look at nodes, sessions, watches and connections.
+// Queries   status() and health(); inspect() to look at nodes, sessions, watches and connections.
 // Effects   none: no clock, random source, thread, file or socket. The same inputs give the same outputs.
 // Batches   are short, by the time that the shell measures (work.hpp). What takes longer is put off: while has_work(),
 //           give GoOn whenever nothing else waits.
@@ -20,6 +20,7 @@
 #include "core/status.hpp"
 #include "core/whole_images.hpp"
 #include "session/table.hpp"
+#include "wire/health_record.hpp"
 #include "znode/apply.hpp"
 
 #include <memory>
@@ -80,6 +81,8 @@ public:
     /// Frees the tree of a core that gets no more inputs, but that others still refer to.
     void abandon();
 
+    /// Without the warnings that need files or a date.
+    [[nodiscard]] wire::HealthRecord health() const;
     /// All figures, in O(1).
     [[nodiscard]] Status status() const;
     // Some of them, for callers that need them at every turn.

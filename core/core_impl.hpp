@@ -18,6 +18,7 @@
 #include "core/inspect/first_in_line.hpp"
 #include "core/pipeline.hpp"
 #include "core/reaper.hpp"
+#include "core/write_progress.hpp"
 
 #include <set>
 
@@ -75,6 +76,7 @@ struct Core::Impl {
     ClientSessions clients_;
     FirstInLine first_in_line_{pipeline_.zxid_applied()};
     Reaper reaper_;
+    WriteProgress progress_;
 
     int shares_left_ = 0;   // of the GoOn in progress
     bool started_ = false;  // the first TimeIs has come: recovery is over

@@ -31,18 +31,22 @@ wire::MemoryShares StateRoom::shares() const {
             .reach = static_cast<std::int64_t>(own_reach_)};
 }
 
+std::string StateRoom::shortage(std::uint64_t state_bytes) const {
+    if (!warned_) return {};
+    return "memory is short: the tree takes " + std::to_string(state_bytes >> 20) + " MiB of the " +
+           std::to_string(bytes_max_ >> 20) + " that " +
+           (smallest_ == self_ ? "this server" : zab::server_name(smallest_)) +
+           " has for it. Beyond that, writes are refused: delete nodes, or raise zabd.memoryMaxMiB";
+}
+
 void StateRoom::warn_if_short(std::uint64_t state_bytes, Outputs& out) {
     const bool is_short = bytes_max_ != 0 && state_bytes >= bytes_max_ / 10 * (warned_ ? 7 : 8);
     if (is_short == warned_) return;
     warned_ = is_short;
-    auto text = "the tree takes " + std::to_string(state_bytes >> 20) + " MiB";
-    if (!is_short)
-        return void(out.items.emplace_back(
-            Event{Event::Kind::kPeer, SessionId::kNone, Zxid{}, "memory is no longer short: " + text}));
-    text += " of the " + std::to_string(bytes_max_ >> 20) + " that " +
-            (smallest_ == self_ ? "this server" : zab::server_name(smallest_)) +
-            " has for it. Beyond that, writes are refused: delete nodes, or raise zabd.memoryMaxMiB";
-    out.items.emplace_back(Event{Event::Kind::kWarning, SessionId::kNone, Zxid{}, "memory is short: " + text});
+    auto text = is_short ? shortage(state_bytes)
+                         : "memory is no longer short: the tree takes " + std::to_string(state_bytes >> 20) + " MiB";
+    out.items.emplace_back(
+        Event{is_short ? Event::Kind::kWarning : Event::Kind::kPeer, SessionId::kNone, Zxid{}, std::move(text)});
 }
 
 }  // namespace zabd::core

@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 
 namespace zabd::core {
 
@@ -34,6 +35,8 @@ public:
     [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
     [[nodiscard]] std::uint64_t left(std::uint64_t state_bytes) const;
     [[nodiscard]] wire::MemoryShares shares() const;
+    /// The warning with its remedy, while it holds; else empty.
+    [[nodiscard]] std::string shortage(std::uint64_t state_bytes) const;
     void warn_if_short(std::uint64_t state_bytes, Outputs& out);
 
 private:

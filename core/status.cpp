@@ -1,8 +1,6 @@
 #include "core/status.hpp"
 
 #include "core/core_impl.hpp"
-#include "core/inspect/inspect.hpp"
-#include "znode/sequence_counter.hpp"
 
 namespace zabd::core {
 namespace {
@@ -57,14 +55,7 @@ Status Core::status() const {
     status.free_slot_bytes = (store.slot_count() - store.size()) * znode::kNodeBytes;
     status.state_bytes_max = pipeline.proposer().state_room().bytes_max();
     status.watch_bytes = clients.watches().memory_bytes();
-    const auto fullest = pipeline.state().tree.inventory().fullest_sequence();
-    status.sequence_used_percent = fullest.percent;
-    if (fullest.percent >= znode::kSequenceWarningPercent) {
-        const auto& nodes = pipeline.state().tree;
-        const bool may_list = impl_->options_.enforced_schemes.empty() && is_whole();
-        status.sequence_path =
-            may_list ? inspect().shown_path(nodes.path_of(nodes.at(fullest.slot)), {}) : std::string(kHiddenRest);
-    }
+    status.sequence_used_percent = pipeline.state().tree.inventory().fullest_sequence().percent;
     status.digest = tree.digest;
     status.digests_compared = pipeline.machine().digests().compared();
     status.digest_mismatches = pipeline.machine().digests().mismatches();

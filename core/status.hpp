@@ -102,8 +102,6 @@ struct Status {
     std::uint64_t state_bytes_max = 0;    // that the smallest voter has memory for; 0: any
     std::uint64_t watch_bytes = 0;        // what the watches take in memory, roughly
     unsigned sequence_used_percent = 0;   // of the fullest sequence counter
-    /// From znode::kSequenceWarningPercent on: its node, as far as an unauthenticated client could find it.
-    std::string sequence_path{};
     std::uint64_t digest = 0;
     /// Since the start: how often the digest was compared with the one that a ZooKeeper leader sends with a
     /// transaction.

@@ -13,8 +13,8 @@
 namespace zabd::ops {
 
 enum class MemberHealth : std::uint8_t {
-    kServes,      // answers clients, which it does only with a quorum
-    kNotServing,  // answers, but has no leader or is not up to date
+    kServes,      // takes writes, which it does only with a quorum
+    kNotServing,  // answers, but takes no writes
     kUnreachable,
     kUnknown,  // nobody could ask it, so it may well serve
 };
@@ -23,7 +23,7 @@ struct EnsembleHealth {
     enum class Level : std::uint8_t {
         kOk,        // all members serve
         kWarning,   // writes are accepted, as far as is known, but a member needs attention
-        kCritical,  // writes are not accepted
+        kCritical,  // writes are not accepted, or the members disagree
     } level = Level::kOk;
     std::string text;  // for example "server 3 is unreachable: one more loss stops writes"
 };

@@ -5,6 +5,10 @@
 #include "client/four_letter_word.hpp"
 #include "wire/server_lines.hpp"
 
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -48,20 +52,33 @@ void parse_field(std::string_view name, std::string_view value, SrvrAnswer& answ
         if (const auto zxid = parse_hex(value)) answer.zxid = Zxid{*zxid};
     } else if (name == "Mode") {
         if (std::ranges::find(kModes, value) != kModes.end()) answer.role = value;
-    } else if (name == "Sequence counter") {
-        const auto hidden = value.find("…");  // stands for the rest of the path, and would be escaped
-        answer.sequence_counter = printable(value.substr(0, hidden)) + (hidden == std::string_view::npos ? "" : "...");
     } else if (name == "Server id") {
         answer.id = wire::parse_server_number(value);
     }
 }
 
+boost::asio::awaitable<Probe> probe_with(const char* word, client::Host host, client::Millis timeout,
+                                         std::optional<client::Tls> tls) {
+    auto question = client::ask_word(std::move(host), word, timeout, std::move(tls), kProbeBytesMax);
+    const auto reply = co_await std::move(question);
+    if (reply.error) co_return Probe{.error = reply.message()};
+    auto answer = parse_srvr(reply.text);
+    if (answer && answer->connections.value_or(0) != 0) --*answer->connections;
+    co_return Probe{.answer = std::move(answer)};
+}
+
 }  // namespace
 
+std::string SrvrAnswer::refusal() const {
+    if (health) return health->refusal ? health->refusal->text : "";
+    if (looking()) return "running, but not serving requests (no quorum?)";
+    return role == "read-only" ? "no quorum: only read-only clients are served" : "";
+}
+
 std::optional<SrvrAnswer> parse_srvr(std::string_view text) {
-    if (text.starts_with("This ZooKeeper instance is not currently serving requests"))
-        return SrvrAnswer{.role = "looking"};
-    SrvrAnswer answer;
+    SrvrAnswer answer{.role = {}, .health = wire::parse_health_lines(text)};
+    if (answer.health && !answer.health->voters.empty()) answer.id = answer.health->id;
+    if (text.starts_with("This ZooKeeper instance is not currently serving requests")) answer.role = "looking";
     for (const auto& [name, value] : client::fields_of(text, ": ")) parse_field(name, trimmed(value, "\r"), answer);
     if (answer.role.empty()) return std::nullopt;
     return answer;
@@ -77,12 +94,22 @@ std::optional<client::Host> client_host(const wire::EnsembleServer& member) {
 }
 
 boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
-    auto question = client::ask_word(std::move(host), "srvr", timeout, std::move(tls), kProbeBytesMax);
-    const auto reply = co_await std::move(question);
-    if (reply.error) co_return Probe{.error = reply.message()};
-    auto answer = parse_srvr(reply.text);
-    if (answer && answer->connections.value_or(0) != 0) --*answer->connections;
-    co_return Probe{.answer = std::move(answer)};
+    return probe_with("srvr", std::move(host), timeout, std::move(tls));
+}
+
+boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
+    auto found = co_await probe(host, timeout, tls);
+    if (!found.answer || !found.answer->version.value_or("zabd").contains("zabd")) co_return found;
+    const auto deadline = std::chrono::steady_clock::now() + timeout;
+    boost::asio::steady_timer timer(co_await boost::asio::this_coro::executor);
+    for (client::Millis pause{5};; pause = std::min(2 * pause, client::Millis(500))) {
+        auto more = co_await probe_with("hlth", host, timeout, tls);
+        if (!more.answer || !more.answer->health) co_return found;
+        found = std::move(more);
+        timer.expires_after(pause);
+        if (!found.answer->health->checking || timer.expiry() > deadline) co_return found;
+        co_await timer.async_wait(boost::asio::use_awaitable);
+    }
 }
 
 }  // namespace zabd::ops

@@ -8,6 +8,7 @@
 #include "client/hosts.hpp"
 #include "client/options.hpp"
 #include "client/types.hpp"
+#include "wire/health_record.hpp"
 #include "wire/server_lines.hpp"
 
 #include <boost/asio/awaitable.hpp>
@@ -20,9 +21,9 @@
 
 namespace zabd::ops {
 
-inline constexpr std::size_t kProbeBytesMax = 4096;
+inline constexpr std::size_t kProbeBytesMax = 32 << 10;
 
-/// A server's answer to srvr. nullopt: the field was missing or invalid.
+/// A server's answer to srvr or hlth. nullopt: the field was missing or invalid.
 struct SrvrAnswer {
     std::string role;  // "leader", "follower", "observer", "standalone", "read-only"; "looking": does not serve clients
     std::optional<Zxid> zxid{};
@@ -31,13 +32,15 @@ struct SrvrAnswer {
     std::optional<std::uint64_t> nodes{};
     std::optional<std::string> latency_ms{};  // as the server writes it: "min/avg/max"
     std::optional<double> latency_avg_ms{};
-    std::optional<std::string> version{};           // its first 80 bytes
-    std::optional<ServerId> id{};                   // ZooKeeper does not tell it
-    std::optional<std::string> sequence_counter{};  // only if one nears its end: "80% used at /locks/a"
+    std::optional<std::string> version{};        // its first 80 bytes
+    std::optional<ServerId> id{};                // ZooKeeper does not tell it
+    std::optional<wire::HealthRecord> health{};  // only in an answer to hlth
 
     [[nodiscard]] bool looking() const { return role == "looking"; }
     /// It is a member of an ensemble that has a quorum.
     [[nodiscard]] bool in_quorum() const { return role == "leader" || role == "follower" || role == "observer"; }
+    /// Why it takes no writes; empty: it does. Without a health record, the role is all that is known.
+    [[nodiscard]] std::string refusal() const;
 };
 
 /// Parses the answer of zabd or ZooKeeper. nullopt: it is something else.
@@ -55,5 +58,9 @@ struct Probe {
 
 [[nodiscard]] boost::asio::awaitable<Probe> probe(client::Host host, client::Millis timeout,
                                                   std::optional<client::Tls> tls = {});
+/// The same, and then the word hlth unless the server is known to be ZooKeeper, which logs unknown words. Waits for up
+/// to `timeout` more while the server checks its files.
+[[nodiscard]] boost::asio::awaitable<Probe> probe_health(client::Host host, client::Millis timeout,
+                                                         std::optional<client::Tls> tls);
 
 }  // namespace zabd::ops

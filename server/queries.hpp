@@ -24,6 +24,10 @@ public:
     [[nodiscard]] virtual const core::Core& core() const = 0;
     /// Without the number of open descriptors, which takes long to count (process.hpp).
     [[nodiscard]] virtual ServerFigures figures() const = 0;
+    /// For callers that ask again and again.
+    static constexpr Millis kFileCheckInterval{30'000};
+    /// The whole record. If the files were checked more than `age_max` ago, a check begins (monitor/health_shell.hpp).
+    [[nodiscard]] virtual wire::HealthRecord health(Millis age_max) const = 0;
     /// Gives the core an input, and carries out what it answers before returning.
     virtual void give(const core::Input& input) = 0;
     /// As the four-letter words srst and crst do.

@@ -13,6 +13,7 @@
 #include "server/members_shell.hpp"
 #include "server/memory_shell.hpp"
 #include "server/monitor/event_log.hpp"
+#include "server/monitor/health_shell.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/monitor/recurring_log.hpp"
 #include "server/monitor/server_log.hpp"
@@ -70,6 +71,7 @@ public:
     void set_surroundings(Surroundings surroundings) {
         surroundings_ = std::move(surroundings);
         words_.set_admin_port(surroundings_.admin_port);
+        health_.set_restart_check(surroundings_.check_restart);
     }
     void stop() {
         asio::post(io_, [this] { drain(); });
@@ -88,6 +90,11 @@ private:
         explicit Context(Impl& impl) : impl_(impl) {}
         [[nodiscard]] const core::Core& core() const override { return *impl_.core_; }
         [[nodiscard]] ServerFigures figures() const override { return impl_.figures(); }
+        [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
+            auto record = core().health();
+            impl_.health_.complete(record, figures(), age_max);
+            return record;
+        }
         void give(const core::Input& input) override {
             impl_.give(input);
             impl_.settle();
@@ -175,6 +182,7 @@ private:
     MembersShell members_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
+    HealthShell health_{config_};
     Shutdown shutdown_;
     std::optional<storage::Reservation> reservation_;  // until save_only_copy() has succeeded
     storage::Metadata metadata_;                       // when the data were closed
@@ -553,6 +561,7 @@ void Runtime::Impl::finish() {
     if (repairs_->pending() && repairs_->pending() != zab::Fault::kDistrusted) reservation_.emplace(config_.data_dir);
     metadata_ = storage_.metadata();
     upkeep_->stop();
+    health_.stop();
     spdlog::info("stopped zxid={}", hex(core_->status().zxid_applied));
     storage_.close();
     if (shutdown_.has_work() && !repairs_->pending()) core_.abandon();  // the work may load another tree

@@ -50,7 +50,7 @@ public:
     /// Call it before run(). `observer` must outlive the runtime.
     void set_observer(RuntimeObserver& observer);
 
-    /// What the runtime needs of the process around it. The functions are called on the io thread.
+    /// What the runtime needs of the process around it. All but check_restart are called on the io thread.
     struct Surroundings {
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;  // of the HTTP endpoint; 0: there is none
@@ -58,6 +58,8 @@ public:
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.
         std::function<Result<void>()> check_reopening = [] { return Result<void>(); };
+        /// The same for a new process, which reads the configuration anew. See HealthShell::RestartCheck.
+        std::function<Result<void>()> check_restart{};
         /// SIGUSR2: begins a process that takes over, and returns its id.
         std::function<Result<pid_t>()> on_restart = [] { return failure(ErrorKind::kUnsupported, "it is no program"); };
     };

@@ -421,6 +421,10 @@ bool Participant::hears_quorum() const {
     return impl_->leader && impl_->leader->learners().hears_quorum(impl_->now, impl_->replica.options().tick);
 }
 
+std::string Participant::why_not_serving() const {
+    return impl_->serving || impl_->alone ? "" : impl_->why_not_serving();
+}
+bool Participant::disk_full() const { return impl_->replica.disk().full(); }
 bool Participant::stays_out() const {
     return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->self_check.claim().empty());
 }

@@ -88,6 +88,7 @@ struct LearnerStatus {
     bool up_to_date = false;     // synchronised
     Zxid acked{};                // durable in its log. Observers do not report this: last one sent
     bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
+    Millis lag{0};
 };
 
 class Participant {
@@ -105,6 +106,10 @@ public:
 
     [[nodiscard]] Role role() const;
     [[nodiscard]] bool serving() const;
+    /// Empty while we serve, and on a standalone server.
+    [[nodiscard]] std::string why_not_serving() const;
+    /// See DiskFull.
+    [[nodiscard]] bool disk_full() const;
     /// We do not serve, and our data are worse than stale: the ensemble serves another history.
     [[nodiscard]] bool stays_out() const;
     /// We lead, and have heard a quorum within the last tick.

@@ -1,14 +1,8 @@
 #include "zabctl/ensemble_status.hpp"
 
-#include "base/number.hpp"
-#include "client/four_letter_word.hpp"
-#include "ops/health.hpp"
-#include "zab/configuration.hpp"
-
-#include <boost/asio/experimental/awaitable_operators.hpp>
+#include "zabctl/concurrently.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 namespace zabd::zabctl {
@@ -16,44 +10,48 @@ namespace {
 
 namespace asio = boost::asio;
 
-/// Fills in what `srvr` did not report: ZooKeeper always answers `srvr`, but a proxy may filter it.
-void add_mntr(ops::SrvrAnswer& told, std::string_view text) {
-    auto fields = client::fields_of(text, "\t");
-    if (told.role.empty()) told.role = fields["zk_server_state"];
-    if (const auto count = parse_number<std::uint64_t>(fields["zk_num_alive_connections"]); count && !told.connections)
-        told.connections = *count - std::min<std::uint64_t>(*count, 1);  // ours
+/// Only if neither the server's id nor the member's client port is known does the host alone decide.
+std::optional<ServerId> member_id(const ServerStatus& server, const wire::EnsembleLines& members) {
+    if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
+    std::vector<ServerId> fitting;
+    for (const auto& [id, member] : members.servers)
+        if (member.client ? server.host == ops::client_host(member) : server.host.name == member.host)
+            fitting.push_back(id);
+    return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
 }
 
-/// Whether `server` is the member. Only if neither its id nor its client port is known does the host decide.
-bool is_member(const ServerStatus& server, ServerId id, const wire::EnsembleServer& member) {
-    if (server.told.id) return server.told.id == id;
-    return member.client ? server.host == ops::client_host(member) : server.host.name == member.host;
-}
-
-ops::MemberHealth health_of(const ServerStatus& server) {
-    if (!server.alive) return ops::MemberHealth::kUnreachable;
-    return server.takes_writes() ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
+asio::awaitable<std::vector<ServerStatus>> ask_hosts(Context& context, std::vector<client::Host> hosts) {
+    const auto tls = context.client_options().tls;
+    std::vector<asio::awaitable<ops::Probe>> questions;
+    questions.reserve(hosts.size());
+    for (const auto& host : hosts) questions.push_back(ops::probe_health(host, status_timeout(context), tls));
+    auto probes = co_await all(std::move(questions));
+    std::vector<ServerStatus> servers(hosts.size());
+    for (std::size_t i = 0; i < hosts.size(); ++i) servers[i] = {std::move(hosts[i]), std::move(probes[i])};
+    co_return servers;
 }
 
 }  // namespace
 
-asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeout, std::optional<client::Tls> tls) {
-    using namespace asio::experimental::awaitable_operators;
-    const auto ask = [&](const char* word) { return client::ask_word(host, word, timeout, tls); };
-    const auto [ruok, srvr, mntr] = co_await (ask("ruok") && ops::probe(host, timeout, tls) && ask("mntr"));
-    ServerStatus status;
-    status.host = std::move(host);
-    status.alive = srvr.error.empty();
-    if (!status.alive) {
-        status.problem = srvr.error;
-    } else if (srvr.answer && !srvr.answer->looking()) {
-        status.told = *srvr.answer;
-    } else {
-        status.problem =
-            ruok.text == "imok" ? "running, but not serving requests (no quorum?)" : "not serving requests";
+client::Millis status_timeout(const Context& context) {
+    return std::min(context.settings.timeout, client::Millis(3'000));
+}
+
+asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context) {
+    return ask_hosts(context, parse_server(context.settings.server).hosts);
+}
+
+asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
+                                 std::vector<ServerStatus>& servers) {
+    if (context.client_options().tls) co_return;  // the configuration names no ports for TLS
+    std::vector<client::Host> hosts;
+    for (const auto& member : members.servers) {
+        const auto host = ops::client_host(member.second);
+        const auto is_it = [&](const auto& one) { return one.host == host || member_id(one, members) == member.first; };
+        if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
     }
-    if (mntr.answered()) add_mntr(status.told, mntr.text);
-    co_return status;
+    auto others = co_await ask_hosts(context, std::move(hosts));
+    std::ranges::move(others, std::back_inserter(servers));
 }
 
 std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
@@ -63,16 +61,12 @@ std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
     return hosts;
 }
 
-std::string health_text(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers) {
-    const auto membership = zab::quorums_of(members);
-    if (!membership) return {};
-    std::map<ServerId, ops::MemberHealth> health;
-    for (const auto& member : members.servers) {
-        const auto found = std::ranges::find_if(
-            servers, [&](const auto& server) { return is_member(server, member.first, member.second); });
-        if (found != servers.end()) health[member.first] = health_of(*found);
-    }
-    return ops::ensemble_health(*membership, health).text;
+ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers) {
+    std::vector<ops::Survey::Server> asked;
+    asked.reserve(servers.size());
+    for (const auto& server : servers)
+        asked.push_back({text_of(server.host), member_id(server, members), server.probe.answer});
+    return ops::Survey(std::move(asked));
 }
 
 }  // namespace zabd::zabctl

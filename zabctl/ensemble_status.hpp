@@ -1,37 +1,37 @@
-// The state of each server of an ensemble, read with four-letter words. Needs no session and no quorum.
+// Asks the servers of an ensemble for their health, with four-letter words. Needs no session and no quorum.
 #pragma once
 
 #include "client/hosts.hpp"
-#include "client/options.hpp"
-#include "client/types.hpp"
-#include "ops/probe.hpp"
+#include "ops/survey.hpp"
 #include "wire/server_lines.hpp"
+#include "zabctl/context.hpp"
 
 #include <boost/asio/awaitable.hpp>
 
-#include <optional>
-#include <string>
 #include <vector>
 
 namespace zabd::zabctl {
 
 struct ServerStatus {
     client::Host host;
-    std::string problem;  // empty: the server serves requests
-    bool alive = false;   // it accepted a connection and replied
-    ops::SrvrAnswer told;
+    ops::Probe probe;
 
-    [[nodiscard]] bool takes_writes() const { return problem.empty() && told.role != "read-only"; }
+    /// It answers at least reads.
+    [[nodiscard]] bool serves() const { return probe.answer && !probe.answer->looking(); }
 };
 
-boost::asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeout,
-                                               std::optional<client::Tls> tls);
+/// So short that one unreachable server does not delay the output for long.
+[[nodiscard]] client::Millis status_timeout(const Context& context);
+
+/// Asks the servers in --server.
+boost::asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context);
+/// Adds the members that are not among `servers`, if their lines say where to ask.
+boost::asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
+                                        std::vector<ServerStatus>& servers);
 
 /// Of the members whose lines have a client port.
 [[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);
 
-/// The line that the servers' pages show too, from the states of the servers that were asked. Empty if `members` does
-/// not tell which servers are a quorum.
-[[nodiscard]] std::string health_text(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);
+[[nodiscard]] ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);
 
 }  // namespace zabd::zabctl

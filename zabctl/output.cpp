@@ -64,7 +64,7 @@ std::string table_text(std::vector<std::vector<std::string>> rows) {
         widths.resize(std::max(widths.size(), row.size()));
         for (std::size_t column = 0; column < row.size(); ++column) {
             row[column] = one_line(row[column]);
-            widths[column] = std::max(widths[column], row[column].size());
+            if (column + 1 < row.size()) widths[column] = std::max(widths[column], row[column].size());
         }
     }
     std::string text;

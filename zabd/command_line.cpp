@@ -147,13 +147,14 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
     if (subcommand) return Command{.config = {}, .answer = {}, .subcommand = subcommand};
     if (app.got_subcommand("import")) return Command{.config = {}, .answer = {}, .conversion = parsed.import};
     if (app.got_subcommand("export")) return Command{.config = {}, .answer = {}, .conversion = parsed.export_};
-    auto [config, warnings] = config_of(parsed, environment);
+    auto [config, warnings, reread] = config_of(parsed, environment);
     if (config)
         return Command{.config = std::move(*config),
                        .answer = {},
                        .check = parsed.check,
                        .status = parsed.status,
-                       .take_over = parsed.take_over};
+                       .take_over = parsed.take_over,
+                       .reread = std::move(reread)};
     if (warnings_before_error != nullptr) *warnings_before_error = std::move(warnings);
     return std::unexpected(std::move(config.error()));
 }

@@ -3,6 +3,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/config/config_file.hpp"
 #include "server/config/jvm_flags.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
@@ -30,6 +31,7 @@ struct Command {
     /// import, export: convert a directory and exit.
     std::variant<std::monostate, server::ImportOptions, server::ExportOptions> conversion{};
     std::function<int()> subcommand{};  // of backup_commands.hpp: call it and exit
+    server::Reread reread{};
 };
 
 /// Parses the arguments, and the configuration file if they name one. Fails with ErrorKind::kBadConfig; then

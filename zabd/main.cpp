@@ -94,8 +94,10 @@ int run(int argument_count, const char* const* arguments, Leftovers& leftovers) 
     server::log_in_background();
     if (command->config.log_as_json) log_as_json();
     if (!prepared) return fail(prepared.error(), kExitUnexpected);
-    const ServingOptions options{
-        command->take_over, {arguments, arguments + argument_count}, server::ServiceManager(std::getenv)};
+    const ServingOptions options{command->take_over,
+                                 {arguments, arguments + argument_count},
+                                 server::ServiceManager(std::getenv),
+                                 command->reread};
     return serve(command->config, options, leftovers);
 }
 

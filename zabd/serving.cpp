@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <sstream>
 #include <string>
@@ -55,6 +56,17 @@ Result<void> adopt_zookeeper_data(const server::Config& config, const server::Se
                  options.member ? "Its leader sends it what was written since"
                                 : "It lacks what was written since, unless you convert that with zabd export");
     return {};
+}
+
+/// As `zabd --check`, beside the running server.
+Result<void> check_restart(const server::Config& running, const server::Reread& reread) try {
+    const auto config = reread ? reread() : running;
+    if (!config) return std::unexpected(config.error());
+    if (auto mounted = check_mounts(*config); !mounted) return mounted;
+    const auto check = check_start(*config);
+    return check.data ? check.listening : check.data;
+} catch (const std::exception& exception) {
+    return failure(ErrorKind::kIo, exception.what());
 }
 
 /// The runtimes that follow each other in this process.
@@ -152,6 +164,7 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
                               .admin_port = admin.port(),
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
                               .check_reopening = [this] { return check_key_files(config_); },
+                              .check_restart = std::bind_front(check_restart, config_, options_.reread),
                               .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();

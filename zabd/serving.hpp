@@ -3,6 +3,7 @@
 
 #include "base/result.hpp"
 #include "server/config/config.hpp"
+#include "server/config/config_file.hpp"
 #include "server/service_manager.hpp"
 #include "zabd/leftovers.hpp"
 
@@ -15,6 +16,7 @@ struct ServingOptions {
     bool take_over = false;              // from the process that serves this data directory, if there is one
     std::vector<std::string> arguments;  // of this process, with which SIGUSR2 begins another one
     server::ServiceManager service_manager{};
+    server::Reread reread{};
 };
 
 /// Logs the error and returns the exit code: that of a bad configuration if it is one, else `code`.

@@ -91,6 +91,7 @@ void NodeStore::link(Slot slot, NodeDetails& of_parent) {
         at(node.previous_sibling).next_sibling = slot;
     }
     count_change(node.parent, NodeSums::of(node), node.name().size());
+    note_child_list(node.parent, of_parent.child_count);
 }
 
 void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
@@ -106,6 +107,19 @@ void NodeStore::unlink(Slot slot, NodeDetails& of_parent) {
     const Slot next = node.next_sibling != kNoSlot ? node.next_sibling : of_parent.first_child;
     if (next != kNoSlot) at(next).previous_sibling = node.previous_sibling;
     count_change(node.parent, -NodeSums::of(node), -std::uint64_t{node.name().size()});
+    note_child_list(node.parent, of_parent.child_count);
+}
+
+void NodeStore::note_child_list(Slot parent, std::uint64_t child_count) {
+    if (descendants_[parent] < kMany) return;
+    auto& summary = summaries_[descendants_[parent] - kMany];
+    const bool is_long = child_count * sizeof(std::int32_t) + summary.child_name_bytes >= kLongListBytes;
+    if (std::exchange(summary.has_long_list, is_long) == is_long) return;
+    if (is_long) {
+        long_lists_.insert(path_of(at(parent)));
+    } else {
+        long_lists_.erase(path_of(at(parent)));
+    }
 }
 
 NodeSums NodeSums::of(const Node& node) {

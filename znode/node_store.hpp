@@ -17,6 +17,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,6 +69,14 @@ public:
     /// Both look at kMany nodes at most.
     [[nodiscard]] NodeSums sums_below(const Node& node) const;
     [[nodiscard]] std::uint64_t child_name_bytes(const Node& node) const;
+    /// Of the list of its children on the wire.
+    [[nodiscard]] std::uint64_t child_list_bytes(const Node& node) const {
+        return node.child_count() * sizeof(std::int32_t) + child_name_bytes(node);
+    }
+    /// Three quarters of what a Java client reads by default.
+    static constexpr std::uint64_t kLongListBytes = 768 << 10;
+    /// The paths of the nodes with such a list, and at least kMany descendants.
+    [[nodiscard]] const std::set<std::string>& long_lists() const { return long_lists_; }
     [[nodiscard]] std::string path_of(const Node& node) const;
     /// The same into `path`, except that the root's is "".
     void write_path(const Node& node, std::string& path) const;
@@ -110,6 +119,7 @@ private:
     struct Summary {
         NodeSums below;
         std::uint64_t child_name_bytes = 0;
+        bool has_long_list = false;
     };
 
     /// nullptr: the node has few descendants.
@@ -117,6 +127,7 @@ private:
     void add_summary(Slot slot);
     /// The children of `parent` have changed so, and are linked accordingly.
     void count_change(Slot parent, NodeSums change, std::uint64_t name_bytes);
+    void note_child_list(Slot parent, std::uint64_t child_count);
     [[nodiscard]] bool has_path(const Node& node, std::string_view path) const;
     Slot allocate_slot();
 
@@ -125,6 +136,7 @@ private:
     StableArray<std::uint32_t> descendants_;
     std::vector<Summary> summaries_;
     std::vector<std::uint32_t> free_summaries_;
+    std::set<std::string> long_lists_;  // paths, because a compaction changes slots
     PathIndex index_;
     Slot first_free_ = kNoSlot;  // linked by next_sibling
     /// During a compaction: free slots from here on are not linked, because it fills or removes them.

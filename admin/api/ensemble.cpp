@@ -3,28 +3,20 @@
 #include "admin/ask.hpp"
 #include "admin/body.hpp"
 #include "admin/client_endpoints.hpp"
-#include "admin/figures/proposal_times.hpp"
 #include "admin/figures/role_changes.hpp"
+#include "admin/member_queries.hpp"
+#include "admin/member_states.hpp"
 #include "admin/reply.hpp"
-#include "admin/reports_over_links.hpp"
 #include "admin/services.hpp"
-#include "client/as_value.hpp"
-#include "ops/health.hpp"
-#include "ops/member_probes.hpp"
+#include "ops/survey.hpp"
 #include "server/config/server_list.hpp"
+#include "server/monitor/monitor.hpp"
 #include "server/version.hpp"
 
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <nlohmann/json.hpp>
 
-#include <algorithm>
 #include <chrono>
-#include <map>
 #include <memory>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -32,96 +24,19 @@ namespace zabd::admin {
 namespace {
 
 namespace asio = boost::asio;
-using client::kAsValue;
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kSampleEvery{100};
-constexpr milliseconds kSampledFor{10'000};  // after the last request
 constexpr std::size_t kElectionsShown = 100;
 
 bool leads(const core::Status& status) { return status.serving && status.state == core::ServerState::kLeading; }
-
-struct OwnState {
-    core::Status status;
-    std::vector<core::LearnerView> learners;
-};
-
-/// Shared by the routes and their running coroutines.
-struct Overview : std::enable_shared_from_this<Overview> {
-    explicit Overview(Services& given)
-        : services(given), probes(given.io, others_of(given.config)), sample_timer(given.io) {}
-
-    static std::map<ServerId, wire::Endpoint> others_of(const server::Config& config) {
-        if (!config.ensemble) return {};
-        return client_endpoints(*config.ensemble, config.client_port);
-    }
-
-    asio::awaitable<OwnState> read_state() {
-        auto query = [](server::QueryContext& context) {
-            return OwnState{context.core().status(), context.core().inspect().learners()};
-        };
-        auto own = co_await ask(services.queries, std::move(query));
-        proposals.note(Clock::now(), own.status.zxid_proposed);
-        if (!leads(own.status)) acked.clear();
-        for (const auto& learner : own.learners)
-            if (learner.up_to_date || learner.acked != Zxid{}) acked[learner.server] = learner.acked;
-        co_return own;
-    }
-
-    /// Samples the leader's proposals while the state is requested, and for kSampledFor after that, to measure the lag
-    /// of learners.
-    void keep_sampling() {
-        sampled_until = Clock::now() + kSampledFor;
-        if (std::exchange(sampling, true)) return;
-        asio::co_spawn(services.io, sample_proposals(shared_from_this()), asio::detached);
-    }
-    static asio::awaitable<void> sample_proposals(std::shared_ptr<Overview> self) {
-        while (Clock::now() < self->sampled_until) {
-            self->sample_timer.expires_after(kSampleEvery);
-            const auto [stopped] = co_await self->sample_timer.async_wait(kAsValue);
-            if (stopped) break;
-            auto query = [](server::QueryContext& context) { return context.core().status().zxid_proposed; };
-            const auto proposed = co_await ask(self->services.queries, std::move(query));
-            self->proposals.note(Clock::now(), proposed);
-        }
-        self->sampling = false;
-    }
-
-    Services& services;
-    ops::MemberProbes probes;
-    ProposalTimes proposals;
-    // If this server leads: the last zxid that each learner acknowledged, also of disconnected ones.
-    std::map<ServerId, Zxid> acked;
-    asio::steady_timer sample_timer;
-    Clock::time_point sampled_until;
-    bool sampling = false;
-};
-
-std::string_view role_of(core::ServerState state) {
-    switch (state) {
-        case core::ServerState::kStandalone: return "standalone";
-        case core::ServerState::kLooking: return "looking";
-        case core::ServerState::kLeading: return "leader";
-        case core::ServerState::kFollowing: return "follower";
-        case core::ServerState::kObserving: return "observer";
-        case core::ServerState::kReadOnly: return "read-only";
-    }
-    return "looking";
-}
 
 json number_of(ServerId server) { return static_cast<int>(server); }
 json number_of(std::optional<ServerId> server) { return server ? number_of(*server) : json(nullptr); }
 template <class Value>
 json or_null(const std::optional<Value>& value) {
     return value ? json(*value) : json(nullptr);
-}
-
-/// Number of missing transactions. If `behind` is from an older epoch, this is a lower bound.
-std::uint64_t txns_behind(Zxid ahead, Zxid behind) {
-    if (behind >= ahead) return 0;
-    return behind.epoch() == ahead.epoch() ? ahead.counter() - behind.counter() : ahead.counter();
 }
 
 // --- members ---------------------------------------------------------------------------------------------------------
@@ -136,24 +51,9 @@ json blank_row(ServerId id, const wire::EnsembleServer& server, const wire::Endp
              {"self", false},
              {"reachable", false}};
     for (const auto* name : {"role", "zxid", "epoch", "lag_txns", "lag_ms", "connections", "outstanding",
-                             "latency_avg_ms", "version", "checked_ms_ago", "problem"})
+                             "latency_avg_ms", "version", "checked_ms_ago", "problem", "refusal"})
         row[name] = nullptr;
     return row;
-}
-
-void set_own_state(json& row, const core::Status& status) {
-    row["self"] = row["reachable"] = true;
-    row["role"] = role_of(status.state);
-    row["zxid"] = hex(status.zxid_applied);
-    row["epoch"] = status.epoch;
-    row["connections"] = status.connected_sessions;
-    row["outstanding"] = status.outstanding;
-    row["latency_avg_ms"] = 0.0;
-    if (status.traffic.requests != 0)
-        row["latency_avg_ms"] =
-            static_cast<double>(status.traffic.latency_ms_sum) / static_cast<double>(status.traffic.requests);
-    row["version"] = server::zookeeper_version_text().substr(0, server::zookeeper_version_text().find(','));
-    row["checked_ms_ago"] = 0;
 }
 
 void set_report(json& row, const ops::Sighting& report) {
@@ -169,125 +69,80 @@ void set_report(json& row, const ops::Sighting& report) {
         row["zxid"] = hex(*answer.zxid);
         row["epoch"] = answer.zxid->epoch();
     }
+    if (answer.health) row["epoch"] = answer.health->epoch;
+    if (const auto why = answer.refusal(); !why.empty()) row["refusal"] = why;
     row["connections"] = or_null(answer.connections);
     row["outstanding"] = or_null(answer.outstanding);
     row["latency_avg_ms"] = or_null(answer.latency_avg_ms);
     row["version"] = or_null(answer.version);
 }
 
-const core::LearnerView* learner_of(const OwnState& own, ServerId id) {
-    const auto found = std::ranges::find(own.learners, id, &core::LearnerView::server);
-    return found != own.learners.end() && found->up_to_date ? &*found : nullptr;
-}
-
-/// The role that a member has for this server, which is its leader or its learner. nullptr: it is neither.
-const char* role_for_us(const OwnState& own, ServerId id) {
-    if (own.status.serving && own.status.leader == id) return "leader";
-    const auto* learner = learner_of(own, id);
-    return !learner ? nullptr : learner->observer ? "observer" : "follower";
-}
-
-/// For a member that cannot be asked at its client port.
-void set_state_for_us(json& row, const OwnState& own, ServerId id) {
-    const auto* role = role_for_us(own, id);
-    if (!role) return;
-    row["reachable"] = true;
-    row["role"] = role;
-    if (const auto* learner = learner_of(own, id); learner && learner->acked != Zxid{}) {
-        row["zxid"] = hex(learner->acked);
-        row["epoch"] = learner->acked.epoch();
+/// A zabd leader knows the lag from the ACKs. Else it is an estimate from zxids that were read at different times.
+void set_lag(json& row, ServerId id, const ops::Survey& survey) {
+    const auto *leader = survey.leader(), *member = survey.answer_of(id);
+    if (member && (member == leader || member->role == "standalone")) {
+        row["lag_txns"] = row["lag_ms"] = 0;
+    } else if (const auto* learner = leader && leader->health ? leader->health->learner(id) : nullptr) {
+        row["lag_txns"] = learner->lag_txns;
+        row["lag_ms"] = learner->lag.count();
+    } else if (leader && leader->zxid && member && member->zxid) {
+        row["lag_txns"] = wire::txns_behind(*leader->zxid, *member->zxid);
     }
 }
 
-/// A leader knows the exact lag from the learners' ACKs.
-void set_lag(json& row, ServerId id, const OwnState& own, const Overview& overview) {
-    const auto acked = overview.acked.find(id);
-    if (acked == overview.acked.end()) return;
-    row["lag_txns"] = txns_behind(own.status.zxid_proposed, acked->second);
-    row["lag_ms"] = overview.proposals.lag(Clock::now(), acked->second).count();
-}
-
-/// The member itself is at the client port that the configuration gives, if anybody is.
-bool can_be_asked(const ops::Sightings& reports, ServerId id) {
-    const auto report = reports.find(id);
-    return report != reports.end() && !report->second.other_answers;
-}
-
-std::optional<Zxid> reported_zxid(const ops::Sightings& reports, ServerId server) {
-    const auto report = reports.find(server);
-    if (report == reports.end() || !report->second.answer) return std::nullopt;
-    return report->second.answer->zxid;
-}
-
-/// If this server does not lead, the lag is an estimate, because the servers reported their zxids at different times.
-void estimate_lags(json& rows, const server::Config& config, const core::Status& status,
-                   const ops::Sightings& reports) {
-    if (!status.leader) return;
-    const auto ahead = reported_zxid(reports, *status.leader);
-    if (!ahead) return;
-    for (auto& row : rows) {
-        const auto id = ServerId{row["id"].get<std::uint32_t>()};
-        const auto zxid = id == config.ensemble->self ? std::optional(status.zxid_applied) : reported_zxid(reports, id);
-        if (zxid) row["lag_txns"] = txns_behind(*ahead, *zxid);
-    }
-}
-
-json rows_of(const Overview& overview, const OwnState& own, const ops::Sightings& reports) {
-    const auto& config = overview.services.config;
+/// What the configuration says of each server.
+json configured_rows(const server::Config& config) {
     auto rows = json::array();
-    const bool leading = leads(own.status);
-    for (const auto& [id, server] : config.ensemble->servers) {
-        auto row = blank_row(id, server, client_endpoint(server, config.client_port));
-        if (id == config.ensemble->self) {
-            set_own_state(row, own.status);
-            if (leading) row["lag_txns"] = row["lag_ms"] = 0;
-        } else {
-            const auto report = reports.find(id);
-            if (report != reports.end()) {
-                set_report(row, report->second);
-            } else {
-                row["client_port"] = nullptr;
-                row["problem"] = "unknown client port";
-            }
-            if (!can_be_asked(reports, id)) set_state_for_us(row, own, id);
-            if (leading) set_lag(row, id, own, overview);
-        }
-        rows.push_back(std::move(row));
+    if (!config.ensemble) {
+        wire::EnsembleServer server;
+        server.host = config.client_address;
+        rows.push_back(blank_row(ServerId{}, server, {server.host, config.client_port}));
+        rows[0]["quorum_port"] = rows[0]["election_port"] = nullptr;
+        return rows;
     }
-    if (!leading) estimate_lags(rows, config, own.status, reports);
+    const auto known = client_endpoints(*config.ensemble, config.client_port);
+    for (const auto& [id, server] : config.ensemble->servers) {
+        rows.push_back(blank_row(id, server, client_endpoint(server, config.client_port)));
+        if (id != config.ensemble->self && !known.contains(id)) rows.back()["client_port"] = nullptr;
+    }
     return rows;
 }
 
-json standalone_row(const server::Config& config, const core::Status& status) {
-    wire::EnsembleServer server;
-    server.host = config.client_address;
-    auto row = blank_row(ServerId{}, server, {server.host, config.client_port});
-    row["quorum_port"] = row["election_port"] = nullptr;
-    row["id"] = 0;
-    set_own_state(row, status);
-    row["lag_txns"] = row["lag_ms"] = 0;
-    return json::array({std::move(row)});
+json rows_of(const Services& services, const core::Status& status, const ops::Sightings& reports,
+             const ops::Survey& survey) {
+    auto rows = configured_rows(services.config);
+    for (auto& row : rows) {
+        const ServerId id{row["id"].get<std::uint32_t>()};
+        row["self"] = id == services.members.self();
+        if (const auto report = reports.find(id); report != reports.end()) {
+            set_report(row, report->second);
+        } else {
+            row["problem"] = "unknown client port";
+        }
+        if (!survey.answer_of(id) && survey.health_of(id) == ops::MemberHealth::kServes) {
+            row["reachable"] = true;
+            row["role"] = status.leader == id ? "leader" : row["observer"].get<bool>() ? "observer" : "follower";
+        }
+        set_lag(row, id, survey);
+    }
+    return rows;
 }
 
 // --- health ----------------------------------------------------------------------------------------------------------
 
-ops::MemberHealth health_of_member(ServerId id, const OwnState& own, const ops::Sightings& reports) {
-    using enum ops::MemberHealth;
-    if (can_be_asked(reports, id)) {
-        const auto& answer = reports.at(id).answer;
-        if (!answer) return kUnreachable;
-        return answer->role == "looking" || answer->role == "read-only" ? kNotServing : kServes;
+ops::Survey survey_of(const ops::Sightings& reports) {
+    std::vector<ops::Survey::Server> asked;
+    for (const auto& [id, report] : reports) {
+        if (!report.other_answers)
+            asked.push_back({"server " + std::to_string(std::to_underlying(id)), id, report.answer});
     }
-    if (role_for_us(own, id)) return kServes;
-    return leads(own.status) ? kNotServing : kUnknown;
+    return ops::Survey(std::move(asked));
 }
 
-ops::EnsembleHealth health_of(const server::Config& config, const OwnState& own, const ops::Sightings& reports) {
-    if (!config.ensemble) return {.text = std::string(ops::kStandaloneText)};
-    std::map<ServerId, ops::MemberHealth> members;
-    for (const auto& [id, server] : config.ensemble->servers) members[id] = health_of_member(id, own, reports);
-    members[config.ensemble->self] = own.status.serving ? ops::MemberHealth::kServes : ops::MemberHealth::kNotServing;
-    return ops::ensemble_health(config.ensemble->membership, members);
+ops::EnsembleHealth health_of(const server::Config& config, const ops::Survey& survey) {
+    auto health = survey.verdict(config.ensemble ? std::optional(config.ensemble->membership) : std::nullopt);
+    if (health.text.empty()) health.text = ops::kStandaloneText;
+    return health;
 }
 
 /// When this server stopped serving writes. nullopt: it has had no role since its start.
@@ -313,20 +168,13 @@ json health_json(const ops::EnsembleHealth& health, const RoleChanges& changes) 
 
 // --- response --------------------------------------------------------------------------------------------------------
 
-json quorum_of(const server::Config& config, const OwnState& own) {
+json quorum_of(const server::Config& config, const core::Status& status) {
     if (!config.ensemble) return {{"voters", 1}, {"needed", 1}, {"in_touch", 1}, {"has", true}};
-    const auto& membership = config.ensemble->membership;
-    const auto voters = membership.voters().size();
-    json quorum{{"voters", voters}, {"needed", voters / 2 + 1}, {"in_touch", nullptr}};
-    quorum["has"] = own.status.serving;
-    if (!leads(own.status)) return quorum;
-    std::set<ServerId> in_touch{config.ensemble->self};
-    for (const auto& learner : own.learners)
-        if (membership.votes(learner.server) && !learner.observer && learner.up_to_date)
-            in_touch.insert(learner.server);
-    quorum["in_touch"] = in_touch.size();
-    quorum["has"] = membership.has_quorum(in_touch);
-    return quorum;
+    const auto voters = config.ensemble->membership.voters().size();
+    return {{"voters", voters},
+            {"needed", voters / 2 + 1},
+            {"in_touch", leads(status) ? json(status.followers_synced + 1) : json()},
+            {"has", status.serving}};
 }
 
 json elections_of(const RoleChanges& changes) {
@@ -334,7 +182,7 @@ json elections_of(const RoleChanges& changes) {
     for (const auto& change : changes.newest_first()) {
         if (elections.size() == kElectionsShown) break;
         elections.push_back({{"at_ms", static_cast<std::int64_t>(change.at)},
-                             {"role", role_of(change.role.state)},
+                             {"role", server::state_name(change.role.state)},
                              {"leader", number_of(change.role.leader)},
                              {"epoch", change.role.epoch},
                              {"detail", change.detail}});
@@ -342,16 +190,15 @@ json elections_of(const RoleChanges& changes) {
     return elections;
 }
 
-asio::awaitable<http::Response> show(std::shared_ptr<Overview> overview) {
-    const auto& config = overview->services.config;
-    overview->keep_sampling();
-    overview->probes.set_members(Overview::others_of(config));
-    auto reports = co_await overview->probes.sightings();
-    if (config.serves_only_tls()) reports = co_await completed_over_links(overview->services.members, reports);
-    const auto own = co_await overview->read_state();
-    const auto& status = own.status;
+asio::awaitable<http::Response> show_ensemble(Services& services, std::shared_ptr<MemberStates> states, Call call) {
+    Parameters(call.request).finish();
+    const auto& config = services.config;
+    const auto reports = co_await states->ask_all();
+    const auto survey = survey_of(reports);
+    auto query = [](server::QueryContext& context) { return context.core().status(); };
+    const auto status = co_await ask(services.queries, std::move(query));
     json body{{"self", config.ensemble ? number_of(config.ensemble->self) : json(0)},
-              {"role", role_of(status.state)},
+              {"role", server::state_name(status.state)},
               {"serving", status.serving},
               {"leader", number_of(status.leader)},
               {"epoch", status.epoch},
@@ -359,17 +206,13 @@ asio::awaitable<http::Response> show(std::shared_ptr<Overview> overview) {
               {"zxid_proposed", hex(status.zxid_proposed)},
               {"uptime_ms", status.uptime.count()},
               {"version", server::zabd_version_text()}};
-    body["health"] = health_json(health_of(config, own, reports), overview->services.role_changes);
+    body["health"] = health_json(health_of(config, survey), services.role_changes);
+    body["warnings"] = survey.warnings();
     body["reconfigurable"] = config.ensemble && config.reconfig_enabled;
-    body["quorum"] = quorum_of(config, own);
-    body["servers"] = config.ensemble ? rows_of(*overview, own, reports) : standalone_row(config, status);
-    body["elections"] = elections_of(overview->services.role_changes);
+    body["quorum"] = quorum_of(config, status);
+    body["servers"] = rows_of(services, status, reports, survey);
+    body["elections"] = elections_of(services.role_changes);
     co_return json_reply(body);
-}
-
-asio::awaitable<http::Response> show_ensemble(std::shared_ptr<Overview> overview, Call call) {
-    Parameters(call.request).finish();
-    co_return co_await show(std::move(overview));
 }
 
 // --- stepping down ---------------------------------------------------------------------------------------------------
@@ -396,10 +239,9 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
 }  // namespace
 
 void add_ensemble_routes(Router& router, Services& services) {
-    serve_own_report(services.members, services.queries);
-    const auto overview = std::make_shared<Overview>(services);
+    const auto states = std::make_shared<MemberStates>(services);
     router.add({"GET", "/api/v1/ensemble", AccessRole::kReader,
-                [overview](Call call) { return show_ensemble(overview, std::move(call)); }});
+                [&services, states](Call call) { return show_ensemble(services, states, std::move(call)); }});
     router.add({"POST", "/api/v1/step-down", AccessRole::kOperator,
                 [&services](Call call) { return step_down(services, std::move(call)); }});
 }

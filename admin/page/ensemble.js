@@ -30,20 +30,24 @@ export function open(shell, route, who) {
     const servers = h('div.servers');
     const elections = electionTable();
     const quorum = h('div.quorum');
+    const warnings = h('ul.warnings', { 'aria-label': 'Warnings' });
     let drawn = false;
     const reading = poll(REFRESH_MS, async (signal) => {
         try {
             const ensemble = await get('/api/v1/ensemble', {}, signal);
             trouble.replaceChildren();
             shell.health.show(ensemble.health);
-            if (!drawn)
-                body.replaceChildren(quorum, servers, panel('Elections and role changes', null, elections.element));
+            if (!drawn) {
+                const history = panel('Elections and role changes', null, elections.element);
+                body.replaceChildren(quorum, warnings, servers, history);
+            }
             drawn = true;
             step.hidden = !(who.can_write && ensemble.role === 'leader');
             change.hidden = !(who.can_write && ensemble.reconfigurable);
             members = ensemble.servers;
             state.replaceChildren(ensemble.serving ? badge('serving', 'good') : badge('not serving', 'bad'));
             drawQuorum(quorum, ensemble);
+            drawWarnings(warnings, ensemble.warnings);
             drawServers(servers, ensemble);
             elections.update(ensemble.elections);
         } catch (error) {
@@ -104,6 +108,12 @@ function drawQuorum(element, { quorum, role, epoch, zxid, uptime_ms, version, le
     element.classList.toggle('bad', !quorum.has);
 }
 
+/// Unchanged lines stay, so that a selection in them does.
+function drawWarnings(element, warnings) {
+    element.hidden = warnings.length === 0;
+    if (element.textContent !== warnings.join('')) element.replaceChildren(...warnings.map((text) => h('li', text)));
+}
+
 function drawServers(element, ensemble) {
     const { servers } = ensemble;
     const before = new Map([...element.children].map((card) => [card.dataset.id, card]));
@@ -160,6 +170,7 @@ function drawServer(server) {
         ),
         h('p.mono.address-line', `${server.host}:${server.client_port ?? '–'}`),
         unheard ? h('p.small.unheard', server.problem) : null,
+        server.refusal ? h('p.small.unheard', `No writes: ${server.refusal}`) : null,
         h('div.lag', { title: `Lag behind the leader: ${lag}` }, lagBar(server)),
         h(
             'dl.stat',

@@ -37,12 +37,8 @@ bool add_watch(const ReadContext& context, std::string_view path, WatchKind kind
 
 constexpr std::size_t kStatAndHeaderBytes = 92;  // of a reply, or of a result in a multiRead; at most
 
-std::size_t child_names_bytes(const znode::Tree& tree, const Node& node) {
-    return node.child_count() * sizeof(std::int32_t) + tree.store().child_name_bytes(node);
-}
-
 std::size_t result_bytes_of(OpCode op, const Node& node, const znode::State& state) {
-    if (op == OpCode::kGetChildren || op == OpCode::kGetChildren2) return child_names_bytes(state.tree, node);
+    if (op == OpCode::kGetChildren || op == OpCode::kGetChildren2) return state.tree.store().child_list_bytes(node);
     return op == OpCode::kGetAcl ? state.acls.encoded_bytes(node.acl) : op == OpCode::kGetData ? node.data.size() : 0;
 }
 
@@ -79,7 +75,7 @@ std::optional<std::size_t> copy_child_names(const znode::Tree& tree, const Node&
     return used;
 }
 
-/// A wire::NamesReply, without a copy of the names in between. `bytes` is child_names_bytes().
+/// A wire::NamesReply, without a copy of the names in between. `bytes` is child_list_bytes().
 void put_child_names(const znode::Tree& tree, const Node& node, std::size_t bytes, wire::Encoder& out) {
     out.put_int(static_cast<std::int32_t>(node.child_count()));
     const auto copied = copy_child_names(tree, node, {out.extend(bytes), bytes});
@@ -143,7 +139,7 @@ ReadOutcome get_children(const ReadContext& context, const wire::ReadRequest& re
     const auto found = readable(context, request.path);
     if (!found.node) return {found.error};
     if (const auto& tree = context.state.tree; !put_few_child_names(tree, *found.node, out)) {
-        const auto bytes = child_names_bytes(tree, *found.node);
+        const auto bytes = tree.store().child_list_bytes(*found.node);
         if (!reserve_body(context, bytes)) return {.error = ErrorCode::kSystemError, .refused_bytes = bytes};
         put_child_names(tree, *found.node, bytes, out);
     }

@@ -191,19 +191,35 @@ ConfigReading parse_with_flags(std::string_view text, const std::string& name, c
             .warnings_before_error = std::move(draft.config.warnings)};
 }
 
-ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
-                              const GetEnvironment& environment, Scripts scripts) {
+namespace {
+
+Result<std::string> config_file_text(const std::filesystem::path& file) {
     std::ifstream stream{file};
     std::ostringstream text;
     if (stream) text << stream.rdbuf();
-    if (!stream || std::filesystem::is_directory(file)) {
-        return {.config = failure(ErrorKind::kBadConfig, file.string() + ": cannot be read: " + std::strerror(errno)),
-                .warnings_before_error = {}};
-    }
+    if (stream && !std::filesystem::is_directory(file)) return text.str();
+    return failure(ErrorKind::kBadConfig, file.string() + ": cannot be read: " + std::strerror(errno));
+}
+
+}  // namespace
+
+ConfigReading read_with_flags(const std::filesystem::path& file, const Overrides& overrides,
+                              const GetEnvironment& environment, Scripts scripts) {
+    const auto text = config_file_text(file);
+    if (!text) return {.config = std::unexpected(text.error()), .warnings_before_error = {}};
     const auto flags = read_jvm_flags(file, environment, scripts);
     if (!flags) return {.config = std::unexpected(flags.error()), .warnings_before_error = {}};
-    auto reading = parse_with_flags(text.str(), file.filename().string(), overrides, *flags);
-    if (reading.config) reading.config->file = file;
+    const auto parse = [file, overrides, flags](std::string_view lines) {
+        auto parsed = parse_with_flags(lines, file.filename().string(), overrides, *flags);
+        if (parsed.config) parsed.config->file = file;
+        return parsed;
+    };
+    auto reading = parse(*text);
+    if (!std::filesystem::is_regular_file(file)) return reading;
+    reading.reread = [file, parse]() -> Result<Config> {
+        const auto now = config_file_text(file);
+        return now ? parse(*now).config : std::unexpected(now.error());
+    };
     return reading;
 }
 

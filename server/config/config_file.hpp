@@ -9,6 +9,7 @@
 #include "server/config/jvm_flags.hpp"
 
 #include <filesystem>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -16,9 +17,13 @@
 
 namespace zabd::server {
 
+/// Reads the file again, with the flags of the first reading: no script runs. May be called on any thread.
+using Reread = std::function<Result<Config>()>;
+
 struct ConfigReading {
     Result<Config> config;
     std::vector<std::string> warnings_before_error;  // if config is an error: a misspelt key may explain it
+    Reread reread{};                                 // empty: there is no file, or it is a pipe
 };
 
 /// Parses the text of a file. `name` is the file's name in messages.

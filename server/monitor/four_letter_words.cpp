@@ -19,8 +19,10 @@ namespace zabd::server {
 namespace {
 
 /// They are answered even while the server serves no requests.
-constexpr std::string_view kWordsAlwaysAnswered[] = {"admn", "envi", "gtmk", "isro", "ruok", "stmk"};
+constexpr std::string_view kWordsAlwaysAnswered[] = {"admn", "envi", "gtmk", "hlth", "isro", "ruok", "stmk"};
 constexpr std::size_t kMaskBytes = 8;
+
+bool is_own_word(std::string_view word) { return word == "admn" || word == "hlth"; }
 
 /// A text that is built from formatted parts.
 class Text {
@@ -130,12 +132,12 @@ ConnectionsByExpiry by_expiry(const core::SessionsStatus& sessions,
 }  // namespace
 
 std::optional<std::size_t> word_argument_bytes(std::string_view word) {
-    if (word != "admn" && !std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
+    if (!is_own_word(word) && !std::ranges::binary_search(kFourLetterWords, word)) return std::nullopt;
     return word == "stmk" ? kMaskBytes : 0;
 }
 
 bool word_enabled(std::string_view word, const std::set<std::string>& enabled) {
-    return word == "srvr" || word == "admn" || enabled.contains("*") || enabled.contains(std::string(word));
+    return word == "srvr" || is_own_word(word) || enabled.contains("*") || enabled.contains(std::string(word));
 }
 
 std::string not_enabled_text(std::string_view word) {
@@ -165,9 +167,12 @@ std::string srvr_text(const core::Status& status, const ServerFigures& figures, 
     add_version(text, status);
     add_server(text, status, figures);
     if (self) text.add("Server id: {}\n", static_cast<int>(*self));
-    if (!status.sequence_path.empty())
-        text.add("Sequence counter: {}% used at {}\n", status.sequence_used_percent, status.sequence_path);
     return text.release();
+}
+
+std::string hlth_text(const core::Status& status, const ServerFigures& figures, const wire::HealthRecord& health) {
+    const auto self = health.voters.empty() ? std::nullopt : std::optional(health.id);
+    return (serving(status) ? srvr_text(status, figures, self) : not_serving_text()) + wire::health_lines(health);
 }
 
 std::string ConnectionsText::lines(const std::vector<core::ConnectionStatus>& connections) const {

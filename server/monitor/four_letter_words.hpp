@@ -10,6 +10,7 @@
 #include "core/inspect/inspect.hpp"
 #include "core/status.hpp"
 #include "server/config/config.hpp"
+#include "wire/health_record.hpp"
 
 #include <algorithm>
 #include <array>
@@ -25,7 +26,7 @@ namespace zabd::server {
 
 /// Length in bytes of the argument that follows the word. nullopt: there is no such word.
 [[nodiscard]] std::optional<std::size_t> word_argument_bytes(std::string_view word);
-/// Whether the configuration allows the word. srvr and admn are always allowed, and "*" in `enabled` allows all words.
+/// Whether the configuration allows the word. srvr, admn and hlth are always allowed, and "*" allows all words.
 [[nodiscard]] bool word_enabled(std::string_view word, const std::set<std::string>& enabled);
 [[nodiscard]] std::string not_enabled_text(std::string_view word);
 /// False for most words while this server serves no requests, as during an election. Answer not_serving_text() then.
@@ -112,6 +113,9 @@ struct Environment {
 /// can tell who answers; the whitelist may forbid `conf`, which has the id too.
 [[nodiscard]] std::string srvr_text(const core::Status& status, const ServerFigures& figures,
                                     std::optional<ServerId> self = std::nullopt);
+/// zabd's own word: the answer to srvr, and the health record.
+[[nodiscard]] std::string hlth_text(const core::Status& status, const ServerFigures& figures,
+                                    const wire::HealthRecord& health);
 /// An answer with a line for each connection.
 struct ConnectionsText {
     std::string begin;

@@ -36,6 +36,7 @@ std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::
     if (!word_answerable(word, core.status())) return not_serving_text();
     if (word == "ruok") return "imok";
     if (word == "admn") return admn_text(config_.admin, admin_port_);
+    if (word == "hlth") return hlth_text(core.status(), server_.figures(), server_.health(std::chrono::seconds(1)));
     if (word == "isro") return isro_text(core.status());
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
     const auto voters = config_.ensemble ? config_.ensemble->membership.voters().size() : 1;

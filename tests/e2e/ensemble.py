@@ -18,6 +18,7 @@ import signal
 from typing import Any
 
 import harness
+import status_judge
 import wire
 from waiting import SECONDS, eventually
 from wire import Op
@@ -225,7 +226,7 @@ class Ensemble:
 
     def await_converged(self, timeout=SECONDS, node_by_node=True):
         """Waits until all that are awake stand at the same transaction; then they hold the same, as their digests tell, and
-        all of it is read and compared."""
+        all of it is read and compared, and their status is judged."""
         def same_zxid():
             zxids = {self.zxid(n) for n in self.awake()}
             return None not in zxids and len(zxids) == 1
@@ -238,6 +239,7 @@ class Ensemble:
         trees = {n: self.between_elections(self.tree, n) for n in self.awake()}
         for other in others:
             assert trees[other] == trees[first], f"{other} has another tree than {first}"
+        status_judge.judge([self[n] for n in self.awake()], green=True)
 
     def eventually(self, condition, what, timeout=SECONDS):
         """The first true value of condition()."""

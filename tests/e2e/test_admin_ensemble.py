@@ -103,8 +103,9 @@ def test_a_member_that_hangs_lags_on_the_leader_and_is_not_reached(three):
         write(three, other, 25)
         with timings.measure("the overview shows that a member hangs", at_most=5):
             shown = three.await_overview(leader, lambda o: (rows(o)[follower]["lag_txns"] or 0) >= 26 and
-                                         not rows(o)[follower]["reachable"] and rows(o)[other]["lag_txns"] == 0)
-        assert rows(shown)[follower]["lag_ms"] > 0 and rows(shown)[follower]["role"] is None
+                                         not rows(o)[follower]["reachable"] and rows(o)[other]["lag_txns"] == 0 and
+                                         rows(o)[follower]["lag_ms"] > 0)
+        assert rows(shown)[follower]["role"] is None
         assert rows(shown)[leader]["lag_ms"] == 0
         with timings.measure("an overview while a member hangs", at_most=5):
             three.overview(leader)
@@ -223,18 +224,15 @@ def test_a_member_whose_client_port_is_unknown_is_not_mistaken_for_this_server(t
     with WithoutClientPorts(tmp_path / "ensemble") as ensemble:
         leader = ensemble.leader()
         follower, other = ensemble.followers()
-        # The leader knows its followers without asking them.
-        shown = ensemble.await_overview(leader, lambda o: o["health"]["text"] == "all 3 servers serve")
-        assert roles(shown) == {leader: "leader", follower: "follower", other: "follower"}
-        shown = ensemble.await_overview(follower, lambda o: o["health"]["level"] == "warning")
-        assert shown["health"]["text"] == f"the state of server {other} is unknown: writes continue"
-        assert roles(shown) == {leader: "leader", follower: "follower", other: None}
-        assert [rows(shown)[n]["problem"] for n in (leader, follower, other)] == [
-            "unknown client port", None, "unknown client port"]
-        assert rows(shown)[other]["reachable"] is False and rows(shown)[other]["client_port"] is None
+        for number in (leader, follower):       # they ask over their links
+            shown = ensemble.await_overview(number, lambda o: o["health"]["text"] == "all 3 servers serve" and
+                                            all(row["problem"] is None for row in o["servers"]))
+            assert roles(shown) == {leader: "leader", follower: "follower", other: "follower"}
         ensemble.kill(other)
         text = f"server {other} does not serve: one more loss stops writes"
-        ensemble.await_overview(leader, lambda o: o["health"]["text"] == text)
+        for number in (leader, follower):
+            row = rows(ensemble.await_overview(number, lambda o: o["health"]["text"] == text))[other]
+            assert (row["problem"], row["reachable"], row["client_port"]) == ("unknown client port", False, None)
 
 
 class WithWrongPort(AdminEnsemble):
@@ -249,12 +247,13 @@ class WithWrongPort(AdminEnsemble):
 @pytest.mark.parametrize("kind", ("zabd", pytest.param("zookeeper", marks=pytest.mark.full)))
 def test_another_server_at_a_members_client_port_is_recognised(tmp_path, kind):
     with WithWrongPort(tmp_path / "ensemble", kinds={2: kind}) as ensemble:
+        ensemble.await_overview(3, lambda o: rows(o)[2]["problem"] is None)
+        ensemble.kill(3)        # else it answers over its link
+        ensemble.await_all_in()
         shown = ensemble.await_overview(1, lambda o: rows(o)[3]["problem"] == "another server answers there" and
                                         rows(o)[2]["reachable"])
         assert rows(shown)[3]["version"] is None and rows(shown)[3]["connections"] is None
         assert rows(shown)[2]["role"] == ensemble.mode(2) and rows(shown)[2]["problem"] is None
-        shown = ensemble.await_overview(3, lambda o: rows(o)[2]["problem"] != "no answer")
-        assert rows(shown)[2]["problem"] is None
 
 
 class Babbler:

@@ -42,7 +42,8 @@ def status(server, *options):
 
 def warning(server):
     [told] = json.loads(status(server, "--json"))
-    return metric(server, "zabd_sequence_used_ratio"), told.get("sequence_counter")
+    used = re.search(r"a sequence counter is (.*?)\. At 100%", str(told["warnings"]))
+    return metric(server, "zabd_sequence_used_ratio"), used and used[1]
 
 
 def test_an_exhausted_counter_refuses_and_warns_until_its_node_is_deleted(tmp_path):

@@ -298,6 +298,10 @@ void World::server_down(const Server& server, bool power) {
 // --- the end ---------------------------------------------------------------------------------------------------------
 
 void World::heal() {
+    for (const auto& server : servers_) {
+        if (server->accepts() && !server->status().serving && !server->core().health().refusal)
+            violated("I-LIVE", "a server that does not serve says that it takes writes");
+    }
     stage_.trace.event("all is healed");
     if (operator_) operator_->stop();
     nemesis_->heal();
@@ -384,6 +388,11 @@ void World::end_sessions() {
     if (!run_until(kQuietMax, ended)) violated("I-LIVE", "sessions of silent clients do not end");
     for (const auto& server : servers_)
         if (server->status().ephemerals != 0) violated("I-SESS", "ephemerals are left, and no session");
+    for (const auto& server : servers_) {
+        const auto health = server->core().health();
+        if (!health.differing.empty() || (health.refusal && health.refusal->kind == wire::RefusalKind::kNotServing))
+            violated("I-LIVE", "all is healed, but a server's health record says:\n" + wire::health_lines(health));
+    }
 }
 
 void World::cut_power_at_last() {

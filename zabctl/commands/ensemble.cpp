@@ -1,11 +1,10 @@
 #include "base/number.hpp"
 #include "base/text.hpp"
 #include "client/as_value.hpp"
-#include "client/four_letter_word.hpp"
 #include "wire/server_lines.hpp"
+#include "zab/configuration.hpp"
 #include "zabctl/command.hpp"
 #include "zabctl/commands/operations.hpp"
-#include "zabctl/concurrently.hpp"
 #include "zabctl/ensemble_status.hpp"
 
 #include <fmt/format.h>
@@ -24,7 +23,15 @@ struct StatusTexts {
     std::string role, zxid, epoch, latency, connections, nodes, outstanding, version;
 };
 
-StatusTexts texts_of(const ops::SrvrAnswer& told) {
+/// Why it takes no writes; empty: it does.
+std::string problem_of(const ops::Probe& probe) {
+    if (probe.answer) return probe.answer->refusal();
+    return probe.error.empty() ? "not serving requests" : probe.error;
+}
+
+StatusTexts texts_of(const ServerStatus& server) {
+    if (!server.serves()) return {};
+    const auto& told = *server.probe.answer;
     const auto text = [](const std::optional<std::uint64_t>& count) { return count ? std::to_string(*count) : ""; };
     return {.role = told.role,
             .zxid = told.zxid ? hex(*told.zxid) : "",
@@ -38,45 +45,47 @@ StatusTexts texts_of(const ops::SrvrAnswer& told) {
 
 class Status : public Command {
     bool named_only_ = false;
-    client::Millis timeout_{0};
 
     void declare(CLI::App& app) override {
         app.add_flag("--named", named_only_, "Query only the servers in --server, not all members of the ensemble");
     }
 
     asio::awaitable<void> run(Context& context) override {
-        // One unreachable server must not delay the output for long.
-        timeout_ = std::min(context.settings.timeout, client::Millis(3'000));
-        const auto named = parse_server(context.settings.server).hosts;
-        const auto tls = context.client_options().tls;
-        auto servers = co_await ask(named, tls);
-        const bool serving = std::any_of(servers.begin(), servers.end(), serves);
-        wire::EnsembleLines ensemble;
-        if (serving && !named_only_) {
-            ensemble = co_await read_configuration(context);
-            // The configuration names no ports for TLS.
-            if (!tls)
-                for (auto& server : co_await ask(others(ensemble, named), tls)) servers.push_back(std::move(server));
+        auto servers = co_await ask_named(context);
+        const bool serving = std::ranges::any_of(servers, &ServerStatus::serves);
+        wire::EnsembleLines lines;
+        if (!named_only_ && needs_configuration(servers)) {
+            lines = co_await read_configuration(context);
+            co_await ask_others(context, lines, servers);
         }
-        show(servers, serving ? health_text(ensemble, servers) : "none of these servers serves", context.output);
-        if (!std::ranges::all_of(servers, &ServerStatus::takes_writes)) context.exit_code = kFailed;
-        if (!serving) context.exit_code = kCannotConnect;
+        const auto survey = survey_of(lines, servers);
+        auto members = named_only_ ? std::nullopt : survey.membership();
+        if (auto configured = zab::quorums_of(lines)) members = *std::move(configured);
+
+        std::string summary;
+        for (const auto& warning : survey.warnings()) summary += "\nwarning: " + warning;
+        const auto verdict = serving ? survey.verdict(members).text : "none of these servers serves";
+        show(servers, verdict.empty() ? summary : summary + "\n" + verdict, context.output);
+        if (!survey.is_green(members)) context.exit_code = serving ? kFailed : kCannotConnect;
     }
 
-    static bool serves(const ServerStatus& server) { return server.problem.empty(); }
-
-    asio::awaitable<std::vector<ServerStatus>> ask(std::vector<client::Host> hosts,
-                                                   const std::optional<client::Tls>& tls) {
-        std::vector<asio::awaitable<ServerStatus>> questions;
-        questions.reserve(hosts.size());
-        for (const auto& host : hosts) questions.push_back(status_of(host, timeout_, tls));
-        co_return co_await all(std::move(questions));
+    /// Reading it takes a session, which would wait for a stalled disk, or use up the reserve of a full one.
+    static bool needs_configuration(const std::vector<ServerStatus>& servers) {
+        bool in_ensemble = false;
+        for (const auto& server : servers) {
+            if (!server.serves()) continue;
+            const auto& answer = *server.probe.answer;
+            const bool refuses = answer.in_quorum() && !answer.refusal().empty();
+            if (refuses && answer.role == "leader") return false;
+            in_ensemble = in_ensemble || (!refuses && answer.role != "standalone");
+        }
+        return in_ensemble;
     }
 
     /// Without members if it cannot be read.
-    asio::awaitable<wire::EnsembleLines> read_configuration(Context& context) {
+    static asio::awaitable<wire::EnsembleLines> read_configuration(Context& context) {
         auto options = context.client_options();
-        options.operation_timeout = timeout_;
+        options.operation_timeout = status_timeout(context);
         options.allow_read_only = true;
         const auto servers = parse_server(context.settings.server).servers();
         client::Client client(context.executor(), servers, options);
@@ -86,48 +95,45 @@ class Status : public Command {
         co_return wire::readable_server_lines(node.data);
     }
 
-    static std::vector<client::Host> others(const wire::EnsembleLines& ensemble,
-                                            const std::vector<client::Host>& named) {
-        auto members = client_hosts(ensemble);
-        std::erase_if(members, [&](const client::Host& member) {
-            return wire::is_wildcard(member.name) || std::find(named.begin(), named.end(), member) != named.end();
-        });
-        return members;
-    }
-
-    static void show(const std::vector<ServerStatus>& servers, const std::string& health, const Output& output) {
+    static void show(const std::vector<ServerStatus>& servers, const std::string& summary, const Output& output) {
         auto values = Json::array();
         std::vector<std::vector<std::string>> rows{
             {"SERVER", "ROLE", "ZXID", "EPOCH", "LATENCY ms", "CONNECTIONS", "NODES", "VERSION"}};
         for (const auto& server : servers) {
             values.push_back(json_of(server));
-            const auto told = texts_of(server.told);
-            auto row = server.problem.empty()
-                           ? std::vector{text_of(server.host), told.role,        told.zxid,  told.epoch,
-                                         told.latency,         told.connections, told.nodes, told.version}
-                           : std::vector{text_of(server.host),
-                                         (server.alive ? "NOT SERVING: " : "UNREACHABLE: ") + server.problem};
-            rows.push_back(std::move(row));
+            rows.push_back(row_of(server));
         }
-        output.show(values, table_text(rows) + sequence_warning(servers) + (health.empty() ? "" : "\n" + health));
+        output.show(values, table_text(rows) + summary);
     }
 
-    /// The members have the same tree, so one of them speaks for all.
-    static std::string sequence_warning(const std::vector<ServerStatus>& servers) {
-        for (const auto& server : servers) {
-            if (!server.told.sequence_counter) continue;
-            return fmt::format(
-                "\nwarning: a sequence counter is {}. At 100%, sequential creates are refused there: "
-                "delete the node when it is empty, and create it again\n",
-                *server.told.sequence_counter);
-        }
-        return {};
+    static std::vector<std::string> row_of(const ServerStatus& server) {
+        const auto problem = problem_of(server.probe);
+        if (!server.serves())
+            return {text_of(server.host), (server.probe.error.empty() ? "NOT SERVING: " : "UNREACHABLE: ") + problem};
+        const auto told = texts_of(server);
+        std::vector row{text_of(server.host), told.role,        told.zxid,  told.epoch,
+                        told.latency,         told.connections, told.nodes, told.version};
+        if (!problem.empty()) row.push_back("NO WRITES: " + problem);
+        return row;
+    }
+
+    static void add_record(Json& value, const wire::HealthRecord& record) {
+        if (!record.voters.empty()) value["id"] = std::to_underlying(record.id);
+        if (record.history != HistoryId::kNone) value["history"] = history_text(record.history);
+        if (record.leader) value["leader"] = std::to_underlying(*record.leader);
+        value["lag_ms"] = record.lag.count();
+        for (const auto server : record.differing) value["differs_from"].push_back(std::to_underlying(server));
+        value["warnings"] = Json::array();
+        for (const auto& [kind, text] : record.warnings)
+            value["warnings"].push_back({{"kind", wire::kind_name(kind)}, {"text", text}});
     }
 
     static Json json_of(const ServerStatus& server) {
-        Json value{{"server", text_of(server.host)}, {"alive", server.alive}, {"serves", server.problem.empty()}};
-        if (!server.problem.empty()) value["problem"] = server.problem;
-        const auto told = texts_of(server.told);
+        const auto& probe = server.probe;
+        Json value{{"server", text_of(server.host)}, {"alive", probe.error.empty()}, {"serves", server.serves()}};
+        const auto problem = problem_of(probe);
+        if (!problem.empty()) value["problem"] = problem;
+        const auto told = texts_of(server);
         for (const auto& [name, text] : {std::pair{"role", told.role},
                                          {"zxid", told.zxid},
                                          {"epoch", told.epoch},
@@ -138,7 +144,8 @@ class Status : public Command {
                                          {"version", told.version}}) {
             if (!text.empty()) value[name] = number_or_text(text);
         }
-        if (server.told.sequence_counter) value["sequence_counter"] = *server.told.sequence_counter;
+        value["takes_writes"] = problem.empty();
+        if (probe.answer && probe.answer->health) add_record(value, *probe.answer->health);
         if (value.contains("latency_ms")) value["latency_ms"] = latencies(told.latency);
         return value;
     }

@@ -2,6 +2,7 @@
 #include "ops/scaling/carry_out.hpp"
 #include "wire/server_lines.hpp"
 #include "zabctl/command.hpp"
+#include "zabctl/ensemble_status.hpp"
 #include "zabctl/http_lists.hpp"
 #include "znode/path.hpp"
 
@@ -11,6 +12,17 @@
 
 namespace zabd::zabctl {
 namespace {
+
+std::string member_state(const ops::Survey& survey, ServerId id) {
+    if (const auto* answer = survey.answer_of(id)) return answer->refusal().empty() ? answer->role : answer->refusal();
+    switch (survey.health_of(id)) {
+        case ops::MemberHealth::kServes: return "serves";
+        case ops::MemberHealth::kNotServing: return "not synchronised with the leader";
+        case ops::MemberHealth::kUnreachable: return "unreachable";
+        case ops::MemberHealth::kUnknown: break;
+    }
+    return "unknown";
+}
 
 class MembersCommand : public Command {
     std::string action_;
@@ -47,16 +59,24 @@ class MembersCommand : public Command {
         auto* client = co_await context.root_client();
         const std::string path(znode::kConfigPath);
         const auto node = co_await at(path, client->get(path));
+        const auto lines = wire::readable_server_lines(node.data);
+        auto servers = co_await ask_named(context);
+        co_await ask_others(context, lines, servers);
+        const auto survey = survey_of(lines, servers);
         auto members = Json::array();
-        for (const auto& [id, member] : wire::readable_server_lines(node.data).servers) {
+        for (const auto& [id, member] : lines.servers) {
             const auto host = ops::client_host(member);
             members.push_back({{"id", static_cast<std::uint32_t>(id)},
                                {"role", member.observer ? "observer" : "participant"},
                                {"addresses", wire::addresses_text(member)},
-                               {"client", host ? Json(text_of(*host)) : Json()}});
+                               {"client", host ? Json(text_of(*host)) : Json()},
+                               {"state", member_state(survey, id)}});
         }
-        const auto table = json_table(
-            members, {{"id", "ID"}, {"role", "ROLE"}, {"addresses", "FOR MEMBERS"}, {"client", "FOR CLIENTS"}});
+        const auto table = json_table(members, {{"id", "ID"},
+                                                {"role", "ROLE"},
+                                                {"addresses", "FOR MEMBERS"},
+                                                {"client", "FOR CLIENTS"},
+                                                {"state", "STATE"}});
         context.output.show(members, members.empty() ? "no members: the server is standalone" : table);
     }
 

@@ -1,0 +1,106 @@
+// The core's part of the health record. Whether the server takes writes is asked of the checks that admit them.
+#include "base/text.hpp"
+#include "core/core_impl.hpp"
+#include "core/inspect/inspect.hpp"
+#include "zab/ensemble_id.hpp"
+#include "znode/sequence_counter.hpp"
+
+#include <string>
+
+namespace zabd::core {
+namespace {
+
+using wire::HealthRecord;
+
+/// A server takes writes if it would admit one of this size.
+constexpr std::size_t kSmallWriteBytes = 1024;
+/// Longer than the slowest syncs with which an ensemble still works.
+constexpr Millis kWriteStallMax{5000};
+constexpr std::size_t kLongListsNamed = 3;
+constexpr auto kFullDiskText = "the disk is full. Free at least one log segment (preAllocSize)";
+
+std::string unserved_text(const Status& status, const zab::Participant& zab) {
+    if (status.state == ServerState::kReadOnly) return "no quorum: only read-only clients are served";
+    if (status.partitioned) return "no quorum: heartbeats of the leader or of its followers are missing";
+    if (status.lag > zab::Lag::kSlow)
+        return "the server lags by " + std::to_string(status.lag.count()) + " ms: check its disk and network";
+    const auto why = zab.why_not_serving();
+    if (status.state != ServerState::kLooking) return why.empty() ? "the server is catching up" : why;
+    return why.starts_with("no leader") ? "there is " + why : "there is no leader: " + why;
+}
+
+std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline, const Member& member,
+                                                   Millis stalled) {
+    using enum wire::RefusalKind;
+    if (!status.serving || status.state == ServerState::kLooking || status.state == ServerState::kReadOnly)
+        return {{kNotServing, unserved_text(status, pipeline.zab())}};
+    if (!member.has_room_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
+    if (stalled > kWriteStallMax)
+        return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
+                               " s. Check the disks of the members, and the network"}};
+    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) < kSmallWriteBytes)
+        return {{kMemory, "the tree has no memory to grow. Delete nodes, or raise zabd.memoryMaxMiB"}};
+    return std::nullopt;
+}
+
+void add_members(HealthRecord& record, const zab::Participant& zab) {
+    const auto& membership = zab.members().committed().membership;
+    record.voters = membership.voters();
+    record.observers = membership.observers();
+    for (const auto& learner : zab.learners()) {
+        if (learner.up_to_date)
+            record.learners.push_back(
+                {learner.server, wire::txns_behind(zab.zxid_proposed(), learner.acked), learner.lag});
+    }
+    for (const auto& [server, zxid] : zab.review().differing()) record.differing.insert(server);
+}
+
+void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto& shown) {
+    if (const auto fullest = tree.inventory().fullest_sequence(); fullest.percent >= znode::kSequenceWarningPercent)
+        record.warnings.push_back({wire::WarningKind::kSequence,
+                                   "a sequence counter is " + std::to_string(fullest.percent) + "% used at " +
+                                       shown(tree.path_of(tree.at(fullest.slot))) +
+                                       ". At 100%, sequential creates are refused there: delete the node when it is "
+                                       "empty, and create it again"});
+    std::size_t named = 0;
+    for (const auto& path : tree.store().long_lists()) {
+        if (++named > kLongListsNamed) break;
+        const auto bytes = tree.store().child_list_bytes(*tree.find(path));
+        record.warnings.push_back({wire::WarningKind::kChildList,
+                                   "the child list of " + shown(path) + " takes " + std::to_string(bytes >> 10) +
+                                       " KiB. Java clients fail on more than 1024 KiB: delete children, or raise "
+                                       "the clients' jute.maxbuffer"});
+    }
+}
+
+}  // namespace
+
+HealthRecord Core::health() const {
+    const auto& pipeline = impl_->pipeline_;
+    const auto& zab = pipeline.zab();
+    const auto figures = status();
+    HealthRecord record{.id = impl_->options_.server,
+                        .epoch = figures.epoch,
+                        .leader = figures.leader,
+                        .lag = figures.lag,
+                        .refusal = write_refusal(figures, pipeline, impl_->member_, impl_->progress_.stalled())};
+    if (!zab.hard_state().mixed()) record.history = zab::lineage_of(zab.hard_state(), zab.zxid_proposed()).id;
+    if (!pipeline.alone()) add_members(record, zab);
+
+    if (zab.disk_full()) record.warnings.push_back({wire::WarningKind::kDiskFull, kFullDiskText});
+    if (auto text = pipeline.proposer().state_room().shortage(pipeline.state_bytes()); !text.empty())
+        record.warnings.push_back({wire::WarningKind::kMemory, std::move(text)});
+    if (figures.digest_mismatches != 0)
+        record.warnings.push_back({wire::WarningKind::kDamage,
+                                   "the tree has differed from that of a ZooKeeper leader. See this server's log"});
+    // As far as an unauthenticated client could find the node.
+    add_node_warnings(record, pipeline.state().tree, [this](const std::string& path) {
+        const bool may_list = impl_->options_.enforced_schemes.empty() && is_whole();
+        const auto shown = may_list ? inspect().shown_path(path, {}) : std::string(kHiddenRest);
+        if (!shown.ends_with(kHiddenRest)) return printable(shown);
+        return printable(shown.substr(0, shown.size() - kHiddenRest.size())) + "/...";
+    });
+    return record;
+}
+
+}  // namespace zabd::core

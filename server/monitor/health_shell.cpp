@@ -1,0 +1,106 @@
+#include "server/monitor/health_shell.hpp"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+namespace zabd::server {
+namespace {
+
+using HealthWarnings = std::vector<wire::HealthRecord::Warning>;
+
+void warn_of_certificates(HealthWarnings& warnings, const ServerFigures& figures) {
+    constexpr std::chrono::days kNotice{14};
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    for (const auto& [port, end] : figures.certificates_expire) {
+        if (end - now > kNotice) continue;
+        const auto days = std::chrono::ceil<std::chrono::days>(end - now).count();
+        const auto when = days <= 0   ? "has expired"
+                          : days == 1 ? "expires within a day"
+                                      : fmt::format("expires within {} days", days);
+        warnings.push_back(
+            {wire::WarningKind::kCertificate,
+             fmt::format("the certificate of the {} port, or one of its CAs, {}. Renew it", port, when)});
+    }
+}
+
+/// The archive is stale once it has missed this many of its intervals: five minutes by default.
+void warn_of_archive(HealthWarnings& warnings, const ArchiveFigures& archive, Millis interval) {
+    constexpr int kIntervalsMissed = 30;
+    if (Millis(archive.lag_ms) <= std::min<Millis>(kIntervalsMissed * interval, interval + std::chrono::minutes(5)))
+        return;
+    warnings.push_back({wire::WarningKind::kArchive,
+                        fmt::format("the archive is {} s behind. See this server's log, and repair the archive's "
+                                    "directory or command",
+                                    archive.lag_ms / 1000)});
+}
+
+/// Space is short below what the server's next files need, or below a tenth of a disk of usual size.
+void warn_of_space(HealthWarnings& warnings, std::string_view key, const std::filesystem::path& directory,
+                   std::uint64_t needed_bytes) {
+    constexpr std::uint64_t kPlentyBytes = std::uint64_t{2} << 30;
+    std::error_code error;
+    const auto space = std::filesystem::space(directory, error);
+    if (error || space.available >= std::max(needed_bytes, std::min<std::uint64_t>(space.capacity / 10, kPlentyBytes)))
+        return;
+    warnings.push_back(
+        {wire::WarningKind::kDiskSpace,
+         fmt::format("the disk of {} has only {} MiB free. Free space, or enlarge it", key, space.available >> 20)});
+}
+
+}  // namespace
+
+void HealthShell::complete(wire::HealthRecord& record, const ServerFigures& figures, Millis age_max) {
+    collect_check();
+    const bool fresh = files_ && std::chrono::steady_clock::now() - files_->checked_at <= age_max;
+    if (!fresh && !running_.valid() && restart_check_) begin_check(figures);
+    record.checking = running_.valid();
+
+    auto& warnings = record.warnings;
+    warn_of_certificates(warnings, figures);
+    if (figures.archive) warn_of_archive(warnings, *figures.archive, config_.backup.log_interval);
+    if (figures.checks.damaged)
+        warnings.push_back({wire::WarningKind::kDamage, "its files are damaged. See its log before you stop it"});
+    if (files_) warnings.insert(warnings.end(), files_->warnings.begin(), files_->warnings.end());
+}
+
+/// A rewrite of the checkpoint needs its size once more, and the log allocates a segment ahead.
+void HealthShell::begin_check(const ServerFigures& figures) {
+    const auto check = [could_restart = restart_check_, data = config_.data_dir, log = config_.log_dir,
+                        data_bytes = figures.checkpoint_bytes, log_bytes = 2 * config_.log_segment_bytes] {
+        Files files;
+        warn_of_space(files.warnings, "dataDir", data, data_bytes + (data == log ? log_bytes : 0));
+        if (data != log) warn_of_space(files.warnings, "dataLogDir", log, log_bytes);
+        if (const auto able = could_restart(); !able) {
+            files.restart_error = able.error().where;
+            files.warnings.push_back({wire::WarningKind::kRestart,
+                                      "it would not start, or not work, after a restart. Run zabd --check there"});
+        }
+        files.checked_at = std::chrono::steady_clock::now();
+        return files;
+    };
+    try {
+        running_ = std::async(std::launch::async, check);
+    } catch (const std::system_error& error) {
+        spdlog::debug("no thread to check the files: {}", error.what());
+    }
+}
+
+void HealthShell::collect_check() {
+    if (!running_.valid() || running_.wait_for(Millis(0)) != std::future_status::ready) return;
+    auto files = running_.get();
+    if (!files.restart_error.empty() && (!files_ || files_->restart_error != files.restart_error))
+        spdlog::warn("a restart now would report: {}", files.restart_error);
+    files_ = std::move(files);
+}
+
+void HealthShell::stop() {
+    restart_check_ = nullptr;
+    if (running_.valid()) running_.wait_for(std::chrono::seconds(1));
+}
+
+}  // namespace zabd::server

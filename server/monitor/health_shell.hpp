@@ -1,0 +1,53 @@
+// Adds to the core's health record what needs files or a date: certificates, the archive, free space, and whether the
+// server could restart now.
+//
+// Files     are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait:
+//           it has the last results, and says that a check is running.
+// Threads   the io thread only. The destructor waits for a running check.
+#pragma once
+
+#include "base/result.hpp"
+#include "server/config/config.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "wire/health_record.hpp"
+
+#include <chrono>
+#include <functional>
+#include <future>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace zabd::server {
+
+class HealthShell {
+public:
+    /// Whether a new process would start and work with the files as they are now. Called on another thread, and
+    /// must not throw.
+    using RestartCheck = std::function<Result<void>()>;
+
+    explicit HealthShell(const Config& config) : config_(config) {}
+
+    void set_restart_check(RestartCheck check) { restart_check_ = std::move(check); }
+    /// Begins a check of the files if the last one is older than `age_max`.
+    void complete(wire::HealthRecord& record, const ServerFigures& figures, Millis age_max);
+    /// Before the data directory is closed, whose lock a check tries. It does not wait long for one that hangs.
+    void stop();
+
+private:
+    struct Files {
+        std::chrono::steady_clock::time_point checked_at{};
+        std::vector<wire::HealthRecord::Warning> warnings{};
+        std::string restart_error{};  // for the log only, because it names files
+    };
+
+    void begin_check(const ServerFigures& figures);
+    void collect_check();
+
+    const Config& config_;
+    RestartCheck restart_check_;
+    std::optional<Files> files_;
+    std::future<Files> running_;
+};
+
+}  // namespace zabd::server

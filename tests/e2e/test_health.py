@@ -1,0 +1,157 @@
+"""zabctl status, /readyz and the page's data in states where servers answer, and yet something is wrong."""
+
+import json
+import pathlib
+from typing import Any
+
+import pytest
+
+import harness
+import wire
+from admin import admin_server
+from admin_ensemble import AdminEnsemble
+from bad_disks import BadDiskEnsemble
+from bulk import in_multis
+from ensemble import WORDS, Ensemble
+from secured import Certificates, secure_settings
+from small_disk import SmallDisk
+from status_judge import judge, status
+from waiting import eventually
+from wire import Err, Mode, Op
+
+pytestmark = pytest.mark.usefixtures("only_zabd")
+
+
+def warnings_of(server: Any) -> dict[str, str]:
+    [told] = json.loads(status([server], "--json", "--named").stdout)
+    return {warning["kind"]: warning["text"] for warning in told.get("warnings", [])}
+
+
+def await_warning(server: Any, kind: str) -> str:
+    return eventually(lambda: warnings_of(server).get(kind), lambda: server.word("hlth"))
+
+
+def await_no_warning(server: Any, kind: str) -> None:
+    eventually(lambda: f"Warning: {kind}:" not in server.word("hlth"), lambda: server.word("hlth"))
+
+
+class WithLoner(AdminEnsemble):
+    """Server 3 lists only itself, at ports where the others do not look."""
+
+    def _server_lines(self, seen_by: int, ports: dict[int, list[int]]) -> dict[str, str]:
+        own = {3: [harness.free_port(), harness.free_port(), ports[3][2]]}
+        return dict(super()._server_lines(seen_by, own if seen_by == 3 else ports))
+
+
+def test_two_leaders_are_red(tmp_path: pathlib.Path) -> None:
+    ensemble = WithLoner(tmp_path, standaloneEnabled="false")
+    try:
+        ensemble.launch(1, 2, 3)
+        ensemble.eventually(lambda: all(ensemble.modes().values()), "not all serve")
+        judge(list(ensemble.members.values()), green=False)
+        eventually(lambda: "the servers disagree" in status([ensemble[1]]).stdout)
+        shown = ensemble.await_overview(1, lambda seen: "the servers disagree" in seen["health"]["text"])
+        assert shown["health"]["level"] == "critical"
+    finally:
+        ensemble.kill_all()
+
+
+def test_hung_disks_and_a_lost_quorum_are_red_while_they_last(tmp_path: pathlib.Path) -> None:
+    with BadDiskEnsemble(tmp_path, syncLimit=2000) as ensemble:
+        servers, leader = list(ensemble.members.values()), ensemble.await_all_in()
+        for follower in ensemble.others(leader):
+            ensemble.spoil_disk(follower, "hung")
+        judge([ensemble[leader]], green=False)
+        eventually(lambda: "writes fail: no write has completed for" in status(servers).stdout)
+        ensemble.mend_disks()
+        judge(servers, green=True)
+        ensemble.kill(2, 3)
+        judge(servers[:1], green=False)
+        eventually(lambda: "there is no leader yet: not heard: server=2" in status(servers).stdout)
+
+
+class WithoutClientPorts(Ensemble):
+    def _server_line(self, number: int, quorum_port: int, election_port: int, client_port: int) -> str:
+        return f"{harness.HOST}:{quorum_port}:{election_port}"
+
+
+def test_the_leader_speaks_for_members_that_cannot_be_asked(tmp_path: pathlib.Path) -> None:
+    with WithoutClientPorts(tmp_path) as ensemble:
+        leader, (follower, _) = ensemble.await_roles()
+
+        def outcome() -> tuple[int, str]:
+            result = status([ensemble[leader]])
+            return result.returncode, result.stdout.splitlines()[-1]
+        eventually(lambda: outcome() == (0, "all 3 servers serve"), outcome)
+        ensemble.kill(follower)
+        eventually(lambda: outcome() == (1, f"server {follower} does not serve: one more loss stops writes"), outcome)
+
+
+def test_a_disk_warns_before_it_refuses(tmp_path: pathlib.Path) -> None:
+    if not SmallDisk.available(tmp_path / "disk"):
+        pytest.skip("mounting needs root")
+    with (SmallDisk(tmp_path / "disk", mebibytes=48) as disk,
+          admin_server(tmp_path, {**WORDS, "dataDir": disk.path / "data", "preAllocSize": 4096}) as server):
+        assert "warning" not in judge([server], green=True)
+        disk.fill()
+        assert "dataDir has only 0 MiB free" in await_warning(server, "disk_space")
+        with wire.open_session(server) as link:
+            for size in (50_000, 10):
+                while link.call(Op.SET_DATA, wire.set_data("/", bytes(size))).err == Err.OK:
+                    pass
+        judge([server], green=False)
+        eventually(lambda: "writes fail: the disk is full" in status([server]).stdout)
+        assert server.http("GET", "/readyz").status == 503
+        disk.empty()
+        judge([server], green=True)
+        eventually(lambda: server.http("GET", "/readyz").status == 200)
+
+
+def test_a_full_tree_is_red_but_ready_for_deletes(tmp_path: pathlib.Path) -> None:
+    with admin_server(tmp_path, {**WORDS, "zabd.memoryMaxMiB": 96}) as server:
+        with wire.open_session(server) as link:
+            link.result(Op.CREATE, wire.create("/large", bytes(500_000)))
+            for size in (500_000, 20_000, 500):
+                while link.call(Op.CREATE, wire.create("/n", bytes(size), flags=Mode.SEQUENTIAL)).err == Err.OK:
+                    pass
+        judge([server], green=False)
+        assert "zabd.memoryMaxMiB" in await_warning(server, "memory")
+        eventually(lambda: server.http("GET", "/readyz").status == 200)
+        assert server.http("DELETE", "/api/v1/tree/large?version=-1").status == 200
+        judge([server], green=True)
+
+
+def test_a_long_child_list_is_named_also_after_a_restart(tmp_path: pathlib.Path) -> None:
+    with harness.zabd(tmp_path) as server:
+        with wire.open_session(server) as link:
+            link.result(Op.CREATE, wire.create("/queue"))
+            in_multis(link, Op.CREATE, [wire.create(f"/queue/{number:01020}") for number in range(768)])
+        assert await_warning(server, "child_list").startswith("the child list of /queue takes 768 KiB")
+        server.restart()
+        await_warning(server, "child_list")
+        with wire.open_session(server) as link:
+            link.result(Op.DELETE, wire.delete(f"/queue/{0:01020}"))
+        await_no_warning(server, "child_list")
+
+
+def test_certificate_archive_and_next_start_warn_and_stay_green(certificates: Certificates,
+                                                                tmp_path: pathlib.Path) -> None:
+    store, archive = tmp_path / "store.pem", tmp_path / "archive"
+    store.write_bytes(certificates.authority.issue("ending", hosts=["127.0.0.1"], days=3).pem.read_bytes())
+    settings = {**secure_settings(certificates), "ssl.keyStore.location": store, "zabd.archive.directory": archive,
+                "zabd.archive.logIntervalMs": 100}
+    with admin_server(tmp_path, settings) as server:
+        assert "client port, or one of its CAs, expires within 3 days" in await_warning(server, "certificate")
+        await_warning(server, "archive")
+        archive.mkdir()
+        await_no_warning(server, "archive")
+        for file, text in ((store, "lost"), (server.config_file, server.config_file.read_text() + "tickTime=secret\n")):
+            await_no_warning(server, "restart")
+            before = file.read_text()
+            file.write_text(text)
+            assert "zabd --check" in await_warning(server, "restart")
+            assert "secret" not in server.word("hlth") and str(tmp_path) not in server.word("hlth")
+            judge([server], green=True)
+            server.await_answer("/api/v1/ensemble", lambda seen: "zabd --check" in "".join(seen["warnings"]))
+            file.write_text(before)
+        server.await_in_log("a restart now would report: .*tickTime")

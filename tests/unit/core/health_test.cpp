@@ -1,0 +1,61 @@
+// The health record says that writes fail just when they do.
+#include "tests/catch.hpp"
+#include "tests/unit/core/server.hpp"
+
+#include <string>
+
+namespace zabd::core::test {
+namespace {
+
+std::string refusal_name(Server& server) {
+    const auto refusal = server.core().health().refusal;
+    return refusal ? std::string(wire::kind_name(refusal->kind)) : "none";
+}
+
+TEST_CASE("the health record follows the room in the log", "[core][health]") {
+    Server server;
+    const auto session = server.connect();
+    server.set_log_room(200 << 10);
+    CHECK(refusal_name(server) == "disk");
+    CHECK(server.create(session, "/a") == wire::ErrorCode::kSystemError);
+    server.set_log_room(20 << 20);
+    CHECK(refusal_name(server) == "none");
+    CHECK(server.create(session, "/a") == wire::ErrorCode::kOk);
+}
+
+TEST_CASE("the health record warns of memory before it refuses", "[core][health]") {
+    auto options = default_options();
+    options.state_bytes_max = 100'000;
+    Server server(options);
+    const auto session = server.connect();
+    bool warned = false;
+    for (int n = 0; refusal_name(server) == "none"; ++n) {
+        warned = server.core().health().warning(wire::WarningKind::kMemory) != nullptr;
+        REQUIRE(server.create(session, "/" + std::to_string(n), {}, std::string(500, 'x')) == wire::ErrorCode::kOk);
+        server.advance(Millis(100));
+    }
+    CHECK(warned);
+    CHECK(refusal_name(server) == "memory");
+    CHECK(server.create(session, "/last", {}, std::string(1024, 'x')) == wire::ErrorCode::kSystemError);
+}
+
+TEST_CASE("a hung disk shows in the health record once a write has waited for it", "[core][health]") {
+    Server server;
+    const auto wait = [&](int seconds) {
+        for (int tick = 0; tick < 10 * seconds; ++tick) server.advance(Millis(100));
+    };
+    wait(10);
+    const auto session = server.connect();
+    server.set_disk_syncs(false);
+    server.ask(session, 1, wire::OpCode::kCreate, Server::create_request("/a"));
+    wait(4);
+    CHECK(refusal_name(server) == "none");
+    wait(2);
+    CHECK(refusal_name(server) == "stalled");
+    server.set_disk_syncs(true);
+    wait(1);
+    CHECK(refusal_name(server) == "none");
+}
+
+}  // namespace
+}  // namespace zabd::core::test

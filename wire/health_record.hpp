@@ -1,0 +1,87 @@
+// What a server says of its own health. The core makes the record, the shells add to its warnings, and /readyz, zabctl,
+// the page and the metrics display it.
+//
+// Format    Lines of "Name: value", after those of srvr (docs/monitoring.md). A reader skips names that it does not know.
+// Public    Whoever reaches a client port can read it. So texts name no file, no setting's value and no hidden node.
+#pragma once
+
+#include "base/ids.hpp"
+#include "base/lineage.hpp"
+#include "base/time.hpp"
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::wire {
+
+/// kOther, here and below: of a later release.
+enum class RefusalKind : std::uint8_t { kNotServing, kStalled, kDisk, kMemory, kOther };
+inline constexpr std::array<std::string_view, 4> kRefusalNames{"not_serving", "stalled", "disk", "memory"};
+
+enum class WarningKind : std::uint8_t {
+    kDiskFull,
+    kDiskSpace,
+    kMemory,
+    kSequence,
+    kChildList,
+    kCertificate,
+    kArchive,
+    kDamage,
+    kRestart,
+    kOther,
+};
+inline constexpr std::array<std::string_view, 9> kWarningNames{
+    "disk_full", "disk_space", "memory", "sequence", "child_list", "certificate", "archive", "damage", "restart"};
+
+[[nodiscard]] std::string_view kind_name(RefusalKind kind);
+[[nodiscard]] std::string_view kind_name(WarningKind kind);
+
+struct HealthRecord {
+    template <class Kind>
+    struct Finding {
+        Kind kind{};
+        std::string text;  // one line: the cause, and what to do
+        friend bool operator==(const Finding&, const Finding&) = default;
+    };
+    using Refusal = Finding<RefusalKind>;
+    using Warning = Finding<WarningKind>;
+    struct Learner {
+        ServerId id{};
+        std::uint64_t lag_txns = 0;
+        Millis lag{0};
+        friend bool operator==(const Learner&, const Learner&) = default;
+    };
+
+    ServerId id{};
+    HistoryId history = HistoryId::kNone;  // also none while ZooKeeper is a member, which knows no such id
+    Epoch epoch = 0;
+    std::set<ServerId> voters{};  // empty: it is standalone
+    std::set<ServerId> observers{};
+    std::optional<ServerId> leader{};  // while it serves in an ensemble
+    Millis lag{0};                     // see zab::Lag
+    std::vector<Learner> learners{};   // of a leader: those that are synchronised
+    std::set<ServerId> differing{};    // members that had another digest at the same zxid
+    std::optional<Refusal> refusal{};  // nullopt: it takes writes
+    std::vector<Warning> warnings{};   // what will hurt next
+    bool checking = false;             // the warnings about files are being renewed: ask again for these
+
+    /// Each returns nullptr if there is none.
+    [[nodiscard]] const Learner* learner(ServerId server) const;
+    [[nodiscard]] const Warning* warning(WarningKind kind) const;
+
+    friend bool operator==(const HealthRecord&, const HealthRecord&) = default;
+};
+
+/// Zxids from `behind` to `ahead`. If `behind` is from an older epoch, this is a lower bound.
+[[nodiscard]] std::uint64_t txns_behind(Zxid ahead, Zxid behind);
+
+[[nodiscard]] std::string health_lines(const HealthRecord& record);
+/// nullopt: the text has no record, or not its end. Findings are reduced to printable ASCII.
+[[nodiscard]] std::optional<HealthRecord> parse_health_lines(std::string_view text);
+
+}  // namespace zabd::wire
