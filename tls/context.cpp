@@ -107,16 +107,15 @@ int verify_mode(ClientCertificate wanted) {
 }
 
 int refuse_certificate(X509_STORE_CTX* check, const X509* certificate, const std::string& why) {
-    const auto* connection =
-        static_cast<SSL*>(::X509_STORE_CTX_get_ex_data(check, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
     if (certificate == nullptr) certificate = ::X509_STORE_CTX_get0_cert(check);
-    *static_cast<std::string*>(SSL_get_app_data(connection)) =
+    *static_cast<std::string*>(SSL_get_app_data(connection_of(check))) =
         "the certificate " + subject_of(certificate) + " is refused: " + why;
     return 0;
 }
 
 /// OpenSSL's checks, then revocation of all certificates below the trusted one.
 int verify_chain(X509_STORE_CTX* check, void* revocation) {
+    if (::SSL_get_verify_callback(connection_of(check)) != nullptr) return ::X509_verify_cert(check);
     if (::X509_verify_cert(check) != 1) {
         return refuse_certificate(check, ::X509_STORE_CTX_get_current_cert(check),
                                   ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check)));

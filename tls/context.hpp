@@ -29,6 +29,7 @@ public:
     ~Context();
 
     /// A connection's app data must point to a string, which gets the reason if the peer's certificate is refused.
+    /// A connection with a verify callback of its own gets no reason, and no check of revocation.
     [[nodiscard]] ssl_ctx_st* get() const { return context_.get(); }
     [[nodiscard]] const Options& options() const { return options_; }
     /// Of the own certificate that is shown now; the farthest future without one.

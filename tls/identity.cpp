@@ -1,11 +1,11 @@
 #include "tls/identity.hpp"
 
 #include "base/assert.hpp"
+#include "tls/certificate.hpp"
 
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <ctime>
 #include <tuple>
 
 namespace zabd::tls {
@@ -14,18 +14,13 @@ namespace {
 /// Greater is better.
 std::tuple<bool, bool, bool> rank_of(X509* certificate, Use use) {
     const int purpose = use == Use::kAsServer ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
-    const bool valid = ::X509_cmp_current_time(::X509_get0_notBefore(certificate)) < 0 &&
-                       ::X509_cmp_current_time(::X509_get0_notAfter(certificate)) > 0;
-    return {::X509_check_purpose(certificate, purpose, 0) == 1, valid, ::X509_check_ca(certificate) == 0};
+    return {::X509_check_purpose(certificate, purpose, 0) == 1, is_valid_now(certificate),
+            ::X509_check_ca(certificate) == 0};
 }
 
 }  // namespace
 
-std::chrono::sys_seconds Identity::end() const {
-    std::tm time{};
-    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate.get()), &time);
-    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&time)));
-}
+std::chrono::sys_seconds Identity::end() const { return end_of(certificate.get()); }
 
 std::vector<const Identity*> best_identities(std::span<const Identity> all, Use use) {
     ZABD_ASSERT(!all.empty());

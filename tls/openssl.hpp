@@ -43,6 +43,11 @@ template <class Object, auto free>
             static_cast<std::size_t>(::ASN1_STRING_length(string))};
 }
 
+/// The connection whose peer is being verified.
+[[nodiscard]] inline SSL* connection_of(const X509_STORE_CTX* check) {
+    return static_cast<SSL*>(::X509_STORE_CTX_get_ex_data(check, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
+}
+
 /// Reads the bytes, which must outlive it.
 [[nodiscard]] inline Bio memory_bio(std::string_view bytes) {
     return Bio(::BIO_new_mem_buf(bytes.data(), static_cast<int>(bytes.size())));

@@ -1,24 +1,19 @@
 #include "tls/stream.hpp"
 
 #include "base/host_port.hpp"
+#include "tls/certificate.hpp"
 #include "tls/context.hpp"
 #include "tls/openssl.hpp"
 #include "tls/subject.hpp"
 
 #include <boost/asio/error.hpp>
 #include <openssl/err.h>
-#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <utility>
 
 namespace zabd::tls {
 namespace {
-
-bool is_for_host(X509* certificate, const std::string& host) {
-    if (is_ip_address(host)) return ::X509_check_ip_asc(certificate, host.c_str(), 0) == 1;
-    return ::X509_check_host(certificate, host.c_str(), host.size(), 0, nullptr) == 1;
-}
 
 /// Of the thread's last call of OpenSSL; empty if only the socket failed.
 std::string protocol_failure() {

@@ -1,0 +1,18 @@
+// Questions about a single certificate. Only for this folder's .cpp files.
+#pragma once
+
+#include "tls/openssl.hpp"
+
+#include <chrono>
+#include <string>
+
+namespace zabd::tls {
+
+[[nodiscard]] std::chrono::sys_seconds end_of(const X509* certificate);
+[[nodiscard]] bool is_valid_now(const X509* certificate);
+/// `host`: a name or an address.
+[[nodiscard]] bool is_for_host(X509* certificate, const std::string& host);
+/// By name and signature: after a rotation, two authorities may have one name.
+[[nodiscard]] bool is_signed_by(X509* certificate, const X509* issuer);
+
+}  // namespace zabd::tls
