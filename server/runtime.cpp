@@ -311,6 +311,7 @@ void Runtime::Impl::join_ensemble() {
         config_.set_members(core_->members().committed());
         links.admits_guests = true;
     }
+    security_.follow_own_line();
     peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_, [this](wire::MemberMessage message) {
         if (observer_) observer_->on_message(std::move(message));
     });
@@ -428,6 +429,7 @@ void Runtime::Impl::carry_out(core::Event& output) {
 
 void Runtime::Impl::carry_out(core::MembersChanged&) {
     if (!members_.follow(core_->members(), *peers_)) return;
+    security_.follow_own_line();
     move_client_port();
     if (observer_) observer_->on_members(core_->members().committed());
 }

@@ -45,6 +45,13 @@ Result<void> SecurityShell::open() {
     return check_sasl(config_.sasl);
 }
 
+void SecurityShell::follow_own_line() {
+    if (!quorum_tls_) return;
+    tls::Purpose purpose{.between_members = true};
+    for (const auto& address : config_.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
+    quorum_tls_->set_purpose(std::move(purpose));
+}
+
 net::PeerLinksOptions SecurityShell::for_peers() {
     const auto& sasl = config_.sasl;
     return {.tls = {.endpoint = quorum_tls_.get(),

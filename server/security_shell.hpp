@@ -26,6 +26,8 @@ public:
     SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RecurringLog& log);
 
     Result<void> open();
+    /// Call it when the own server line may have changed: new certificates must name its hosts.
+    void follow_own_line();
 
     /// Null: no TLS for clients.
     [[nodiscard]] tls::Endpoint* client_tls() const { return client_tls_.get(); }

@@ -1,11 +1,13 @@
 #include "tls/context.hpp"
 
+#include "tls/certificate.hpp"
 #include "tls/revocation.hpp"
 #include "tls/stores.hpp"
 #include "tls/subject.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <span>
@@ -44,6 +46,18 @@ int choose_identity(SSL* connection, void* identities) {
     return shown ? 1 : 0;
 }
 
+/// OpenSSL takes the first authority whose name fits, and tries no other. So if no key identifier tells them apart, the
+/// signature does. Not among the certificates that the peer has sent: it could make us verify thousands of pairs.
+int is_issuer(X509_STORE_CTX* check, X509* certificate, X509* issuer) {
+    const int fit = ::X509_check_issued(issuer, certificate);
+    if (fit != X509_V_OK && fit != X509_V_ERR_KEYUSAGE_NO_CERTSIGN) return 0;  // a later check refuses the latter
+    if (::X509_get0_authority_key_id(certificate) != nullptr && ::X509_get0_subject_key_id(issuer) != nullptr) return 1;
+    const auto* sent = ::X509_STORE_CTX_get0_untrusted(check);
+    for (int i = 0; i < sk_X509_num(sent); ++i)
+        if (sk_X509_value(sent, i) == issuer) return 1;
+    return is_signed_by(certificate, issuer) ? 1 : 0;
+}
+
 void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
     auto* store = ::SSL_CTX_get_cert_store(context);
     for (const auto& authority : authorities) {
@@ -52,6 +66,7 @@ void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
     }
     // As in Java, a certificate in the trust store is trusted by itself, without its issuers.
     ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+    ::X509_STORE_set_check_issued(store, is_issuer);
 }
 
 Result<void> limit_protocols(SSL_CTX* context, const std::vector<std::string>& protocols) {
@@ -75,9 +90,22 @@ Result<void> limit_protocols(SSL_CTX* context, const std::vector<std::string>& p
     return {};
 }
 
+/// Filters the list and does not replace it, so that the restrictions of the machine's openssl.cnf stay.
+void keep_forward_secret_ciphers(SSL_CTX* context) {
+    std::string kept;
+    const auto* ciphers = ::SSL_CTX_get_ciphers(context);
+    for (int i = 0; i < sk_SSL_CIPHER_num(ciphers); ++i) {
+        const auto* cipher = sk_SSL_CIPHER_value(ciphers, i);
+        const int exchange = ::SSL_CIPHER_get_kx_nid(cipher);
+        if (exchange == NID_kx_ecdhe || exchange == NID_kx_dhe) kept.append(::SSL_CIPHER_get_name(cipher)).append(":");
+    }
+    if (::SSL_CTX_set_cipher_list(context, kept.c_str()) != 1) ::SSL_CTX_set_options(context, SSL_OP_NO_TLSv1_2);
+    ::ERR_clear_error();
+}
+
 /// TLS 1.3 has a list of its own, with the same names in Java and OpenSSL.
 Result<void> limit_ciphers(SSL_CTX* context, const std::vector<std::string>& suites) {
-    if (suites.empty()) return {};
+    if (suites.empty()) return keep_forward_secret_ciphers(context), Result<void>{};
     std::string for_13;
     std::string for_12;
     for (const auto& suite : suites) {
@@ -171,11 +199,15 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options) {
     return made;
 }
 
-std::chrono::sys_seconds Context::expires() const {
-    if (identities_.empty()) return std::chrono::sys_seconds::max();
-    return std::min(best_identities(identities_, Use::kAsServer).back()->end(),
-                    best_identities(identities_, Use::kAsClient).back()->end());
+ChainEnd Context::chain_end() const {
+    if (identities_.empty()) return {};
+    const auto end_for = [&](Use use) {
+        return chain_ends_[static_cast<std::size_t>(best_identities(identities_, use).back() - identities_.data())];
+    };
+    return std::ranges::min({end_for(Use::kAsServer), end_for(Use::kAsClient)}, {}, &ChainEnd::time);
 }
+
+std::chrono::sys_seconds Context::expires() const { return chain_end().time; }
 
 Result<void> Context::load_stores() {
     if (!options_.key_store.location.empty()) {
@@ -188,9 +220,10 @@ Result<void> Context::load_stores() {
         ::SSL_CTX_set_cert_cb(get(), choose_identity, &identities_);
     }
     if (options_.trusts_system) ::SSL_CTX_set_default_verify_paths(get());
-    if (options_.trust_store.location.empty()) return {};
-    auto trusted = load_trusted(options_.trust_store);
+    auto trusted = options_.trust_store.location.empty() ? Result<Trusted>() : load_trusted(options_.trust_store);
     if (!trusted) return std::unexpected(trusted.error());
+    for (const auto& identity : identities_) chain_ends_.push_back(end_of_chain(identity, trusted->certificates));
+    if (trusted->certificates.empty()) return {};
     trust(get(), trusted->certificates);
     for (const auto& authority : trusted->left_out) untrusted_.push_back(subject_of(authority.get()));
     if (options_.crl || options_.ocsp)

@@ -1,7 +1,7 @@
 // What one side of TLS connections shows and accepts: certificates, protocols, ciphers. Immutable: new certificates make
 // a new context, and connections keep theirs.
 //
-// Defaults  TLS 1.2 and 1.3 with OpenSSL's ciphers, no renegotiation, no compression.
+// Defaults  TLS 1.2 and 1.3 with those of OpenSSL's ciphers that have forward secrecy, no renegotiation, no compression.
 // Errors    ErrorKind::kBadConfig names the file or the value.
 #pragma once
 
@@ -18,6 +18,7 @@ struct ssl_ctx_st;
 namespace zabd::tls {
 
 class Revocation;
+struct ChainEnd;
 struct Identity;
 
 /// Changes whenever a file that the options name is replaced.
@@ -32,7 +33,8 @@ public:
     /// A connection with a verify callback of its own gets no reason, and no check of revocation.
     [[nodiscard]] ssl_ctx_st* get() const { return context_.get(); }
     [[nodiscard]] const Options& options() const { return options_; }
-    /// Of the own certificate that is shown now; the farthest future without one.
+    /// Of the own certificate that is shown now, with its authorities; the farthest future without one.
+    [[nodiscard]] ChainEnd chain_end() const;
     [[nodiscard]] std::chrono::sys_seconds expires() const;
     /// The subjects of authorities that the trust store has, but not as trusted entries.
     [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
@@ -45,6 +47,7 @@ private:
     std::unique_ptr<ssl_ctx_st, void (*)(ssl_ctx_st*)> context_;
     std::unique_ptr<Revocation> revocation_;  // null: not checked
     std::vector<Identity> identities_;
+    std::vector<ChainEnd> chain_ends_;  // one for each identity
     std::vector<std::string> untrusted_;
 };
 

@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 #include "tls/context.hpp"
 #include "tls/handshaking.hpp"
+#include "tls/identity.hpp"
 #include "tls/stream.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -93,6 +94,10 @@ public:
         return context_->expires();
     }
 
+    void set_purpose(Purpose purpose) {
+        asio::post(workers_.front().io(), [this, purpose = std::move(purpose)] { purpose_ = purpose; });
+    }
+
 private:
     void look_later() {
         warn_of_end();
@@ -104,11 +109,19 @@ private:
         });
     }
 
+    [[nodiscard]] Result<std::shared_ptr<const Context>> open_tested() const {
+        auto context = Context::open(options_.tls);
+        if (!context) return context;
+        const auto flaw = new_flaw(self_test(*context_, purpose_), self_test(**context, purpose_));
+        if (flaw) return failure(ErrorKind::kBadConfig, flaw->text);
+        return context;
+    }
+
     void look() {
         const auto state = state_of_files(options_.tls);
         if (state == state_) return;
-        auto context = Context::open(options_.tls);
-        if (!context) {  // the files may be half written: look again, but complain once
+        auto context = open_tested();
+        if (!context) {  // the files may be half written, or not valid yet: look again, but complain once
             if (std::exchange(state_refused_, state) != state)
                 options_.on_warning("new certificates are not used: " + context.error().where);
             return;
@@ -121,19 +134,20 @@ private:
 
     void warn_of_end() {
         const auto now = std::chrono::time_point_cast<std::chrono::seconds>(system_clock::now());
-        const auto end = expires();
+        const auto [end, authority] = context_->chain_end();
         if (end - now > kExpiresSoon || now - warned_ < kWarnEvery) return;
         warned_ = now;
         const auto hours = std::chrono::duration_cast<std::chrono::hours>(end - now).count();
-        options_.on_warning(options_.tls.key_store.location.string() +
-                            (end > now ? ": the certificate expires in " + std::to_string(hours) + " hours"
-                                       : std::string(": the certificate has expired")));
+        options_.on_warning(options_.tls.key_store.location.string() + ": the certificate" +
+                            (authority.empty() ? "" : " of its CA " + authority) +
+                            (end > now ? " expires in " + std::to_string(hours) + " hours" : " has expired"));
     }
 
     const EndpointOptions options_;
     mutable std::mutex mutex_;                // guards context_ and next_
-    std::shared_ptr<const Context> context_;  // for new connections
+    std::shared_ptr<const Context> context_;  // for new connections. The first worker sets it, and reads it freely
     // Only for the first worker:
+    Purpose purpose_;
     std::string state_;
     std::string state_refused_;
     std::chrono::sys_seconds warned_{};
@@ -172,6 +186,8 @@ void Endpoint::accept(int socket, HandshakeOptions options, OnDone done) {
 void Endpoint::connect(int socket, const std::string& host, std::chrono::milliseconds timeout, OnDone done) {
     impl_->start(socket, Stream::Side::kClient, {.timeout = timeout, .hosts = {host}}, std::move(done));
 }
+
+void Endpoint::set_purpose(Purpose purpose) { impl_->set_purpose(std::move(purpose)); }
 
 std::chrono::sys_seconds Endpoint::expires() const { return impl_->expires(); }
 

@@ -3,13 +3,14 @@
 //
 // Threads   Handshakes run on threads of this object: the keys' arithmetic takes longer than a thousand requests, and
 //           whoever serves clients shall not wait for it. The functions may be called from any thread.
-// Reload    The files are looked at every few seconds. What cannot be used is reported, and the old certificates stay.
-//           Open connections keep theirs.
+// Reload    The files are looked at every few seconds. If they cannot be used, or have a flaw (self_test.hpp) that those
+//           in use have not, that is reported, and the old certificates stay. Open connections keep theirs.
 // Sockets   stay the caller's. To break off a handshake, shut the socket down.
 #pragma once
 
 #include "base/result.hpp"
 #include "tls/options.hpp"
+#include "tls/self_test.hpp"
 
 #include <chrono>
 #include <functional>
@@ -60,7 +61,10 @@ public:
     /// As the client of `host`.
     void connect(int socket, const std::string& host, std::chrono::milliseconds timeout, OnDone done);
 
-    /// When the certificate in use ends.
+    /// For the test of new files. Without a call, they are tested as for clients.
+    void set_purpose(Purpose purpose);
+
+    /// When the certificate in use expires, or one of its authorities if that is earlier.
     [[nodiscard]] std::chrono::sys_seconds expires() const;
 
 private:

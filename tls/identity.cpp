@@ -2,11 +2,14 @@
 
 #include "base/assert.hpp"
 #include "tls/certificate.hpp"
+#include "tls/subject.hpp"
 
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
+#include <utility>
 
 namespace zabd::tls {
 namespace {
@@ -18,7 +21,30 @@ std::tuple<bool, bool, bool> rank_of(X509* certificate, Use use) {
             ::X509_check_ca(certificate) == 0};
 }
 
+/// `path` leads from the identity's certificate to the one whose issuers are looked for.
+ChainEnd end_above(std::vector<X509*>& path, std::span<const Certificate> trusted, std::span<const Certificate> sent) {
+    auto* certificate = path.back();
+    ChainEnd own{end_of(certificate), path.size() == 1 ? std::string() : subject_of(certificate)};
+    if (is_signed_by(certificate, certificate)) return own;
+    std::optional<ChainEnd> latest;
+    const auto follow = [&](const Certificate& issuer, std::span<const Certificate> further) {
+        if (std::ranges::count(path, issuer.get()) != 0 || !is_signed_by(certificate, issuer.get())) return;
+        path.push_back(issuer.get());
+        if (auto end = end_above(path, trusted, further); !latest || end.time > latest->time) latest = std::move(end);
+        path.pop_back();
+    };
+    for (const auto& issuer : trusted) follow(issuer, {});
+    if (!latest)
+        for (const auto& issuer : sent) follow(issuer, sent);
+    return latest && latest->time < own.time ? *latest : own;
+}
+
 }  // namespace
+
+ChainEnd end_of_chain(const Identity& identity, std::span<const Certificate> trusted) {
+    std::vector path{identity.certificate.get()};
+    return end_above(path, trusted, identity.chain);
+}
 
 std::chrono::sys_seconds Identity::end() const { return end_of(certificate.get()); }
 

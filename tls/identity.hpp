@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace zabd::tls {
@@ -19,6 +20,16 @@ struct Identity {
 
     [[nodiscard]] std::chrono::sys_seconds end() const;
 };
+
+/// Of the certificate in a chain that expires first.
+struct ChainEnd {
+    std::chrono::sys_seconds time = std::chrono::sys_seconds::max();
+    std::string authority{};  // its subject; empty: it is the identity's own certificate
+};
+
+/// An issuer among the `trusted` wins over one in the identity's chain, as in a handshake. If an authority has several
+/// certificates, the chain that lasts longest counts.
+[[nodiscard]] ChainEnd end_of_chain(const Identity& identity, std::span<const Certificate> trusted);
 
 enum class Use { kAsServer, kAsClient };
 

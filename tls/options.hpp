@@ -24,7 +24,7 @@ struct Options {
     Store trust_store;  // needed to verify the other side
     ClientCertificate client_certificate = ClientCertificate::kNeed;
     std::vector<std::string> protocols;      // "TLSv1.2", "TLSv1.3"; empty: both
-    std::vector<std::string> cipher_suites;  // in Java's or OpenSSL's spelling; empty: OpenSSL's choice
+    std::vector<std::string> cipher_suites;  // in Java's or OpenSSL's spelling; empty: those with forward secrecy
     bool trusts_system = false;              // the machine's authorities are trusted, too
     bool checks_server_host = true;          // a server's certificate must be for the host that was dialled
     bool checks_client_host = false;         // a client's certificate must be for a host that the server expects

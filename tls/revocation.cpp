@@ -52,10 +52,15 @@ Owned<X509_STORE, X509_STORE_free> store_with(X509* issuer) {
     return store;
 }
 
-/// OpenSSL chooses the list, and checks its signature, scope and dates.
+/// Of the lists that the issuer has signed, OpenSSL chooses one and checks its scope and dates. By itself it would also
+/// choose that of another authority with the same name.
 Result<bool> is_listed(X509* certificate, X509* issuer, const std::vector<RevocationList>& lists) {
     const auto store = store_with(issuer);
-    for (const auto& list : lists) ::X509_STORE_add_crl(store.get(), list.get());
+    for (const auto& list : lists) {
+        const bool named = ::X509_NAME_cmp(::X509_CRL_get_issuer(list.get()), ::X509_get_subject_name(issuer)) == 0;
+        if (named && (lists.size() == 1 || ::X509_CRL_verify(list.get(), ::X509_get0_pubkey(issuer)) == 1))
+            ::X509_STORE_add_crl(store.get(), list.get());
+    }
     ::X509_STORE_set_flags(store.get(), X509_V_FLAG_CRL_CHECK);
     const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(::X509_STORE_CTX_new());
     ::X509_STORE_CTX_init(check.get(), store.get(), certificate, nullptr);

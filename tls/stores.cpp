@@ -1,5 +1,6 @@
 #include "tls/stores.hpp"
 
+#include "tls/certificate.hpp"
 #include "tls/store_contents.hpp"
 
 #include <openssl/err.h>
@@ -70,10 +71,10 @@ bool has_certificate(const std::vector<Certificate>& list, const Certificate& wa
 std::vector<Certificate> issuers_of(X509* own, const StoreContents& contents) {
     std::vector<Certificate> chain;
     for (std::size_t next = 0; next <= chain.size(); ++next) {
-        const auto* issuer = ::X509_get_issuer_name(next == 0 ? own : chain[next - 1].get());
+        auto* issued = next == 0 ? own : chain[next - 1].get();
         for (const auto* list : {&contents.certificates, &contents.trusted}) {
             for (const auto& one : *list) {
-                const bool issues = ::X509_NAME_cmp(::X509_get_subject_name(one.get()), issuer) == 0;
+                const bool issues = is_signed_by(issued, one.get());
                 if (issues && ::X509_cmp(one.get(), own) != 0 && !has_certificate(chain, one))
                     chain.push_back(shared(one));
             }

@@ -82,7 +82,7 @@ class Authority:
                 "-keyout", self._key, "-out", self.certificate)
 
     def issue(self, name: str, hosts: Sequence[str] = (), subject: str = "", days: float = 30,
-              rsa: bool = False, extension: str = "") -> Certificate:
+              rsa: bool = False, extension: str = "", begins_in_days: float = -40) -> Certificate:
         """`days` below 0: it ended so many days ago. `subject` as in "/O=Example/CN=app"; default: /CN=NAME."""
         made = Certificate(self._directory, name)
         request = self._directory / f"{name}.csr"
@@ -93,12 +93,19 @@ class Authority:
                 *(["-addext", f"subjectAltName={names}"] if names else []),
                 *(["-addext", extension] if extension else []))
         now = datetime.datetime.now(datetime.timezone.utc)
-        begin, end = now - datetime.timedelta(days=40), now + datetime.timedelta(days=days)
+        begin, end = now + datetime.timedelta(days=begins_in_days), now + datetime.timedelta(days=days)
         openssl("ca", "-batch", "-notext", "-config", self._config, "-cert", self.certificate, "-keyfile", self._key,
                 "-in", request, "-out", made.certificate, "-utf8", "-startdate", begin.strftime("%Y%m%d%H%M%SZ"),
                 "-enddate", end.strftime("%Y%m%d%H%M%SZ"))
         write_private(made.pem, made.key.read_text() + made.certificate.read_text())
         openssl("pkcs12", "-export", "-in", made.pem, "-out", made.p12, "-passout", f"pass:{PASSWORD}")
+        return made
+
+    def subordinate(self, name: str, days: float = 30, begins_in_days: float = -40) -> Authority:
+        """An intermediate authority."""
+        own = self.issue(name, days=days, begins_in_days=begins_in_days, extension="basicConstraints=critical,CA:true")
+        made = Authority(self._directory, name)
+        made._key, made.certificate = own.key, own.certificate
         return made
 
     def issue_as_asked(self, name: str, subject: str, string_mask: str = "utf8only",

@@ -223,3 +223,20 @@ def test_strict_clients_accept_the_certificates_of_our_script(tmp_path: pathlib.
     harness.run(pathlib.Path(__file__).resolve().parents[2] / "scripts/certificates", tmp_path, "localhost")
     verdict = harness.run("openssl", "verify", "-x509_strict", "-CAfile", "ca.pem", "localhost.pem", cwd=tmp_path)
     assert verdict == "localhost.pem: OK\n"
+
+
+def test_ciphers_without_forward_secrecy_must_be_listed(certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    def connect(server: harness.Server, offer: str) -> None:
+        tls = context(certificates, certificates.app)
+        tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        tls.set_ciphers(offer)
+        secure_session(server, tls).close()
+
+    keys = {"ssl.keyStore.location": str(certificates.authority.issue("rsa", hosts=["localhost"], rsa=True).pem)}
+    with harness.zabd(tmp_path, secure_settings(certificates, **keys)) as server:
+        connect(server, "ECDHE")
+        with pytest.raises((ssl.SSLError, ConnectionError)):
+            connect(server, "kRSA")
+    keys["ssl.ciphersuites"] = "TLS_RSA_WITH_AES_128_GCM_SHA256"
+    with harness.zabd(tmp_path / "listed", secure_settings(certificates, **keys)) as server:
+        connect(server, "kRSA")
