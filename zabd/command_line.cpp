@@ -3,6 +3,7 @@
 #include "base/host_port.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
+#include "server/takeover/script_user.hpp"
 #include "server/version.hpp"
 #include "zabd/backup_commands.hpp"
 
@@ -104,6 +105,9 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
         address = std::move(*host);
     }
     const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
+    if (arguments.take_over && !arguments.file.empty())
+        if (auto become = server::takeover::become_script_user(arguments.file, arguments.overrides, scripts); !become)
+            return {std::unexpected(std::move(become.error())), {}};
     auto reading = arguments.file.empty()
                        ? server::ConfigReading{embedded_config(arguments.overrides), {}}
                        : server::read_with_flags(arguments.file, arguments.overrides, environment, scripts);

@@ -118,6 +118,15 @@ Result<void> check_plain(const JvmFlag& flag) {
 
 }  // namespace
 
+std::vector<std::filesystem::path> scripts_to_run(const std::filesystem::path& configuration, Scripts scripts) {
+    std::error_code ignored;
+    const auto directory = std::filesystem::absolute(configuration, ignored).parent_path();
+    std::vector<std::filesystem::path> paths;
+    if (scripts == Scripts::kRun || std::filesystem::equivalent(directory, kServiceDirectory, ignored))
+        for (const auto* name : kScriptNames) paths.push_back(directory / name);
+    return paths;
+}
+
 Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const GetEnvironment& environment,
                              Scripts scripts) {
     std::error_code ignored;
@@ -125,8 +134,7 @@ Result<Flags> read_jvm_flags(const std::filesystem::path& configuration, const G
     if (const auto whole = check_no_script_is_left_behind(file); !whole) return std::unexpected(whole.error());
     const auto found = scripts_in(file.parent_path(), environment("ZABD_SCRIPTS_ARE_SOURCED") != nullptr);
     if (!found) return std::unexpected(found.error());
-    const bool runs =
-        scripts == Scripts::kRun || std::filesystem::equivalent(file.parent_path(), kServiceDirectory, ignored);
+    const bool runs = !scripts_to_run(file, scripts).empty();
     auto flags = runs && !found->empty() ? flags_by_running(*found, file) : flags_by_reading(*found, file, environment);
     if (!flags) return flags;
     for (const auto& flag : *flags)

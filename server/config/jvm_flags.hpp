@@ -29,6 +29,10 @@ using GetEnvironment = std::function<const char*(const char* name)>;
 
 enum class Scripts { kRead, kRun };
 
+/// The scripts that bash would run for this zoo.cfg if they existed. None: scripts are only read.
+[[nodiscard]] std::vector<std::filesystem::path> scripts_to_run(const std::filesystem::path& configuration,
+                                                                Scripts scripts);
+
 /// `configuration`: the path of zoo.cfg. In the order in which the JVM gets them. If a flag is repeated, the last one wins.
 [[nodiscard]] Result<std::vector<JvmFlag>> read_jvm_flags(const std::filesystem::path& configuration,
                                                           const GetEnvironment& environment,

@@ -44,6 +44,8 @@ std::vector<char*> environment_of_successor() {
     return variables;
 }
 
+}  // namespace
+
 Result<void> become_user_of(pid_t process) {
     const auto users = status_line<uid_t>(process, "Uid:");
     const auto groups = status_line<gid_t>(process, "Gid:");
@@ -55,8 +57,6 @@ Result<void> become_user_of(pid_t process) {
     return failure(ErrorKind::kIo, fmt::format("cannot become uid={}, as which the server runs: {}", users.front(),
                                                std::strerror(errno)));
 }
-
-}  // namespace
 
 std::string why_irreplaceable(pid_t process) {
     const auto first = status_line<std::string>(1, "Name:");

@@ -19,6 +19,9 @@ namespace zabd::server::takeover {
 /// streams.
 Result<pid_t> begin_successor(std::vector<std::string> arguments);
 
+/// For root. Does nothing if there is no such process, or if it runs as root.
+Result<void> become_user_of(pid_t process);
+
 /// For the new process, before it has threads or files of its own:
 ///  - Closes what it has inherited. 0.2.0 leaves its listening sockets to it, whose ports could then not be opened.
 ///  - As root, becomes the user of the server in `data_dir`, so that this user can open the files later.

@@ -345,6 +345,31 @@ def test_root_takes_over_as_the_servers_user(somebodys):
     server.start()
 
 
+@needs_root
+def test_root_runs_the_scripts_as_the_servers_user(somebodys):
+    server, program = somebodys
+    server.start()
+    written(server.directory / "java.env", f"id -u >{server.data_dir}/ran-as\n")
+    server._command = [program, "--run-scripts"]
+    server.replace()
+    assert (server.data_dir / "ran-as").read_text() == "54321\n"
+
+
+@needs_root
+@pytest.mark.parametrize("theirs", ["elsewhere/flags", "elsewhere", "zoo.cfg", "."])
+def test_without_a_server_root_runs_no_script_that_others_can_change(somebodys, theirs):
+    server, _ = somebodys
+    server.write_config()
+    (server.directory / "elsewhere").mkdir()
+    (server.directory / "java.env").symlink_to(written(server.directory / "elsewhere/flags", "exit\n"))
+    for path in server.directory.rglob("*"):
+        path.chmod(0o755)
+    assert "java.env has ended the shell" in zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
+    os.chown(server.directory / theirs, 54321, 0)
+    refusal = zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
+    assert f"{server.directory / theirs}: another user than root can change it" in refusal
+
+
 def name_of_socket(server):
     found = server.data_dir.stat()
     return f"zabd-{found.st_dev}-{found.st_ino}"

@@ -1,0 +1,75 @@
+#include "server/takeover/script_user.hpp"
+
+#include "base/properties.hpp"
+#include "base/text.hpp"
+#include "server/takeover/processes.hpp"
+#include "storage/data_dir_check.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <sstream>
+#include <vector>
+
+namespace zabd::server::takeover {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kSymbolicLinksMax = 40;
+
+/// No flag of a script can set it. Empty: the file has none, which its proper reading will report.
+fs::path data_dir_in(const fs::path& file) {
+    std::ostringstream text;
+    text << std::ifstream(file).rdbuf();
+    fs::path last;
+    for (const auto& property : parse_properties(text.str(), file).value_or(std::vector<Property>()))
+        if (property.key == "dataDir") last = property.value;
+    return last;
+}
+
+/// The first file or directory on the way to `path` that another user than root can change. Empty: there is none.
+fs::path first_open_to_others(const fs::path& path, int& links_left) {
+    std::error_code ignored;
+    fs::path at;
+    bool others_may_add = false;  // to the directory `at`, such as /tmp, but not replace what is root's
+    for (const auto& part : fs::absolute(path, ignored)) {
+        at /= part;
+        struct stat found{};
+        if (::lstat(at.c_str(), &found) != 0) return others_may_add ? at.parent_path() : fs::path();
+        if (found.st_uid != 0) return at;
+        if (S_ISLNK(found.st_mode)) {
+            if (--links_left < 0) return at;
+            auto open = first_open_to_others(at.parent_path() / fs::read_symlink(at, ignored), links_left);
+            if (!open.empty() || ::stat(at.c_str(), &found) != 0) return open;
+        }
+        others_may_add = (found.st_mode & (S_IWGRP | S_IWOTH)) != 0;  // the group's bit also shows entries of an ACL
+        if (others_may_add && !(S_ISDIR(found.st_mode) && (found.st_mode & S_ISVTX) != 0)) return at;
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<void> become_script_user(const fs::path& file, const Overrides& overrides, Scripts scripts) {
+    auto paths = scripts_to_run(file, scripts);
+    if (::geteuid() != 0 || paths.empty()) return {};
+    const auto data_dir = overrides.data_dir ? fs::path(*overrides.data_dir) : data_dir_in(file);
+    const auto server = storage::lock_holder(data_dir).value_or(0);
+    if (auto become = become_user_of(server); !become) return become;
+    if (::geteuid() != 0 || (server > 1 && server == ::getppid())) return {};
+    paths.insert(paths.end(), {file, data_dir});
+    for (const auto& path : paths) {
+        int links_left = kSymbolicLinksMax;
+        if (const auto open = first_open_to_others(path, links_left); !open.empty()) {
+            return failure(ErrorKind::kBadConfig,
+                           printable(open.string()) +
+                               ": another user than root can change it, so --take-over runs no script as root. Run "
+                               "zabd as the server's user, or send SIGUSR2 to the server");
+        }
+    }
+    return {};
+}
+
+}  // namespace zabd::server::takeover
