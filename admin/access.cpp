@@ -123,6 +123,11 @@ std::optional<Refused> check_write(const http::Request& request, bool takes_file
     return std::nullopt;
 }
 
+AccessRole anonymous_role_of(const server::Config& config) {
+    if (config.admin.reading_is_closed()) return AccessRole::kNobody;
+    return config.requires_authentication() ? AccessRole::kMonitor : AccessRole::kReader;
+}
+
 }  // namespace
 
 Access::Access(const server::Config& config)
@@ -132,6 +137,7 @@ Access::Access(const server::Config& config)
       super_certificate_(config.super_certificate),
       digest_algorithm_(config.digest_algorithm),
       digest_identities_(config.digest_enabled),
+      anonymous_role_(anonymous_role_of(config)),
       login_limit_(config.failed_logins_max) {
     // The configuration parser does this already; a Config that a test builds by hand may lack it.
     if (!super_digest_.empty() && std::ranges::find(config_.operators, super_digest_) == config_.operators.end()) {
@@ -175,9 +181,9 @@ std::optional<Refused> Access::check_site(const http::Request& request, bool is_
 std::variant<Caller, Refused> Access::caller_of(const http::Request& request, AccessRole needs, Instant now,
                                                 bool takes_file) {
     if (needs == AccessRole::kNobody) return named(AccessRole::kNobody, "anonymous");
-    auto caller = named(AccessRole::kReader, "anonymous");
+    auto caller = named(anonymous_role_, "anonymous");
     const auto authorization = request.header("authorization");
-    const bool may_be_anonymous = needs == AccessRole::kReader && !config_.reading_is_closed() && authorization.empty();
+    const bool may_be_anonymous = needs <= anonymous_role_ && authorization.empty();
     if (authorization.empty() && !request.certificate.empty()) {
         const bool operates = std::ranges::any_of(
             request.certificate, [&](const auto& subject) { return among(config_.operator_certificates, subject); });
@@ -187,6 +193,11 @@ std::variant<Caller, Refused> Access::caller_of(const http::Request& request, Ac
             403, "Forbidden",
             "this port answers only health checks, because other machines can reach it and no credentials "
             "are configured: set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server");
+    } else if (!config_.has_credentials() && needs == AccessRole::kReader && anonymous_role_ < needs) {
+        return refused(
+            403, "Forbidden",
+            "clients of this server must authenticate, so this needs credentials too, and none are configured: "
+            "set zabd.admin.readerToken or zabd.admin.operatorToken, and restart the server");
     } else if (config_.has_credentials() && !may_be_anonymous) {
         if (authorization.empty()) return unauthorized("this server requires credentials");
         const bool password =

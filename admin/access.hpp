@@ -71,6 +71,7 @@ private:
     std::string super_certificate_;
     std::string digest_algorithm_;  // of ACLs and the super user. The lists of users always have SHA-1
     bool digest_identities_;
+    AccessRole anonymous_role_;  // of callers without credentials
     core::LoginLimit login_limit_;
     std::map<std::string, Failures> failures_;
 };

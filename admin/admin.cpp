@@ -207,6 +207,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     void start(std::uint16_t client_port) {
+        if (endpoint && config.requires_authentication() && !config.admin.reading_is_closed())
+            spdlog::info("admin: clients must authenticate, so HTTP shows nodes only to callers with credentials");
         const bool answers_members = config.admin.enabled && config.ensemble;  // also if its own port was in use
         if (!endpoint && !config.metrics.enabled && !answers_members) return;
         asio::post(io, [this] {

@@ -17,7 +17,9 @@
 
 namespace zabd::admin {
 
-enum class AccessRole { kNobody, kReader, kOperator };
+/// kMonitor is for routes that show no data or paths of nodes. Where clients must authenticate, only those
+/// stay open to callers without credentials. Elsewhere it is the same as kReader.
+enum class AccessRole { kNobody, kMonitor, kReader, kOperator };
 
 /// The authenticated caller of a request.
 struct Caller : server::LocalClient {

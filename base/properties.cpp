@@ -104,6 +104,15 @@ bool parse_line(std::string_view line, Property& property) {
 
 }  // namespace
 
+std::string_view without_trailing_comment(std::string_view value) {
+    for (auto at = value.find('#', 1); at != value.npos; at = value.find('#', at + 1)) {
+        const bool after_blank = value[at - 1] == ' ' || value[at - 1] == '\t';
+        const bool numbers = at + 1 < value.size() && value[at + 1] >= '0' && value[at + 1] <= '9';
+        if (after_blank && !numbers) return value.substr(0, value.find_last_not_of(" \t", at - 1) + 1);
+    }
+    return value;
+}
+
 Result<std::vector<Property>> parse_properties(std::string_view text, const std::string& name) {
     std::vector<Property> properties;
     Lines lines{text};

@@ -25,4 +25,8 @@ struct Property {
 /// with `name`:line.
 Result<std::vector<Property>> parse_properties(std::string_view text, const std::string& name);
 
+/// The syntax has no comments after a value, but people write them. This cuts one off: it begins with a blank and a #
+/// that no digit follows, unlike in "CN=Build #2".
+[[nodiscard]] std::string_view without_trailing_comment(std::string_view value);
+
 }  // namespace zabd

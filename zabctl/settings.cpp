@@ -65,6 +65,10 @@ public:
     [[nodiscard]] bool is(const std::string& key, std::string_view value) const {
         return equal_but_for_case(get(key), value);
     }
+    /// For keys that turn a protection on: a comment after the value must not leave it off.
+    [[nodiscard]] bool is_on(const std::string& key) const {
+        return equal_but_for_case(without_trailing_comment(get(key)), "true");
+    }
 
 private:
     std::map<std::string, std::string> values_;
@@ -81,7 +85,7 @@ std::string password_of(const StoredKeys& keys, const std::string& store) {
 std::optional<client::Tls> tls_of(const StoredKeys& keys) {
     const bool own =
         !keys.get("tls-ca").empty() || !keys.get("tls-cert").empty() || !keys.get("tls-server-name").empty();
-    if (!own && !keys.is("zookeeper.client.secure", "true")) return std::nullopt;
+    if (!own && !keys.is_on("zookeeper.client.secure")) return std::nullopt;
     return client::Tls{.ca = keys.get("tls-ca", keys.get("zookeeper.ssl.trustStore.location")),
                        .certificate = keys.get("tls-cert", keys.get("zookeeper.ssl.keyStore.location")),
                        .key = keys.get("tls-key"),
@@ -105,7 +109,7 @@ client::Sasl login_in_jaas(const StoredKeys& keys) {
 }
 
 std::optional<client::Sasl> sasl_of(const StoredKeys& keys) {
-    client::Sasl login{.kerberos = keys.is("kerberos", "true") || !keys.get("keytab").empty(),
+    client::Sasl login{.kerberos = keys.is_on("kerberos") || !keys.get("keytab").empty(),
                        .user = keys.get("sasl-user"),
                        .password = keys.get("sasl-password"),
                        .keytab = keys.get("keytab")};

@@ -1,6 +1,7 @@
 #include "znode/limit_rules.hpp"
 
 #include "base/number.hpp"
+#include "base/properties.hpp"
 #include "base/text.hpp"
 #include "znode/path.hpp"
 
@@ -100,7 +101,9 @@ Result<LimitRule> parse_limit_rule(std::string_view text) {
     if (kind == kTenantKinds.end())
         return bad_rule("a rule ends with 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'");
     rule.of = static_cast<LimitRule::Of>(kind - kTenantKinds.begin());
-    rule.tenant = text;
+    rule.tenant = without_trailing_comment(text);
+    if (check_tenant(rule)) return rule;
+    rule.tenant = text;  // "/a/ #b" is a path only as a whole
     if (auto valid = check_tenant(rule); !valid) return std::unexpected(valid.error());
     return rule;
 }

@@ -398,7 +398,7 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
 void add_ensemble_routes(Router& router, Services& services) {
     serve_own_report(services.members, services.queries);
     const auto overview = std::make_shared<Overview>(services);
-    router.add({"GET", "/api/v1/ensemble", AccessRole::kReader,
+    router.add({"GET", "/api/v1/ensemble", AccessRole::kMonitor,
                 [overview](Call call) { return show_ensemble(overview, std::move(call)); }});
     router.add({"POST", "/api/v1/step-down", AccessRole::kOperator,
                 [&services](Call call) { return step_down(services, std::move(call)); }});

@@ -141,7 +141,7 @@ asio::awaitable<http::Response> get_history(Services& services, Call call) {
 void add_history_routes(Router& router, Services& services) {
     services.members.serve<HistoryQuestion>(
         [&services](HistoryQuestion question) { return answer_history(services, question); });
-    router.add_list(kPageWorkBytes, {"GET", "/api/v1/history", AccessRole::kReader,
+    router.add_list(kPageWorkBytes, {"GET", "/api/v1/history", AccessRole::kMonitor,
                                      [&services](Call call) { return get_history(services, std::move(call)); }});
 }
 

@@ -42,14 +42,14 @@ boost::asio::awaitable<http::Response> point_to_description(Call) {
 void add_openapi_routes(Router& router, Services& services) {
     router.add({.method = "GET",
                 .pattern = "/api/v1/openapi.json",
-                .needs = AccessRole::kReader,
+                .needs = AccessRole::kMonitor,
                 .handler = [&router, &config = services.config](Call) -> boost::asio::awaitable<http::Response> {
                     http::Response response;
                     response.body = document(router, config).dump(2) + "\n";
                     co_return response;
                 }});
     for (const auto* path : {"/api", "/api/", "/api/v1", "/api/v1/"})
-        router.add({"GET", path, AccessRole::kReader, point_to_description});
+        router.add({"GET", path, AccessRole::kMonitor, point_to_description});
 }
 
 }  // namespace zabd::admin

@@ -95,7 +95,7 @@ asio::awaitable<http::Response> stages(Services& services, Call) {
 void add_running_routes(Router& router, Services& services) {
     using Answer = asio::awaitable<http::Response> (*)(Services&, Call);
     const auto add = [&](const char* path, Answer answer) {
-        router.add({"GET", path, AccessRole::kReader,
+        router.add({"GET", path, AccessRole::kMonitor,
                     [&services, answer](Call call) { return answer(services, std::move(call)); }});
     };
     add("/api/v1/storage", storage);

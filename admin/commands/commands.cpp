@@ -251,7 +251,7 @@ void add_command_routes(Router& router, Services& services) {
     const auto& url = services.config.admin.command_url;
     auto cache = std::make_shared<AnswerCache>();
     router.add(
-        {"GET", url + "*", AccessRole::kReader, [&services](Call call) { return others(services, std::move(call)); }});
+        {"GET", url + "*", AccessRole::kMonitor, [&services](Call call) { return others(services, std::move(call)); }});
     for (const auto& command : commands()) {
         auto names = command.aliases;
         names.insert(names.begin(), command.name);
@@ -263,8 +263,9 @@ void add_command_routes(Router& router, Services& services) {
             if (std::string_view(name) == "ruok") {
                 router.add_probe(path, handler);
             } else {
+                const auto reads = command.answer.index() == 1 ? AccessRole::kReader : AccessRole::kMonitor;  // paths
                 router.add_list(command.costly ? kScanWorkBytes : 0,
-                                {"GET", path, command.changes ? AccessRole::kOperator : AccessRole::kReader, handler});
+                                {"GET", path, command.changes ? AccessRole::kOperator : reads, handler});
             }
         }
     }

@@ -325,7 +325,7 @@ asio::awaitable<http::Response> metrics_reply(Services& services) {
 }
 
 void add_metric_routes(Router& router, Services& services) {
-    router.add({"GET", "/metrics", AccessRole::kReader, [&services](const Call&) { return metrics_reply(services); }});
+    router.add({"GET", "/metrics", AccessRole::kMonitor, [&services](const Call&) { return metrics_reply(services); }});
 }
 
 }  // namespace zabd::admin

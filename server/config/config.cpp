@@ -11,6 +11,7 @@
 #include "server/config/keys_monitoring.hpp"
 #include "server/config/keys_sasl.hpp"
 #include "server/config/keys_tls.hpp"
+#include "server/config/restrictions.hpp"
 
 #include <fmt/format.h>
 
@@ -65,15 +66,22 @@ Result<void> apply(const ConfigLine& line, ConfigDraft& draft) {
         return {};
     }
     draft.suffix = key_suffix(*key, line.key);
-    const auto outcome = key->apply(draft, line.value);
+    const auto intended = intended_restriction(line.key, line.value);
+    const auto outcome = key->apply(draft, intended.value_or(line.value));
     const auto value = outcome.secret ? "***" : line.value;
-    const auto text = fmt::format("{}: {}={} {}", line.place, line.key_shown(), printable(value), outcome.text);
-    if (outcome.kind == KeyOutcome::Kind::kError) {
-        const bool comment = line.value.find(" #") != line.value.npos;
-        return failure(ErrorKind::kBadConfig, text + (comment ? ". Put the comment on a line of its own" : ""));
+    const auto shown = fmt::format("{}: {}={} ", line.place, line.key_shown(), printable(value));
+    const bool comment = line.value.contains(" #") || line.value.contains("\t#");
+    const std::string advice = comment ? ". Put the comment on a line of its own" : "";
+    if (outcome.kind == KeyOutcome::Kind::kError) return failure(ErrorKind::kBadConfig, shown + outcome.text + advice);
+    if (outcome.kind == KeyOutcome::Kind::kWarning) warnings.push_back(shown + outcome.text + advice);
+    if (intended) {
+        draft.reinterpreted.insert(line.key);
+        warnings.push_back(fmt::format("{}is read as '{}', so that the restriction holds{}", shown,
+                                       printable(*intended), comment ? advice : ". Write it that way"));
+    } else if (comment && !outcome.secret && outcome.kind == KeyOutcome::Kind::kAccepted) {
+        warnings.push_back(shown + "includes the text after #. If that is a comment, put it on a line of its own");
     }
-    if (outcome.kind == KeyOutcome::Kind::kWarning) warnings.push_back(text);
-    draft.given.insert_or_assign(line.key, GivenValue{.value = value, .place = line.place});
+    draft.given.insert_or_assign(line.key, GivenValue{.value = intended.value_or(value), .place = line.place});
     return {};
 }
 
@@ -94,6 +102,18 @@ Result<void> fill_in_timeouts(const std::string& name, ConfigDraft& draft) {
             "{}: minSessionTimeout={} is greater than maxSessionTimeout={}. Lower the first or raise the second",
             draft.place("minSessionTimeout", draft.place("maxSessionTimeout", name)),
             config.session_timeout_min.count(), config.session_timeout_max.count()));
+}
+
+Result<void> complete_enforced_schemes(const std::string& name, ConfigDraft& draft) {
+    auto& schemes = draft.config.enforced_schemes;
+    if (!draft.enforce_auth) schemes.clear();
+    if (!draft.enforce_auth || !schemes.empty()) return {};
+    const auto text = draft.place("enforce.auth.enabled", name) +
+                      ": enforce.auth.enabled=true also needs a line such as enforce.auth.schemes=digest";
+    if (!draft.reinterpreted.contains("enforce.auth.enabled")) return failure(ErrorKind::kBadConfig, text);
+    schemes = {"digest", "sasl", "x509"};
+    draft.config.warnings.push_back(text + ". Until then, clients need an identity of digest, sasl or x509");
+    return {};
 }
 
 Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides& overrides) {
@@ -124,11 +144,7 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     config.client_port = overrides.client_port ? *overrides.client_port : draft.port.value_or(0);
     if (overrides.client_address) config.client_address = *overrides.client_address;
     if (auto timeouts = fill_in_timeouts(name, draft); !timeouts) return timeouts;
-    if (draft.enforce_auth && config.enforced_schemes.empty()) {
-        return refuse(draft.place("enforce.auth.enabled", name) +
-                      ": enforce.auth.enabled=true also needs a line such as enforce.auth.schemes=digest");
-    }
-    if (!draft.enforce_auth) config.enforced_schemes.clear();
+    if (auto schemes = complete_enforced_schemes(name, draft); !schemes) return schemes;
     if (auto tls = complete_tls(name, draft); !tls) return tls;
     if (auto sasl = complete_sasl(name, draft); !sasl) return sasl;
     complete_metrics(name, draft);
@@ -164,6 +180,11 @@ void follow_own_ports(const EnsembleLines& next, Ensemble& ensemble) {
 }
 
 }  // namespace
+
+bool Config::requires_authentication() const {
+    const bool anybody = enforced_schemes.empty() || std::ranges::count(enforced_schemes, "ip") != 0;
+    return !anybody || (serves_only_tls() && client_tls.client_certificate == tls::ClientCertificate::kNeed);
+}
 
 void Config::set_members(const zab::Configuration& members) {
     ensemble->own_former = ensemble->own();

@@ -218,6 +218,8 @@ struct Config {
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
     /// The ensemble has other members now. The client port follows if our line has another one than before.
     void set_members(const zab::Configuration& members);
+    /// Whether clients without credentials are refused. Then no other way may lead them to the nodes.
+    [[nodiscard]] bool requires_authentication() const;
 };
 
 /// Values of the command line. They win over the file.

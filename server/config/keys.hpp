@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,9 @@ struct ConfigDraft {
     std::string sasl_super_password;
     std::map<std::string, std::string> java_properties;  // as ZooKeeper's JVM would have them; secret
     GivenValues given;                                   // keys with an effect that the file or a flag sets
+    /// Keys that are read as they were meant (restrictions.hpp). ZooKeeper and earlier releases start with such a line.
+    /// So if it cannot be fulfilled, that is no error: what it was to protect stays closed.
+    std::set<std::string> reinterpreted;
 
     /// For messages: the place of a key, such as "zoo.cfg:12", or `otherwise` if the key is not set.
     [[nodiscard]] std::string place(std::string_view key, const std::string& otherwise) const {

@@ -238,7 +238,18 @@ Result<void> complete_admin(const std::string& name, ConfigDraft& draft) {
     auto& admin = draft.config.admin;
     if (!admin.enabled) return {};
     const auto refuse = [&](std::string text) { return failure(ErrorKind::kBadConfig, name + ": " + std::move(text)); };
-    if (auto why = complete_admin_tls(name, draft); !why.empty()) return refuse(std::move(why));
+    auto why = complete_admin_tls(name, draft);
+    if (draft.reinterpreted.contains("admin.forceHttps") || draft.reinterpreted.contains("admin.needClientAuth")) {
+        if (const auto usable = admin.tls ? tls::check(*admin.tls) : Result<void>{}; !usable)
+            why = usable.error().where;
+        if (!why.empty()) {
+            admin.enabled = false;
+            admin.tls.reset();
+            draft.config.warnings.push_back(name + ": the HTTP endpoint stays closed: " + why);
+            return {};
+        }
+    }
+    if (!why.empty()) return refuse(std::move(why));
     if (!admin.operator_token.empty() && admin.operator_token == admin.reader_token) {
         return refuse(
             "zabd.admin.operatorToken and zabd.admin.readerToken are equal, which would make readers operators. Use "

@@ -41,10 +41,15 @@ public:
         const bool required = flag("sessionRequireClientSASLAuth");
         if (required) enforced = {"sasl"};
         if (sasl_.clients || std::ranges::find(enforced, "sasl") == enforced.end()) return {};
-        return refuse(
-            required ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes",
-            fmt::format("needs users for SASL: set zabd.sasl.usersFile, or {} to a file with the section Server",
-                        kJaasKey));
+        auto refusal =
+            refuse(required ? "sessionRequireClientSASLAuth" : "enforce.auth.schemes",
+                   fmt::format("needs users for SASL: set zabd.sasl.usersFile, or {} to a file with the section Server",
+                               kJaasKey));
+        if (!draft_.reinterpreted.contains(required ? "sessionRequireClientSASLAuth" : "enforce.auth.enabled"))
+            return refusal;
+        if (enforced.size() == 1)
+            draft_.config.warnings.push_back(refusal.error().where + ". Until then, all clients are refused");
+        return {};
     }
 
     Result<void> complete_members() {
