@@ -1,12 +1,15 @@
 #include "tls/identity.hpp"
 
 #include "base/assert.hpp"
+#include "tls/certificate.hpp"
+#include "tls/subject.hpp"
 
 #include <openssl/x509v3.h>
 
 #include <algorithm>
-#include <ctime>
+#include <optional>
 #include <tuple>
+#include <utility>
 
 namespace zabd::tls {
 namespace {
@@ -14,18 +17,36 @@ namespace {
 /// Greater is better.
 std::tuple<bool, bool, bool> rank_of(X509* certificate, Use use) {
     const int purpose = use == Use::kAsServer ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT;
-    const bool valid = ::X509_cmp_current_time(::X509_get0_notBefore(certificate)) < 0 &&
-                       ::X509_cmp_current_time(::X509_get0_notAfter(certificate)) > 0;
-    return {::X509_check_purpose(certificate, purpose, 0) == 1, valid, ::X509_check_ca(certificate) == 0};
+    return {::X509_check_purpose(certificate, purpose, 0) == 1, is_valid_now(certificate),
+            ::X509_check_ca(certificate) == 0};
+}
+
+/// `path` leads from the identity's certificate to the one whose issuers are looked for.
+ChainEnd end_above(std::vector<X509*>& path, std::span<const Certificate> trusted, std::span<const Certificate> sent) {
+    auto* certificate = path.back();
+    ChainEnd own{end_of(certificate), path.size() == 1 ? std::string() : subject_of(certificate)};
+    if (is_signed_by(certificate, certificate)) return own;
+    std::optional<ChainEnd> latest;
+    const auto follow = [&](const Certificate& issuer, std::span<const Certificate> further) {
+        if (std::ranges::count(path, issuer.get()) != 0 || !is_signed_by(certificate, issuer.get())) return;
+        path.push_back(issuer.get());
+        if (auto end = end_above(path, trusted, further); !latest || end.time > latest->time) latest = std::move(end);
+        path.pop_back();
+    };
+    for (const auto& issuer : trusted) follow(issuer, {});
+    if (!latest)
+        for (const auto& issuer : sent) follow(issuer, sent);
+    return latest && latest->time < own.time ? *latest : own;
 }
 
 }  // namespace
 
-std::chrono::sys_seconds Identity::end() const {
-    std::tm time{};
-    ::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate.get()), &time);
-    return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&time)));
+ChainEnd end_of_chain(const Identity& identity, std::span<const Certificate> trusted) {
+    std::vector path{identity.certificate.get()};
+    return end_above(path, trusted, identity.chain);
 }
+
+std::chrono::sys_seconds Identity::end() const { return end_of(certificate.get()); }
 
 std::vector<const Identity*> best_identities(std::span<const Identity> all, Use use) {
     ZABD_ASSERT(!all.empty());

@@ -240,7 +240,7 @@ asio::awaitable<http::Response> step_down(Services& services, Call call) {
 
 void add_ensemble_routes(Router& router, Services& services) {
     const auto states = std::make_shared<MemberStates>(services);
-    router.add({"GET", "/api/v1/ensemble", AccessRole::kReader,
+    router.add({"GET", "/api/v1/ensemble", AccessRole::kMonitor,
                 [&services, states](Call call) { return show_ensemble(services, states, std::move(call)); }});
     router.add({"POST", "/api/v1/step-down", AccessRole::kOperator,
                 [&services](Call call) { return step_down(services, std::move(call)); }});
