@@ -140,7 +140,8 @@ Access::Access(const server::Config& config)
     if (!config.ensemble) return;
     const auto& own = config.ensemble->own();
     for (const auto& address : own.addresses()) config_.hosts.push_back(address.host);
-    if (const auto client = own.for_clients()) config_.hosts.push_back(client->host);
+    for (const auto& client : {own.for_clients(), own.for_secure_clients()})
+        if (client) config_.hosts.push_back(client->host);
 }
 
 bool Access::is_own_host(std::string_view text) const {

@@ -19,6 +19,7 @@
 #include "base/text.hpp"
 #include "server/config/budgets.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/config/listeners.hpp"
 #include "server/memory_shell.hpp"
 #include "server/process.hpp"
 
@@ -125,8 +126,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     Result<void> listen() {
-        if (config.admin.enabled) {
-            add_routes();
+        if (config.admin.enabled) add_routes();
+        if (const auto listener = listener_to_open(config, server::Listener::Kind::kAdmin)) {
             auto handler = [this](http::Request request) { return dispatch(router, access, std::move(request)); };
             auto options = admin_options(config);
             options.body_bytes_max = SIZE_MAX;  // each route has its own limit
@@ -135,8 +136,8 @@ struct Admin::Impl final : public server::RuntimeObserver {
                 return server::measured_account(memory).buffer_bytes_max(reserved);
             };
             endpoint.emplace(io, std::move(options), std::move(handler));
-            const auto listening = endpoint->listen(config.admin.address, config.admin.port);
-            const bool needed = config.admin.port_given || (!listening && listening.error().code != ErrorKind::kIo);
+            const auto listening = endpoint->listen(listener->address, listener->port);
+            const bool needed = listener->required || (!listening && listening.error().code != ErrorKind::kIo);
             if (!listening && needed) return failure(listening.error().code, "admin: " + listening.error().where);
             if (!listening) {
                 spdlog::warn("admin: {}; continuing without the admin endpoint: set admin.serverPort to a free port",
@@ -145,25 +146,20 @@ struct Admin::Impl final : public server::RuntimeObserver {
             }
         }
         if (endpoint && endpoint->tls() != nullptr) services.https["admin"] = endpoint->tls();
-        return config.metrics.enabled ? listen_for_metrics() : Result<void>{};
+        if (auto opened = open_provider(secure_provider, server::Listener::Kind::kSecureMetrics); !opened)
+            return opened;
+        return open_provider(provider, server::Listener::Kind::kMetrics);
     }
 
-    Result<void> listen_for_metrics() {
-        const auto& metrics = config.metrics;
-        if (metrics.https_port) {
-            auto options = metrics_options(config);
-            options.tls = server::endpoint_options(metrics.tls);
-            if (auto opened = open_provider(secure_provider, options, *metrics.https_port); !opened) return opened;
-            services.https["metrics"] = secure_provider->tls();
-        }
-        return metrics.plain ? open_provider(provider, metrics_options(config), metrics.port) : Result<void>{};
-    }
-
-    Result<void> open_provider(std::optional<http::Server>& server, const http::Options& options, std::uint16_t port) {
-        auto handler = [this](http::Request request) { return answer_metrics(std::move(request)); };
-        server.emplace(io, options, std::move(handler));
-        const auto listening = server->listen(config.metrics.address, port);
-        if (!listening) return failure(listening.error().code, "metricsProvider: " + listening.error().where);
+    Result<void> open_provider(std::optional<http::Server>& port, server::Listener::Kind kind) {
+        const auto listener = listener_to_open(config, kind);
+        if (!listener) return {};
+        auto options = metrics_options(config);
+        if (listener->tls) options.tls = server::endpoint_options(*listener->tls);
+        port.emplace(io, options, [this](http::Request request) { return answer_metrics(std::move(request)); });
+        const auto listening = port->listen(listener->address, listener->port);
+        if (!listening) return failure(listening.error().code, std::string(listener->prefix) + listening.error().where);
+        if (listener->tls) services.https["metrics"] = port->tls();
         return {};
     }
 

@@ -10,14 +10,22 @@ std::vector<Host> hosts_in(std::string_view config_text, const std::vector<Host>
     const auto lines = wire::parse_server_lines(config_text);
     if (!lines || lines->version == Zxid{}) return {};
     const auto own_port = given.front().port;
+    // A TLS client that was given a member's plain port shows that these ports take TLS, too.
+    const bool plain_ports_fit = !tls || std::ranges::any_of(lines->servers, [&](const auto& line) {
+        const auto& client = line.second.client;
+        return client && std::ranges::count(given, client->port, &Host::port) != 0;
+    });
     std::vector<Host> hosts;
     for (const auto& [id, server] : lines->servers) {
-        const auto [name, port] = server.for_clients().value_or(wire::Endpoint{server.host, own_port});
-        hosts.push_back({name, port});
+        const auto plain = server.for_clients(), secure = server.for_secure_clients();
+        if (tls && secure) {
+            hosts.push_back({secure->host, secure->port});
+        } else if (plain) {
+            hosts.push_back({plain->host, plain_ports_fit ? plain->port : own_port});
+        } else if (!secure) {
+            hosts.push_back({server.host, own_port});
+        }
     }
-    const auto is_given = [&](const Host& host) { return std::ranges::count(given, host.port, &Host::port) != 0; };
-    if (tls && std::ranges::none_of(hosts, is_given))  // else the client ports take TLS, too
-        for (auto& host : hosts) host.port = own_port;
     return hosts;
 }
 

@@ -13,8 +13,9 @@
 
 namespace zabd::client {
 
-/// The servers in the text of /zookeeper/config. Empty: the members are fixed, or the text is invalid. The lines have
-/// no ports for TLS, and need not have any for clients: then the port of the first server in `given` is taken.
+/// The servers in the text of /zookeeper/config. Empty: the members are fixed, or the text is invalid. If a line has
+/// no port for this client, that of the first server in `given` is taken. But a client without TLS leaves out a server
+/// whose line has only a secure port.
 [[nodiscard]] std::vector<Host> hosts_in(std::string_view config_text, const std::vector<Host>& given, bool tls);
 
 /// The server to which a client of `current` moves; nullopt: it stays. `after` is not empty.

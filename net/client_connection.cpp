@@ -3,6 +3,7 @@
 
 #include <boost/asio/post.hpp>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <utility>
@@ -335,6 +336,14 @@ void Connection::close_unread() {
 void Connection::abandon() {
     state_ = State::kClosed;
     socket_.close();
+}
+
+bool Connection::is_plain_tcp() const {
+    if (shaking_hands_ || socket_.encrypted()) return false;
+    int family = AF_UNIX;
+    socklen_t size = sizeof family;
+    ::getsockopt(descriptor(), SOL_SOCKET, SO_DOMAIN, &family, &size);
+    return family != AF_UNIX;
 }
 
 std::optional<ConnectionImage> Connection::take_image() {

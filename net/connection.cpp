@@ -262,23 +262,33 @@ ClientServer::ClientServer(asio::io_context& io, const ServerOptions& options, C
 ClientServer::~ClientServer() { connections_->abandon(); }
 
 Result<void> ClientServer::listen(const std::string& address, std::uint16_t port) {
-    if (connections_->listener && connections_->listener->port() == port) {  // it has to make way
-        if (auto trial = open_listener(address, 0, false); !trial) return std::unexpected(trial.error());
-        connections_->listener.reset();
-    }
-    auto listener = open_listener(address, port, false);
-    if (!listener) return std::unexpected(listener.error());
-    connections_->listener = std::move(*listener);
-    return {};
+    return replace_listener(address, port, false);
 }
 
 Result<void> ClientServer::listen_secure(const std::string& address, std::uint16_t port) {
     ZABD_ASSERT(connections_->options.tls != nullptr);
-    auto listener = open_listener(address, port, true);
+    return replace_listener(address, port, true);
+}
+
+Result<void> ClientServer::replace_listener(const std::string& address, std::uint16_t port, bool secure) {
+    auto& current = secure ? connections_->secure_listener : connections_->listener;
+    if (current && current->port() == port) {  // it has to make way
+        if (auto trial = open_listener(address, 0, secure); !trial) return std::unexpected(trial.error());
+        current.reset();
+    }
+    auto listener = open_listener(address, port, secure);
     if (!listener) return std::unexpected(listener.error());
-    connections_->secure_listener = std::move(*listener);
+    current = std::move(*listener);
     return {};
 }
+
+void ClientServer::close_plain_port() {
+    connections_->listener.reset();
+    for (const auto& connection : connections_->all())
+        if (connection->is_plain_tcp()) connection->begin_close();
+}
+
+void ClientServer::close_secure_port() { connections_->secure_listener.reset(); }
 
 Result<std::unique_ptr<Listener>> ClientServer::open_listener(const std::string& address, std::uint16_t port,
                                                               bool secure) {
@@ -292,13 +302,8 @@ Listener::OnAccept ClientServer::on_accept(bool secure) {
 }
 
 std::uint16_t ClientServer::port() const {
-    ZABD_ASSERT(connections_->listener);
-    return connections_->listener->port();
-}
-
-std::uint16_t ClientServer::secure_port() const {
-    ZABD_ASSERT(connections_->secure_listener);
-    return connections_->secure_listener->port();
+    const auto& listener = connections_->listener ? connections_->listener : connections_->secure_listener;
+    return listener ? listener->port() : 0;
 }
 
 bool ClientServer::listens() const {
@@ -343,7 +348,7 @@ void ClientServer::stop_accepting() {
 }
 
 ListeningSockets ClientServer::pause() {
-    auto listening = connections_->listener->duplicate();
+    auto listening = connections_->listener ? connections_->listener->duplicate() : no_port();
     if (!listening.empty()) stop_accepting();
     return listening;
 }
@@ -352,8 +357,9 @@ void ClientServer::hold() { connections_->accepting = connections_->writing = fa
 
 void ClientServer::resume(ListeningSockets listening) {
     connections_->accepting = connections_->writing = true;
-    connections_->listener =
-        Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
+    if (!listening.empty() && local_end_of(listening.front()).port != 0)
+        connections_->listener =
+            Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
     for (const auto& connection : connections_->all()) connection->resume();
 }
 

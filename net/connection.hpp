@@ -146,6 +146,7 @@ public:
     /// Binds and listens. `port` 0 selects a free port. An empty address means all interfaces, IPv4 and IPv6; a host
     /// name is resolved. ErrorKind::kIo names the address and the cause.
     Result<void> listen(const std::string& address, std::uint16_t port);
+    /// The plain port, or else the secure one. 0: neither is open.
     [[nodiscard]] std::uint16_t port() const;
     /// None of the ports waits for its name.
     [[nodiscard]] bool listens() const;
@@ -153,7 +154,9 @@ public:
     [[nodiscard]] std::string obstacle() const;
     /// The same for a port on which clients speak TLS.
     Result<void> listen_secure(const std::string& address, std::uint16_t port);
-    [[nodiscard]] std::uint16_t secure_port() const;
+    /// Also disconnects the clients that have come through a port without TLS.
+    void close_plain_port();
+    void close_secure_port();
 
     /// Queues complete frames with their length prefixes, or the answer to a four-letter word. They are written in
     /// order at the end of the turn. A connection that no longer exists is ignored.
@@ -181,7 +184,7 @@ public:
     void stop_accepting();
     /// The same, but new connections wait until resume(), here or in another process, with what this returns. The
     /// secure port is closed: the keys of its connections stay in this process. Empty: no descriptor is left, and
-    /// nothing has changed.
+    /// nothing has changed. Without a plain port it returns no_port().
     [[nodiscard]] ListeningSockets pause();
     /// Until resume(), neither reads nor writes: another process may still go on with the same connections. A
     /// connection that is closed meanwhile loses its queued bytes.
@@ -211,6 +214,7 @@ public:
     [[nodiscard]] std::uint64_t expired_count() const;   // closed because the first frame did not come in time
 
 private:
+    Result<void> replace_listener(const std::string& address, std::uint16_t port, bool secure);
     Result<std::unique_ptr<Listener>> open_listener(const std::string& address, std::uint16_t port, bool secure);
     [[nodiscard]] Listener::OnAccept on_accept(bool secure);
 

@@ -155,6 +155,8 @@ public:
     void close_unread();
     void close_if_overdue();
     void abandon();
+    /// Neither TLS nor a client inside this process.
+    [[nodiscard]] bool is_plain_tcp() const;
     [[nodiscard]] std::optional<ConnectionImage> take_image();
     /// Right after the start: what an earlier owner of the socket left.
     void go_on_with(const ConnectionImage& image);

@@ -113,6 +113,12 @@ bool start_listening(const Descriptor& socket, int backlog) {
     return ::listen(socket.get(), backlog < 0 ? SOMAXCONN : backlog) == 0;
 }
 
+ListeningSockets no_port() {
+    ListeningSockets sockets;
+    if (!sockets.emplace_back(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)).valid()) sockets.clear();
+    return sockets;
+}
+
 ListenCheck check_listening(const std::string& host, std::uint16_t port) {
     const auto sockets = bind_host(host, addresses_to_bind(host), port);
     return sockets ? ListenCheck() : sockets.error();

@@ -30,6 +30,10 @@ Result<Descriptor> listen_like(const Descriptor& model, std::uint16_t port, int 
 /// Also for a socket that listens already, or did until somebody shut it down. False: see errno.
 bool start_listening(const Descriptor& socket, int backlog);
 
+/// A hot restart always passes a socket for the plain port. If there is no such port, it passes this one, which has port
+/// 0 and on which no release can listen. Empty: no descriptor is left.
+[[nodiscard]] ListeningSockets no_port();
+
 struct ListenCheck {
     bool in_use = false;      // another process listens there
     bool name_fails = false;  // the host name does not lead to an address of this machine

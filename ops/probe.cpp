@@ -71,8 +71,8 @@ std::optional<ServerId> id_in_conf(std::string_view text) {
     return wire::parse_server_number(client::fields_of(text, "=")["serverId"]);
 }
 
-std::optional<client::Host> client_host(const wire::EnsembleServer& member) {
-    const auto endpoint = member.for_clients();
+std::optional<client::Host> client_host(const wire::EnsembleServer& member, bool tls) {
+    const auto endpoint = tls && member.secure_client ? member.for_secure_clients() : member.for_clients();
     return endpoint ? std::optional(client::Host{endpoint->host, endpoint->port}) : std::nullopt;
 }
 

@@ -45,8 +45,8 @@ struct SrvrAnswer {
 /// The id of a server in its answer to conf. nullopt: it has none.
 [[nodiscard]] std::optional<ServerId> id_in_conf(std::string_view text);
 
-/// Where to ask a member. nullopt: its line has no client port.
-[[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member);
+/// Where to ask a member. With `tls`, its secure port comes first. nullopt: its line has no port for this client.
+[[nodiscard]] std::optional<client::Host> client_host(const wire::EnsembleServer& member, bool tls = false);
 
 struct Probe {
     std::string error{};                 // why the server was not reached; empty: it has replied

@@ -7,18 +7,16 @@
 
 namespace zabd::server {
 
-MembersShell::MembersShell(Config& config, RecurringLog& log) : config_(config), log_(log) {
+MembersShell::MembersShell(Config& config) : config_(config) {
     if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
         voters_of_file_ = config.ensemble->membership.voters();
 }
 
 bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {
     const auto& committed = members.committed();
-    const auto listens_at = std::pair(config_.client_address, config_.client_port);
     config_.set_members(committed);
     peers.set_members(*config_.ensemble, members.proposed());
     if (std::exchange(version_, committed.version()) == committed.version()) return false;
-    if (listens_at != std::pair(config_.client_address, config_.client_port)) client_port_moves_ = true;
     if (!export_) export_.emplace();
     export_->write(config_, committed.lines);
     const bool member = committed.lines.servers.contains(config_.ensemble->self);
@@ -31,12 +29,6 @@ bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {
             "reconfigEnabled=true only a reconfig changes them, such as zabctl members add",
             config_.file.filename().string());
     return true;
-}
-
-void MembersShell::move_client_port(net::ClientServer& server) {
-    const auto moved = server.listen(config_.client_address, config_.client_port);
-    client_port_moves_ = !moved;
-    if (!moved) log_.warn(Recurring::kClientPortMove, "", [&] { return moved.error().where + ". Trying again"; });
 }
 
 }  // namespace zabd::server

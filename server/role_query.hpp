@@ -1,24 +1,32 @@
 // `zabd --status`: asks the server of a data directory for its role, whichever ports it has and whatever they demand.
 //
 // Protocol  The server sends one text to whoever connects (local_socket.hpp): the role as srvr names it, or nothing.
+//           A second text has the ids of the flaws with which it has started, a line each. 0.3.0 sends none.
 #pragma once
 
 #include "base/result.hpp"
+#include "server/config/config.hpp"
 #include "server/local_socket.hpp"
 
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace zabd::server {
 
 /// `role` returns an empty text while the server does not serve. nullptr: there is no socket, and a warning says so.
 [[nodiscard]] std::unique_ptr<LocalDoor> answer_role_queries(boost::asio::io_context& io,
                                                              const std::filesystem::path& data_dir,
+                                                             const std::vector<Flaw>& flaws,
                                                              std::function<std::string()> role);
 
 /// An error says why there is no role.
 Result<std::string> ask_role(const std::filesystem::path& data_dir);
+/// For a hot restart: the first of `flaws` that the running server has not started with. nullopt also if it does not say.
+[[nodiscard]] std::optional<Flaw> flaw_new_to_server(const std::filesystem::path& data_dir,
+                                                     const std::vector<Flaw>& flaws);
 
 }  // namespace zabd::server

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "dns/lookup.hpp"
 #include "net/connection.hpp"
+#include "server/client_ports.hpp"
 #include "server/client_shell.hpp"
 #include "server/config/derived_options.hpp"
 #include "server/config/host_names.hpp"
@@ -134,7 +135,7 @@ private:
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
-    void move_client_port();
+    void move_client_ports();
     void join_ensemble();
     void carry_out(core::Audited& output) {
         if (observer_) observer_->on_audited(std::move(output));
@@ -172,7 +173,8 @@ private:
     ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
-    MembersShell members_{config_, recurring_};
+    MembersShell members_{config_};
+    ClientPorts client_ports_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
     Shutdown shutdown_;
@@ -206,15 +208,12 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
     clients_.open(options);
-    auto& server = clients_.server();
     take_over_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_.restore(input); };
-    if (auto opened = !taken.handover.listening.empty() ? take_over_->inherit(std::move(taken), step)
-                                                        : server.listen(config_.client_address, config_.client_port);
-        !opened)
-        return opened;
-    if (config_.secure_port)
-        if (auto opened = server.listen_secure(config_.secure_address, *config_.secure_port); !opened) return opened;
+    const bool inherits = !taken.handover.listening.empty();
+    if (inherits)
+        if (auto inherited = take_over_->inherit(std::move(taken), step); !inherited) return inherited;
+    if (auto opened = client_ports_.open(clients_.server(), inherits); !opened) return opened;
     return peers_ ? peers_->listen() : Result<void>();
 }
 
@@ -222,7 +221,7 @@ takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
     const auto objection = [this]() -> std::string {
         if (found_damage() && votes_alone(config_))
             return "its files are damaged. Stop it, so that it writes them anew";
-        return members_.client_port_moves() ? "it does not listen where its line says" : "";
+        return client_ports_.must_move() ? "it does not listen where its line says" : "";
     };
     const auto on_end = [this](Result<void> outcome) {
         if (!outcome && peers_) outcome.error().where += peers_->obstacles();
@@ -342,7 +341,7 @@ void Runtime::Impl::start_ticking() {
             spdlog::warn("the snapshot broke off, so this member loads its own tree from disk again");
         storage_.on_tick();
         warn_of_own_name();
-        move_client_port();
+        move_client_ports();
         recurring_.log_counts();
         start_ticking();
     });
@@ -428,13 +427,15 @@ void Runtime::Impl::carry_out(core::Event& output) {
 
 void Runtime::Impl::carry_out(core::MembersChanged&) {
     if (!members_.follow(core_->members(), *peers_)) return;
-    move_client_port();
+    client_ports_.follow_config();
+    // The plain port closes at the next tick, so that a client of it can get the reply to its reconfig.
+    if (config_.has_plain_port) move_client_ports();
     if (observer_) observer_->on_members(core_->members().committed());
 }
 
-void Runtime::Impl::move_client_port() {
-    if (members_.client_port_moves() && !shutdown_.drain_begun() && !take_over_->arrives() && !take_over_->departs())
-        members_.move_client_port(clients_.server());
+void Runtime::Impl::move_client_ports() {
+    if (client_ports_.must_move() && !shutdown_.drain_begun() && !take_over_->arrives() && !take_over_->departs())
+        client_ports_.move(clients_.server());
 }
 
 /// Outputs for the clients, the storage and the peers.
@@ -485,7 +486,7 @@ ServerFigures Runtime::Impl::figures() const {
 // --- end -------------------------------------------------------------------------------------------------------------
 
 Result<void> Runtime::Impl::run() {
-    role_door_ = answer_role_queries(io_, config_.data_dir, [this] {
+    role_door_ = answer_role_queries(io_, config_.data_dir, surroundings_.flaws, [this] {
         const auto status = core_->status();
         return status.serving && !take_over_->arrives() ? std::string(state_name(status.state)) : std::string();
     });

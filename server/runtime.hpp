@@ -24,6 +24,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 namespace zabd::server {
 
@@ -42,6 +43,7 @@ public:
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.
     Result<void> listen(takeover::Inheritance taken = {});
+    /// The plain client port, or else the secure one.
     [[nodiscard]] std::uint16_t port() const;
 
     /// For other threads, until the runtime is destroyed. Queries that are asked before run() wait for it.
@@ -54,6 +56,7 @@ public:
     struct Surroundings {
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;  // of the HTTP endpoint; 0: there is none
+        std::vector<Flaw> flaws{};     // with which this process has started
         /// The ports are this runtime's. After a take-over, it also serves.
         std::function<void()> on_ready = [] {};
         /// Whether another runtime could be opened with the same configuration, as far as its files show.

@@ -17,20 +17,12 @@ Result<void> open_endpoint(std::unique_ptr<tls::Endpoint>& endpoint, tls::Endpoi
     return {};
 }
 
+}  // namespace
+
 Result<void> check_sasl(const SaslConfig& sasl) {
     if (sasl.clients)
         if (auto usable = sasl::check(*sasl.clients); !usable) return usable;
     return sasl.members ? sasl::check(*sasl.members) : Result<void>{};
-}
-
-}  // namespace
-
-Result<void> check_credentials(const Config& config) {
-    if (config.serves_tls())
-        if (auto usable = tls::check(config.client_tls); !usable) return usable;
-    if (config.has_quorum_tls())
-        if (auto usable = tls::check(config.quorum_tls); !usable) return usable;
-    return check_sasl(config.sasl);
 }
 
 SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed, RecurringLog& log)

@@ -17,8 +17,8 @@
 
 namespace zabd::server {
 
-/// Whether the certificates and keytabs for clients and members can be used.
-[[nodiscard]] Result<void> check_credentials(const Config& config);
+/// Whether the keytabs for clients and members can be used.
+[[nodiscard]] Result<void> check_sasl(const SaslConfig& sasl);
 
 class SecurityShell {
 public:

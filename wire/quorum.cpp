@@ -20,6 +20,7 @@ constexpr std::int32_t kFlagReconfigures = 256;
 constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kFlagTimelines = 2048;
+constexpr std::int32_t kFlagListeners = 4096;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -80,15 +81,18 @@ Bytes encoded_info(const LearnerInfo& info) {
     encoder.put_int(info.protocol);
     encoder.put_long(info.config_version);
     if (info.zabd) {
+        const bool tells_listeners = info.recorded && !info.listeners.null();
         put_extension(encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) |
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
                                    (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
                                    (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
                                    (info.multi_address ? kFlagMultiAddress : 0) |
+                                   (tells_listeners ? kFlagListeners : 0) |
                                    (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
-        if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
+        if (tells_listeners || (info.recorded && info.history != HistoryId::kNone)) encode(encoder, info.history);
+        if (tells_listeners) encoder.put_counted(info.listeners.view());
     }
     return Bytes::copy_of(out);
 }
@@ -133,6 +137,10 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     if ((flags & kFlagRecorded) == 0) return info;
     info.recorded = decode_recorded_epochs(in.rest());
     info.history = decoded_after_epochs<HistoryId>(in.rest());
+    if ((flags & kFlagListeners) == 0) return info;
+    (void)in.get_long();  // the epochs
+    (void)in.get_long();  // the history
+    if (const auto listeners = in.get_counted(); listeners && !in.failed()) info.listeners = Bytes::copy_of(*listeners);
     return info;
 }
 

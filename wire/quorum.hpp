@@ -92,6 +92,8 @@ struct LearnerInfo {
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
+    /// Its ports, as the core encodes them; sent only with `recorded`. If present, it reads lines with secure ports.
+    Bytes listeners{};
 };
 /// LEADERINFO.
 struct LeaderInfo {

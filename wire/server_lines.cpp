@@ -13,7 +13,8 @@
 namespace zabd::wire {
 namespace {
 
-constexpr const char* kForm = "is not of the form host:quorumPort:electionPort[:role][;[clientHost:]clientPort]";
+constexpr const char* kForm =
+    "is not of the form host:quorumPort:electionPort[:role][;[[host:]clientPort][;[host:]secureClientPort]]";
 constexpr const char* kAnyAddress = "0.0.0.0";
 constexpr const char* kNoAddress = "127.0.0.1";  // Java's meaning of an empty host name
 constexpr std::size_t kHostBytesMax = 255;
@@ -97,6 +98,11 @@ Result<Endpoint> parse_client_part(std::string_view text) {
     return Endpoint{.host = parts->front().empty() ? kNoAddress : parts->front(), .port = *port};
 }
 
+std::optional<Endpoint> dialable(const std::optional<Endpoint>& endpoint, const std::string& server_host) {
+    if (!endpoint) return std::nullopt;
+    return Endpoint{.host = is_wildcard(endpoint->host) ? server_host : endpoint->host, .port = endpoint->port};
+}
+
 std::set<ServerId> servers_of_kind(const EnsembleLines& lines, bool observer) {
     std::set<ServerId> servers;
     for (const auto& [id, server] : lines.servers) {
@@ -151,19 +157,25 @@ std::vector<Endpoint> EnsembleServer::election_endpoints() const {
     return endpoints_with(&ServerAddress::election_port, *this);
 }
 
-std::optional<Endpoint> EnsembleServer::for_clients() const {
-    if (!client) return std::nullopt;
-    return Endpoint{.host = is_wildcard(client->host) ? host : client->host, .port = client->port};
-}
+std::optional<Endpoint> EnsembleServer::for_clients() const { return dialable(client, host); }
+std::optional<Endpoint> EnsembleServer::for_secure_clients() const { return dialable(secure_client, host); }
 
 Result<EnsembleServer> parse_server(std::string_view text) {
-    const auto semicolon = text.find(';');
-    auto server = parse_peer_part(text.substr(0, semicolon));
-    const auto client_part = semicolon == text.npos ? std::string_view() : text.substr(semicolon + 1);
-    if (!server || client_part.empty()) return server;  // accepts a ; at the end, which templates may leave
-    auto client = parse_client_part(client_part);
-    if (!client) return std::unexpected(client.error());
-    server->client = std::move(*client);
+    const auto next_part = [&] {
+        const auto part = text.substr(0, text.find(';'));
+        text.remove_prefix(std::min(part.size() + 1, text.size()));
+        return part;
+    };
+    auto server = parse_peer_part(next_part());
+    if (!server) return server;
+    for (auto* endpoint : {&server->client, &server->secure_client}) {
+        const auto part = next_part();
+        if (part.empty()) continue;  // also accepts a ; at the end, which templates may leave
+        auto parsed = parse_client_part(part);
+        if (!parsed) return std::unexpected(parsed.error());
+        *endpoint = std::move(*parsed);
+    }
+    if (!text.empty()) return bad_line(kForm);
     return server;
 }
 
@@ -172,6 +184,10 @@ std::set<ServerId> EnsembleLines::observers() const { return servers_of_kind(*th
 
 bool EnsembleLines::has_further_addresses() const {
     return std::ranges::any_of(servers, [](const auto& line) { return !line.second.further.empty(); });
+}
+
+bool EnsembleLines::has_secure_ports() const {
+    return std::ranges::any_of(servers, [](const auto& line) { return line.second.secure_client.has_value(); });
 }
 
 std::optional<ServerId> parse_server_number(std::string_view text) {
@@ -220,7 +236,8 @@ Result<EnsembleLines> parse_server_lines(std::string_view text) {
         if (auto added = lines.add(key, value); !added) return bad_line(printable(line) + " " + added.error().where);
     }
     for (const auto& [id, server] : lines.servers)
-        if (!may_be_host(server.host) || (server.client && !may_be_host(server.client->host)))
+        if (!may_be_host(server.host) || (server.client && !may_be_host(server.client->host)) ||
+            (server.secure_client && !may_be_host(server.secure_client->host)))
             return bad_line(printable(server_line(id, server)) + " has an invalid host name");
     return lines;
 }
@@ -249,7 +266,11 @@ std::string addresses_text(const EnsembleServer& server) {
 
 std::string server_line(ServerId id, const EnsembleServer& server) {
     const auto text = server_key(id) + "=" + addresses_text(server) + (server.observer ? ":observer" : ":participant");
-    return server.client ? text + ";" + host_port_text(server.client->host, server.client->port) : text;
+    const auto part = [](const std::optional<Endpoint>& at) {
+        return at ? std::string(";").append(host_port_text(at->host, at->port)) : ";";
+    };
+    if (server.secure_client) return text + part(server.client) + part(server.secure_client);
+    return server.client ? text + part(server.client) : text;
 }
 
 std::string lines_text_of(const EnsembleLines& lines) {

@@ -43,8 +43,9 @@ struct EnsembleServer {
     std::uint16_t quorum_port = 0;
     std::uint16_t election_port = 0;
     bool observer = false;
-    std::optional<Endpoint> client;        // host is 0.0.0.0 if the line has only a port
-    std::vector<ServerAddress> further{};  // all addresses are in ascending order, as ZooKeeper prints them
+    std::optional<Endpoint> client;           // host is 0.0.0.0 if the line has only a port
+    std::vector<ServerAddress> further{};     // all addresses are in ascending order, as ZooKeeper prints them
+    std::optional<Endpoint> secure_client{};  // like `client`, for TLS
 
     /// The first address, and the further ones.
     [[nodiscard]] std::vector<ServerAddress> addresses() const;
@@ -53,11 +54,12 @@ struct EnsembleServer {
     [[nodiscard]] std::vector<Endpoint> election_endpoints() const;
     /// Where clients connect; nullopt: the line does not say.
     [[nodiscard]] std::optional<Endpoint> for_clients() const;
+    [[nodiscard]] std::optional<Endpoint> for_secure_clients() const;
     friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
 };
 
-/// Parses host:quorumPort:electionPort[:role][;[clientHost:]clientPort]. IPv6 addresses are in brackets.
-/// Before the semicolon there may be several addresses, with | between them.
+/// Parses host:quorumPort:electionPort[:role][;[[host:]clientPort][;[host:]secureClientPort]].
+/// IPv6 addresses are in brackets. Before the first semicolon there may be several addresses, with | between them.
 Result<EnsembleServer> parse_server(std::string_view text);
 [[nodiscard]] std::optional<ServerId> parse_server_number(std::string_view text);
 /// "server.2"
@@ -79,6 +81,8 @@ struct EnsembleLines {
     [[nodiscard]] std::set<ServerId> observers() const;
     /// Some line has more than one address.
     [[nodiscard]] bool has_further_addresses() const;
+    /// Some line has a secure client port, which ZooKeeper up to 3.9 and zabd up to 0.3.0 cannot read.
+    [[nodiscard]] bool has_secure_ports() const;
     friend bool operator==(const EnsembleLines&, const EnsembleLines&) = default;
 };
 

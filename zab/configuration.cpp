@@ -66,6 +66,7 @@ Result<void> check_addresses(const EnsembleLines& lines) {
         auto endpoints = server.quorum_endpoints();
         std::ranges::move(server.election_endpoints(), std::back_inserter(endpoints));
         if (server.client) endpoints.push_back(*server.client);
+        if (server.secure_client) endpoints.push_back(*server.secure_client);
         for (const auto& [host, port] : endpoints) {
             if (wire::is_wildcard(host) || is_loopback(host)) continue;
             if (const auto [owner, is_new] = owners.emplace(host_port_text(lowered(host), port), id); !is_new)
@@ -88,7 +89,8 @@ Result<EnsembleLines> with_increment(EnsembleLines lines, const wire::ReconfigRe
     if (!joining->groups.empty() || !joining->weights.empty())
         return invalid("a change of groups or weights must list all members");
     for (const auto& [id, server] : joining->servers) {
-        if (!server.client) return invalid(server_key(id) + " has no client port. Add it, such as ;2181");
+        if (!server.client && !server.secure_client)
+            return invalid(server_key(id) + " has no client port. Add it, such as ;2181, or ;;2281 for TLS");
         lines.servers.insert_or_assign(id, server);
     }
     return lines;

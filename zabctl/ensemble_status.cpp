@@ -56,10 +56,10 @@ asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis timeou
     co_return status;
 }
 
-std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
+std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls) {
     std::vector<client::Host> hosts;
     for (const auto& [id, member] : members.servers)
-        if (const auto host = ops::client_host(member)) hosts.push_back(*host);
+        if (const auto host = ops::client_host(member, tls)) hosts.push_back(*host);
     return hosts;
 }
 

@@ -28,7 +28,7 @@ boost::asio::awaitable<ServerStatus> status_of(client::Host host, client::Millis
                                                std::optional<client::Tls> tls);
 
 /// Of the members whose lines have a client port.
-[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);
+[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);
 
 /// The line that the servers' pages show too, from the states of the servers that were asked. Empty if `members` does
 /// not tell which servers are a quorum.

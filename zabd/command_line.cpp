@@ -3,6 +3,7 @@
 #include "base/host_port.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
+#include "server/config/listeners.hpp"
 #include "server/version.hpp"
 #include "zabd/backup_commands.hpp"
 
@@ -159,7 +160,10 @@ Result<Command> parse_command_line(int argument_count, const char* const* argume
 }
 
 std::string greeting(const server::Config& config, std::uint16_t port, const AdminAccess& admin) {
-    const auto where = host_port_text(config.client_address, port);
+    const auto listener = main_client_listener(config);
+    const auto where = !listener || port == 0
+                           ? "no client port"
+                           : host_port_text(listener->address, port) + (listener->plain ? "" : " (TLS)");
     const auto data = std::filesystem::absolute(config.data_dir).lexically_normal().string();
     auto text = fmt::format("zabd {} listens on {}, data directory {}\n", server::zabd_version(), where, data);
     if (!admin.url.empty()) text += fmt::format("The admin page is at {}\n", admin.url);

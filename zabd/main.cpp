@@ -1,4 +1,5 @@
 #include "server/config/config.hpp"
+#include "server/config/listeners.hpp"
 #include "server/convert/export.hpp"
 #include "server/convert/import.hpp"
 #include "server/monitor/server_log.hpp"
@@ -13,6 +14,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -61,8 +63,11 @@ int print_check(const server::Config& config) {
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto check = check_start(config);
     for (const auto& obstacle : check.obstacles) spdlog::warn("a start now would report: {}", obstacle);
+    for (const auto& flaw : check.flaws)
+        if (std::ranges::count(config.warnings, flaw) == 0) spdlog::warn("{}", flaw);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
+    if (spdlog::should_log(spdlog::level::info)) std::fputs(listeners_text(current_config(config)).c_str(), stdout);
     std::fputs("the configuration is valid\n", stdout);
     return kExitNormal;
 }

@@ -17,11 +17,13 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::program {
 namespace {
@@ -70,6 +72,8 @@ private:
     /// What follows a step. An exit code: the process ends. nullopt: a runtime serves with `inheritance_`.
     using End = std::optional<int>;
 
+    End check_config();
+    [[nodiscard]] Result<void> check_reopening() const;
     End take_over();
     End serve_once();
     End run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait);
@@ -78,6 +82,8 @@ private:
     End hand_over(server::takeover::Succession succession);
 
     const server::Config& config_;
+    server::Config current_;  // with the stored members, as the last runtime began
+    std::vector<server::Flaw> flaws_;
     const ServingOptions& options_;
     Leftovers& leftovers_;
     server::HeldSignals signals_;
@@ -88,6 +94,7 @@ private:
 
 int Life::live() {
     if (const auto mounted = check_mounts(config_); !mounted) return fail(mounted.error(), kExitUnexpected);
+    if (const auto end = check_config()) return *end;
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
     server::SpaceWait wait(config_, options_.service_manager);
     const auto adopted = wait.repeat("take over the data of ZooKeeper",
@@ -97,6 +104,21 @@ int Life::live() {
     while (!stops_())
         if (const auto end = serve_once()) return *end;
     return kExitNormal;
+}
+
+Life::End Life::check_config() {
+    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
+    auto flaws = check_ports(current_config(config_));
+    if (!flaws) return fail(flaws.error(), kExitUnexpected);
+    flaws_ = std::move(*flaws);
+    for (const auto& flaw : flaws_)
+        if (std::ranges::count(config_.warnings, flaw.text) == 0) spdlog::warn("{}", flaw.text);
+    return std::nullopt;
+}
+
+Result<void> Life::check_reopening() const {
+    const auto flaws = check_ports(current_);
+    return flaws ? Result<void>() : std::unexpected(flaws.error());
 }
 
 Life::End Life::take_over() {
@@ -115,7 +137,6 @@ Life::End Life::take_over() {
 Life::End Life::serve_once() {
     constexpr std::chrono::milliseconds kLeftoversMax{1000};
     std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
-    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
     Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] {
         using enum server::Runtime::Start;
@@ -128,7 +149,8 @@ Life::End Life::serve_once() {
     if (wait.stopped()) return kExitNormal;
     if (!opened) return fail(opened.error(), kExitNoData);
     if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
-    auto admin = admin::Admin::open(config_, (*runtime)->queries(), (*runtime)->data());
+    current_ = current_config(config_);
+    auto admin = admin::Admin::open(current_, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return fail(admin.error(), kExitUnexpected);
     if (const auto listening = (*runtime)->listen(std::exchange(inheritance_, {})); !listening)
         return fail(listening.error(), kExitUnexpected);
@@ -150,8 +172,9 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
     runtime.set_observer(admin.observer());
     runtime.set_surroundings({.service_manager = service_manager,
                               .admin_port = admin.port(),
+                              .flaws = flaws_,
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
-                              .check_reopening = [this] { return check_key_files(config_); },
+                              .check_reopening = [this] { return check_reopening(); },
                               .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
     admin.start(runtime.port());
     const auto ran = runtime.run();
@@ -178,7 +201,7 @@ Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& w
 
 void Life::greet(std::uint16_t port, const admin::Admin& admin) {
     for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
-    const auto text = greeting(config_, port, {.url = admin.url(), .token_file = admin.token_file()});
+    const auto text = greeting(current_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
         return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);

@@ -5,7 +5,9 @@
 #include "ops/scaling/carry_out.hpp"
 #include "znode/path.hpp"
 
+#include <fstream>
 #include <limits>
+#include <optional>
 #include <utility>
 
 namespace zabd::admin {
@@ -13,17 +15,36 @@ namespace {
 
 constexpr client::Millis kNewcomerPatience{20'000};  // proxies end requests that take much longer
 
+/// To ask other servers at their secure ports, this server shows its own certificate.
+std::optional<client::Tls> own_client_tls(const server::Config& config) {
+    if (!config.secure_port) return std::nullopt;
+    const auto password_of = [](const auto& store) {
+        auto password = store.password;
+        if (!store.password_file.empty()) std::getline(std::ifstream(store.password_file), password);
+        return password;
+    };
+    const auto& own = config.client_tls;
+    return client::Tls{.ca = own.trust_store.location,
+                       .certificate = own.key_store.location,
+                       .password = password_of(own.key_store),
+                       .ca_password = password_of(own.trust_store),
+                       .check_server_name = own.checks_server_host};
+}
+
 boost::asio::awaitable<http::Response> change_members(Services& services, Call call) {
     try {
         Parameters(call.request).finish();
         Body body(call.request.body);
         const auto remove = body.number("remove", 0, std::numeric_limits<std::int32_t>::max());
-        const auto change =
-            ops::scaling::MemberChange::parse(body.text("add").value_or(""), remove ? std::to_string(*remove) : "");
+        const auto tls = own_client_tls(services.config);
+        const auto change = ops::scaling::MemberChange::parse(body.text("add").value_or(""),
+                                                              remove ? std::to_string(*remove) : "", tls.has_value());
         auto steps = nlohmann::json::array();
         const ops::scaling::Options options{.dry_run = body.flag("dry_run").value_or(false),
                                             .patience = kNewcomerPatience,
-                                            .report = [&](const std::string& line) { steps.push_back(line); }};
+                                            .report = [&](const std::string& line) { steps.push_back(line); },
+                                            .tls = tls,
+                                            .secure_port = services.config.secure_port.value_or(0)};
         body.finish();
         if (!change) throw BadRequest{change.error().where};
         const auto writer = co_await services.sessions.shared_only(call);

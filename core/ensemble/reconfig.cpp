@@ -1,6 +1,7 @@
 #include "core/ensemble/reconfig.hpp"
 
 #include "base/assert.hpp"
+#include "core/ensemble/listeners.hpp"
 #include "wire/requests.hpp"
 #include "zab/configuration.hpp"
 
@@ -8,6 +9,7 @@
 #include <expected>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::core {
 namespace {
@@ -17,18 +19,50 @@ struct ReconfigRefusal {
     std::string why{};  // for the log, as a reply has no room for it. Empty: the code says all
 };
 
+/// The learners, and this leader as if it were one.
+std::vector<zab::LearnerStatus> connected_servers(const CoreContext& core) {
+    auto servers = core.zab().learners();
+    const auto& own = core.options;
+    servers.push_back({.server = own.server, .multi_address = own.multi_address, .listeners = own.listeners});
+    return servers;
+}
+
 /// Why a member might not read `next`; empty: all can.
 std::string why_unreadable(const CoreContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines;
-    if (!next.has_further_addresses() || members.has_further_addresses()) return "";
-    const auto learners = core.zab().learners();
+    const bool first_addresses = next.has_further_addresses() && !members.has_further_addresses();
+    const bool first_secure_port = next.has_secure_ports() && !members.has_secure_ports();
+    const auto connected = connected_servers(core);
     for (const auto& [server, line] : members.servers) {
-        const auto learner = std::ranges::find(learners, server, &zab::LearnerStatus::server);
-        const bool reads = server == core.options.server ? core.options.multi_address
-                                                         : learner != learners.end() && learner->multi_address;
-        if (!reads && next.servers.contains(server))
+        const auto found = std::ranges::find(connected, server, &zab::LearnerStatus::server);
+        const bool away = found == connected.end();
+        if (!next.servers.contains(server)) continue;
+        if (first_addresses && (away || !found->multi_address))
             return "a line has several addresses, but " + zab::server_name(server) +
                    " lacks multiAddress.enabled=true, runs an older version, or is not connected";
+        if (first_secure_port && away)
+            return "a line has a secure client port, but " + zab::server_name(server) +
+                   " is not connected, and might run a version that cannot read it";
+    }
+    for (const auto& one : connected)  // also those that join or leave get the lines
+        if (first_secure_port && one.listeners.null())
+            return "a line has a secure client port, but " + zab::server_name(one.server) +
+                   " is ZooKeeper or an older version. Set secureClientPort in zoo.cfg instead";
+    return "";
+}
+
+/// Why a server could not open its ports with its line in `next`; empty: all can. Of a server that is away, or does not
+/// tell its listeners, only the line is known.
+std::string why_ports_close(const CoreContext& core, const wire::EnsembleLines& next) {
+    const auto& members = core.zab().members().committed().lines.servers;
+    const auto connected = connected_servers(core);
+    for (const auto& [server, line] : next.servers) {
+        const auto found = std::ranges::find(connected, server, &zab::LearnerStatus::server);
+        auto listeners =
+            Listeners::decode(found == connected.end() ? "" : found->listeners.view()).value_or(Listeners{});
+        if (members.contains(server)) listeners.follow(members.at(server));  // it has told those of its start
+        if (const auto why = listeners.objection_to(line); !why.empty())
+            return "at " + zab::server_name(server) + ", " + why;
     }
     return "";
 }
@@ -56,6 +90,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
         return refuse(next.error().code == ErrorKind::kMalformed ? kMarshallingError : kBadArguments,
                       next.error().where);
     if (auto why = why_unreadable(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
+    if (auto why = why_ports_close(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)
         return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
     if (const auto why = zab.why_unable(next->membership); !why.empty())

@@ -1,4 +1,5 @@
-// The leader's answer to reconfig requests. It makes ZooKeeper's checks, in ZooKeeper's order.
+// The leader's answer to reconfig requests. It makes ZooKeeper's checks, in ZooKeeper's order. It also refuses
+// lines that a server could not read, or with which it could not open its ports.
 //
 // Contract  Each request becomes one transaction: the new members, or an error.
 // In turn   Nothing is proposed while the members change, so other requests wait meanwhile. A reconfig among them was

@@ -33,9 +33,18 @@ constexpr Millis kReportEvery{5000};
 constexpr Millis kRejoinMax{10'000};
 constexpr Millis kSettleMax{3000};  // for members that are just changing their leader
 
-client::Host host_of(const wire::EnsembleServer& server) { return client_host(server).value(); }
+/// A plain port comes first: it needs no certificate.
+client::Host host_of(const wire::EnsembleServer& server, const Options& options) {
+    return client_host(server, !server.client).value_or(client::Host{server.host, options.secure_port});
+}
 
-asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server) { return probe(host_of(server), kAnswerMax); }
+std::optional<client::Tls> tls_for(const wire::EnsembleServer& server, const Options& options) {
+    return server.client ? std::nullopt : options.tls;
+}
+
+asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server, const Options& options) {
+    return probe(host_of(server, options), kAnswerMax, tls_for(server, options));
+}
 
 bool serves(const Probe& found) { return found.answer && found.answer->in_quorum(); }
 
@@ -72,9 +81,11 @@ asio::awaitable<void> check_permission(client::Client& session) {
 }
 
 /// A server that lets no client read without credentials passes.
-asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::EnsembleLines& ours) {
+asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::EnsembleLines& ours,
+                                        const Options& options) {
     const auto executor = co_await asio::this_coro::executor;
-    client::Client session(executor, text_of(host_of(newcomer.server)), {.operation_timeout = kAnswerMax});
+    client::Client session(executor, text_of(host_of(newcomer.server, options)),
+                           {.operation_timeout = kAnswerMax, .tls = tls_for(newcomer.server, options)});
     const client::CallOptions call;
     const client::ReadOptions read;
     co_await session.sync(kConfigPath, call, kAsValue);
@@ -85,8 +96,8 @@ asio::awaitable<bool> has_other_members(const Newcomer& newcomer, const wire::En
 
 asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::EnsembleLines& members,
                                      const Options& options) {
-    const auto name = server_key(newcomer.id) + " at " + text_of(host_of(newcomer.server));
-    const auto found = co_await probe_of(newcomer.server);
+    const auto name = server_key(newcomer.id) + " at " + text_of(host_of(newcomer.server, options));
+    const auto found = co_await probe_of(newcomer.server, options);
     if (!found.error.empty()) throw Obstacle(name + " does not answer: " + found.error + ". Start it first");
     if (const auto id = id_of(found, newcomer.id); id != newcomer.id)
         throw Obstacle(name + " is " + server_key(id) + ": check myid in its data directory");
@@ -95,7 +106,7 @@ asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::Ensem
                        " answers, but has not synchronised yet. It never will if it has another ensemble's data");
         co_return;
     }
-    const bool other = co_await has_other_members(newcomer, members);
+    const bool other = co_await has_other_members(newcomer, members, options);
     if (other || !serves(found))
         throw Obstacle(name +
                        " serves another ensemble. Start it with an empty data directory, with the server lines "
@@ -104,11 +115,11 @@ asio::awaitable<void> check_newcomer(const Newcomer& newcomer, const wire::Ensem
 }
 
 /// The voters that do not serve. One without a client port cannot be asked.
-asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& members) {
+asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& members, const Options& options) {
     std::set<ServerId> away;
     for (const auto& entry : members.servers) {
-        if (entry.second.observer || !entry.second.client) continue;
-        const auto found = co_await probe_of(entry.second);
+        if (entry.second.observer || !client_host(entry.second, options.tls.has_value())) continue;
+        const auto found = co_await probe_of(entry.second, options);
         if (!serves(found) || id_of(found, entry.first) != entry.first) away.insert(entry.first);
     }
     co_return away;
@@ -118,11 +129,12 @@ asio::awaitable<void> check_quorums(const zab::Configuration& members, const std
                                     const MemberChange& change, const Options& options) {
     const auto end = Clock::now() + kSettleMax;
     for (;;) {
-        auto away = co_await voters_away(members.lines);
-        std::vector checks{check_quorum("now", members, away)};
+        auto away = co_await voters_away(members.lines, options);
+        std::vector checks{check_quorum("now", members, away, options.tls.has_value())};
         if (change.add) away.erase(change.add->id);
         for (std::size_t n = 0; n < steps.size(); ++n)
-            checks.push_back(check_quorum("after step " + std::to_string(n + 1), steps[n].after, away));
+            checks.push_back(
+                check_quorum("after step " + std::to_string(n + 1), steps[n].after, away, options.tls.has_value()));
         const auto failed = std::ranges::find(checks, false, &QuorumCheck::holds);
         if (failed == checks.end()) {
             for (const auto& check : checks) options.report(check.line);
@@ -137,7 +149,7 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
     const auto name = server_key(newcomer.id);
     const auto began = Clock::now();
     for (auto report_at = began + kReportEvery;;) {
-        const auto found = co_await probe_of(newcomer.server);
+        const auto found = co_await probe_of(newcomer.server, options);
         const auto zxid = serves(found) ? found.answer->zxid.value_or(Zxid{}) : Zxid{};
         if (serves(found) && zxid >= version) co_return options.report(name + " has synchronised");
         if (Clock::now() - began >= options.patience)
@@ -153,12 +165,17 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
     }
 }
 
+client::Reconfig request_for(const Step& step, Zxid version) {
+    const auto expected = static_cast<std::int64_t>(version.value);
+    if (!step.lists_all) return {.joining = step.joining, .leaving = step.leaving, .version = expected};
+    return {.members = lines_text_of(step.after.lines), .version = expected};
+}
+
 /// Returns the new version. nullopt: the leader has found no quorum of the new members.
 /// Servers drop their clients when a step changes their role, so it may be the step before that costs the connection. To
 /// ask again is safe: the request holds for one version only.
 asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client::Client& session) {
-    const client::Reconfig request{
-        .joining = step.joining, .leaving = step.leaving, .version = static_cast<std::int64_t>(version.value)};
+    const auto request = request_for(step, version);
     const client::CallOptions call;
     for (int attempt = 1;; ++attempt) {
         const auto [error, node] = co_await session.reconfig(request, call, kAsValue);
@@ -167,6 +184,10 @@ asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client
         if (error == client::Errc::kBadVersion) throw Obstacle("somebody else has changed the members meanwhile");
         if (error == client::Errc::kBadArguments && step.after.membership.voters().size() == 1)
             throw Obstacle("a single participant needs standaloneEnabled=false");
+        if (error == client::Errc::kBadArguments && !step.joining.empty())
+            throw Obstacle(
+                "the leader refuses the line, and its log says why. Its ports must not collide, and the first line "
+                "with a secure port needs all members connected and upgraded");
         if (client::may_have_been_applied(error)) {
             const auto members = co_await read_members(session);
             if (members.lines.servers == step.after.lines.servers) co_return members.version();

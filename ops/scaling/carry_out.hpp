@@ -13,7 +13,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
+#include <cstdint>
 #include <functional>
+#include <optional>
 #include <stdexcept>
 #include <string>
 
@@ -29,6 +31,8 @@ struct Options {
     bool dry_run = false;             // check, and report the steps
     client::Millis patience{60'000};  // for the new server to synchronise
     std::function<void(const std::string& line)> report;
+    std::optional<client::Tls> tls{};  // to ask servers at their secure ports
+    std::uint16_t secure_port = 0;     // of a new server whose line has no client port
 };
 
 /// `session` has no chroot. Returns the lines of the members afterwards.

@@ -1,6 +1,7 @@
 #include "ops/scaling/plan.hpp"
 
 #include "base/text.hpp"
+#include "ops/probe.hpp"
 #include "wire/requests.hpp"
 
 #include <utility>
@@ -19,9 +20,16 @@ wire::EnsembleServer as_observer(wire::EnsembleServer server) {
     return server;
 }
 
+Result<zab::Configuration> changed_by_list(wire::EnsembleLines lines, const std::string& joining,
+                                           const std::string& leaving) {
+    if (const auto id = wire::parse_server_number(leaving)) lines.servers.erase(*id);
+    const auto all = lines_text_of(lines) + joining;  // of two lines for a server, the later one counts
+    return zab::changed(lines, {.joining = {}, .leaving = {}, .new_members = all}, lines.version);
+}
+
 }  // namespace
 
-Result<MemberChange> MemberChange::parse(std::string_view add, std::string_view remove) {
+Result<MemberChange> MemberChange::parse(std::string_view add, std::string_view remove, bool tls) {
     if (add.empty() && remove.empty()) return failure(ErrorKind::kMalformed, "name a server to add or to remove");
     MemberChange change{.add = std::nullopt, .remove = wire::parse_server_number(without_prefix(remove))};
     if (!remove.empty() && !change.remove)
@@ -29,10 +37,13 @@ Result<MemberChange> MemberChange::parse(std::string_view add, std::string_view 
     if (add.empty()) return change;
     const auto lines = wire::parse_server_lines(std::string(kServerPrefix).append(without_prefix(add)));
     if (!lines && add.contains('=')) return std::unexpected(lines.error());
-    if (!lines || wire::list_items(add).size() != 1 || !lines->servers.begin()->second.client)
+    if (!lines || wire::list_items(add).size() != 1)
         return failure(ErrorKind::kMalformed,
-                       printable(add) + " is not one server with a client port, such as 'server.4=zk4:2888:3888;2181'");
+                       printable(add) + " is not one server, such as 'server.4=zk4:2888:3888;2181'");
     change.add = {.id = lines->servers.begin()->first, .server = lines->servers.begin()->second};
+    if (!tls && !change.add->server.client)
+        return failure(ErrorKind::kMalformed,
+                       printable(add) + " has no plain client port. Add one, such as ;2181, or connect with TLS");
     return change;
 }
 
@@ -50,11 +61,14 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     auto lines = members;
     const auto append = [&](std::string text, std::string joining, std::string leaving,
                             bool needs_newcomer) -> Result<void> {
-        auto after = zab::changed(lines, {.joining = joining, .leaving = leaving, .new_members = {}}, members.version);
+        const bool lists_all = !joining.empty() && !client_host(change.add->server, true);
+        auto after = lists_all ? changed_by_list(lines, joining, leaving)
+                               : zab::changed(lines, {.joining = joining, .leaving = leaving, .new_members = {}},
+                                              members.version);
         if (!after) return std::unexpected(after.error());
         if (std::exchange(lines, after->lines) != after->lines)
-            steps.push_back(
-                {std::move(text), std::move(joining), std::move(leaving), needs_newcomer, std::move(*after)});
+            steps.push_back({std::move(text), std::move(joining), std::move(leaving), needs_newcomer, std::move(*after),
+                             lists_all});
         return {};
     };
     if (add && !is_there) {
@@ -74,7 +88,8 @@ Result<std::vector<Step>> plan(const wire::EnsembleLines& members, const MemberC
     return steps;
 }
 
-QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& away) {
+QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members, const std::set<ServerId>& away,
+                         bool tls) {
     const auto& voters = members.membership.voters();
     std::set<ServerId> serving;
     std::string absent;
@@ -85,7 +100,7 @@ QuorumCheck check_quorum(std::string_view when, const zab::Configuration& member
             continue;
         }
         serving.insert(server);
-        if (!members.lines.servers.at(server).client)
+        if (!client_host(members.lines.servers.at(server), tls))
             unasked += (unasked.empty() ? "; not asked, for lack of a client port: " : ", ") + wire::server_key(server);
     }
     const bool holds = members.membership.has_quorum(serving);

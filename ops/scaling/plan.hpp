@@ -26,7 +26,8 @@ struct MemberChange {
     std::optional<ServerId> remove;
 
     /// `add`: "server.4=zk4:2888:3888;2181", `remove`: "3". "server." is optional in both, and one may be empty.
-    static Result<MemberChange> parse(std::string_view add, std::string_view remove);
+    /// `tls`: the caller can ask the new server over TLS, so its line needs no plain client port.
+    static Result<MemberChange> parse(std::string_view add, std::string_view remove, bool tls = false);
 };
 
 struct Step {
@@ -35,6 +36,7 @@ struct Step {
     std::string leaving;
     bool needs_newcomer = false;  // it must have synchronised before this step
     zab::Configuration after;
+    bool lists_all = false;  // the request must list all members, because a joining line would need a client port
 };
 
 /// Empty: the members are as wished.
@@ -45,8 +47,8 @@ struct QuorumCheck {
     std::string line;  // "a quorum now: 2 of 3 participants serve; not server.1"
 };
 /// Whether the participants that are not `away` are a quorum. One without a client port cannot be asked. It counts, the
-/// line says so, and the leader's own check decides.
+/// line says so, and the leader's own check decides. `tls`: a secure port can be asked, too.
 [[nodiscard]] QuorumCheck check_quorum(std::string_view when, const zab::Configuration& members,
-                                       const std::set<ServerId>& away);
+                                       const std::set<ServerId>& away, bool tls = false);
 
 }  // namespace zabd::ops::scaling

@@ -11,6 +11,7 @@
 #include "server/config/keys_monitoring.hpp"
 #include "server/config/keys_sasl.hpp"
 #include "server/config/keys_tls.hpp"
+#include "server/config/listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -115,12 +116,11 @@ Result<void> finish(const std::string& name, ConfigDraft& draft, const Overrides
     if (auto servers = complete_ensemble(name, draft); !servers) return servers;
     if (draft.port || overrides.client_port) {
         close_unusable_secure_port(name, draft);
-    } else {
-        if (!config.secure_port)
-            return refuse(name + ": clientPort is missing. Set the port for clients, usually clientPort=2181");
-        // Clients come over TLS alone. The admin endpoint is a client, too, and gets a port that only this machine sees.
-        config.client_address = "127.0.0.1";
+    } else if (!config.secure_port) {
+        return refuse(name + ": clientPort is missing. Set the port for clients, usually clientPort=2181");
     }
+    // As in ZooKeeper, clientPort=0 is a way to serve TLS alone.
+    config.has_plain_port = overrides.client_port || !config.secure_port || draft.port.value_or(0) != 0;
     config.client_port = overrides.client_port ? *overrides.client_port : draft.port.value_or(0);
     if (overrides.client_address) config.client_address = *overrides.client_address;
     if (auto timeouts = fill_in_timeouts(name, draft); !timeouts) return timeouts;
@@ -166,18 +166,18 @@ void follow_own_ports(const EnsembleLines& next, Ensemble& ensemble) {
 }  // namespace
 
 void Config::set_members(const zab::Configuration& members) {
+    auto listeners = listening_addresses(*this);
     ensemble->own_former = ensemble->own();
     ensemble->servers = ensemble->localized(members.lines).servers;
     follow_own_ports(members.lines, *ensemble);
     ensemble->membership = members.membership;
     ensemble->config_text = members.text;
-    const auto& before = ensemble->own_former.client;
-    const auto& client = ensemble->own().client;
-    if (!client || client == before) return;
-    client_port = client->port;
-    // A line with only a port does not widen a clientPortAddress.
-    if (before ? before->host != client->host : !wire::is_wildcard(client->host))
-        client_address = listening_address(client->host);
+    listeners.follow(ensemble->own());
+    has_plain_port = listeners.client.wanted;
+    client_port = listeners.client.port;
+    client_address = listeners.client.address;
+    secure_port = listeners.secure_client.wanted ? std::optional(listeners.secure_client.port) : std::nullopt;
+    secure_address = listeners.secure_client.address;
 }
 
 ConfigReading parse_with_flags(std::string_view text, const std::string& name, const Overrides& overrides,

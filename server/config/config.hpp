@@ -113,6 +113,12 @@ struct Setting {
     std::string source;  // "zoo.cfg:12", "default", "command line", "derived"
 };
 
+/// What lets a server start, but keeps one of its ports from working.
+struct Flaw {
+    std::string id;  // the port and the kind of flaw. A hot restart compares these, also between releases
+    std::string text;
+};
+
 /// The values that the server uses, with defaults filled in and limits derived.
 struct Config {
     std::filesystem::path file;  // empty: none
@@ -120,6 +126,7 @@ struct Config {
     // The client port.
     std::string client_address = "127.0.0.1";  // empty: all addresses
     std::uint16_t client_port = 2181;
+    bool has_plain_port = true;
     int client_backlog = -1;                       // connections waiting to be accepted; below 0: the system's maximum
     std::size_t connections_per_address_max = 60;  // 0: no limit
     std::size_t connections_max = 0;               // 0: no limit
@@ -135,6 +142,8 @@ struct Config {
     std::string secure_address{};      // empty: all addresses
     bool client_port_unified = false;  // clients may speak TLS on the client port, too
     tls::Options client_tls;
+    /// Set where a reconfig can add a secure port: whether the stores for it could be used at the start.
+    std::optional<bool> client_tls_ready;
     std::string super_certificate;  // subject of the client certificate that is super; empty: none is
 
     // Data.
@@ -209,14 +218,16 @@ struct Config {
     bool log_as_json = false;
     std::vector<Setting> settings;      // all keys that have an effect
     std::vector<std::string> warnings;  // to log after the log is set up
+    std::vector<Flaw> closed_ports;     // that the file names, but whose keys are incomplete. Also in `warnings`
 
-    [[nodiscard]] bool serves_tls() const { return secure_port || client_port_unified; }
-    /// The client port is then a free one on loopback: a hot restart always hands one over.
-    [[nodiscard]] bool serves_only_tls() const { return secure_port && client_port == 0; }
+    [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || client_port_unified); }
+    [[nodiscard]] bool serves_only_tls() const { return !has_plain_port; }
+    /// Whether members of this version come from a reconfig, and not from the first leader's file.
+    [[nodiscard]] bool is_from_reconfig(Zxid version) const { return reconfig_enabled && version.counter() != 0; }
     /// Standalone, or an ensemble of one that cannot grow, which 0.2.0 ran as standalone.
     [[nodiscard]] bool stays_alone() const { return !ensemble || (ensemble->servers.size() == 1 && !reconfig_enabled); }
     [[nodiscard]] bool has_quorum_tls() const { return ensemble && (ssl_quorum || quorum_port_unified); }
-    /// The ensemble has other members now. The client port follows if our line has another one than before.
+    /// The ensemble has other members now. The client ports follow our line (core/ensemble/listeners.hpp).
     void set_members(const zab::Configuration& members);
 };
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <fstream>
 #include <set>
@@ -40,10 +41,26 @@ Result<void> replace_like(const fs::path& file, std::string_view text, const fs:
     return {};
 }
 
+/// A client port, as zoo.cfg and our line have it.
+struct PortKeys {
+    std::string key;
+    std::optional<Endpoint> in_line;
+    std::uint16_t port = 0;  // 0: none
+    std::string address;
+};
+
+std::array<PortKeys, 2> port_keys_of(const Config& config) {
+    const auto& own = config.ensemble->own();
+    return {{{"clientPort", own.client, config.client_port, config.client_address},
+             {"secureClientPort", own.secure_client, config.secure_port.value_or(0), config.secure_address}}};
+}
+
 bool is_about_members(std::string_view key, const Config& config) {
-    const auto& client = config.ensemble->own().client;
-    if (key == "clientPort") return client.has_value();
-    if (key == "clientPortAddress") return client && listening_address(client->host) == config.client_address;
+    if (key == "clientPort" && !config.has_plain_port) return true;
+    for (const auto& port : port_keys_of(config)) {
+        if (key == port.key) return port.in_line.has_value();
+        if (key == port.key + "Address") return port.in_line && listening_address(port.in_line->host) == port.address;
+    }
     return key.starts_with("server.") || key.starts_with("group.") || key.starts_with("weight.") || key == "peerType" ||
            key == "dynamicConfigFile";
 }
@@ -122,15 +139,15 @@ Result<void> write_config_files(const Config& config, const EnsembleLines& lines
         if (property.key == "dynamicConfigFile" && property.value == dynamic_file->string()) return {};
         if (is_about_members(property.key, config)) dropped.insert(property.line);
     }
-    const auto has = [&](const char* key) { return std::ranges::count(*properties, key, &Property::key) != 0; };
+    const auto has = [&](const std::string& key) { return std::ranges::count(*properties, key, &Property::key) != 0; };
     if (const fs::path backup = fs::path(*dynamic_file).replace_extension().replace_extension("bak");
         !fs::exists(backup, error))
         if (auto saved = replace_like(backup, *text, target); !saved) return saved;
     auto rewritten = without_lines(*text, dropped);
-    if (!config.ensemble->own().client && !has("clientPort") && config.client_port != 0) {  // our line has lost it
-        rewritten += fmt::format("clientPort={}\n", config.client_port);
-        if (!config.client_address.empty() && !has("clientPortAddress"))
-            rewritten += "clientPortAddress=" + config.client_address + "\n";
+    for (const auto& [key, in_line, port, address] : port_keys_of(config)) {
+        if (in_line || has(key) || port == 0) continue;
+        rewritten += fmt::format("{}={}\n", key, port);  // our line has lost it
+        if (!address.empty() && !has(key + "Address")) rewritten += fmt::format("{}Address={}\n", key, address);
     }
     return replace_like(target, rewritten + "dynamicConfigFile=" + property_value(dynamic_file->string()) + "\n",
                         target);

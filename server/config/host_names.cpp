@@ -3,6 +3,7 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "dns/lookup.hpp"
+#include "server/config/listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -12,18 +13,9 @@
 namespace zabd::server {
 
 std::multiset<std::string> listening_names(const Config& config) {
-    std::multiset<std::string> hosts{config.client_address};
-    if (config.secure_port) hosts.insert(config.secure_address);
-    if (config.admin.enabled) hosts.insert(config.admin.address);
-    if (config.metrics.enabled && config.metrics.plain) hosts.insert(config.metrics.address);
-    if (config.metrics.enabled && config.metrics.https_port) hosts.insert(config.metrics.address);
-    if (config.ensemble && !config.ensemble->listen_on_all_ips) {
-        for (const auto& address : config.ensemble->own().addresses()) {
-            hosts.insert({address.host, address.host});  // election and quorum
-            if (config.observer_master_port != 0) hosts.insert(address.host);
-        }
-    }
-    std::erase_if(hosts, std::not_fn(is_host_name));
+    std::multiset<std::string> hosts;
+    for (const auto& listener : listening_addresses(config).all())
+        if (is_host_name(listener.address)) hosts.insert(listener.address);
     return hosts;
 }
 
@@ -34,6 +26,7 @@ std::set<std::string> all_host_names(const Config& config) {
     for (const auto& [id, server] : config.ensemble->servers) {
         for (const auto& address : server.addresses()) hosts.insert(address.host);
         if (server.client) hosts.insert(server.client->host);
+        if (server.secure_client) hosts.insert(server.secure_client->host);
     }
     std::erase_if(hosts, std::not_fn(is_host_name));
     return hosts;

@@ -181,27 +181,38 @@ Result<void> check_servers(const std::string& name, ConfigDraft& draft) {
 
 using ServerLine = std::map<ServerId, EnsembleServer>::value_type;
 
-/// Combines the client port and address of this server's line with clientPort and clientPortAddress.
-Result<void> set_client_endpoint(const std::string& name, const ServerLine& line, ConfigDraft& draft) {
+/// Combines a client port and address of this server's line with the keys for them.
+Result<void> set_client_endpoint(const std::string& name, const ServerLine& line, bool secure, ConfigDraft& draft) {
     const auto& [self, own] = line;
-    if (!own.client) return {};
-    if (draft.port && *draft.port != own.client->port) {
-        return failure(
-            ErrorKind::kBadConfig,
-            fmt::format("{}: clientPort={} differs from the client port {} in the line server.{}. Remove one of them",
-                        draft.place("clientPort", name), *draft.port, own.client->port, number_of(self)));
+    const auto& named = secure ? own.secure_client : own.client;
+    if (!named) return {};
+    auto& config = draft.config;
+    const std::string key = secure ? "secureClientPort" : "clientPort";
+    auto& port = secure ? config.secure_port : draft.port;
+    if (port && *port != named->port) {
+        auto text =
+            fmt::format("{}: {}={} differs from the {}client port {} in the line server.{}", draft.place(key, name),
+                        key, *port, secure ? "secure " : "", named->port, number_of(self));
+        if (!config.is_from_reconfig(draft.ensemble.version))
+            return failure(ErrorKind::kBadConfig, text + ". Remove one of them");
+        config.warnings.push_back(text + ", and has no effect");
     }
-    draft.port = own.client->port;
-    const auto address = listening_address(own.client->host);
-    if (!draft.has_address) {
-        draft.config.client_address = address;
-    } else if (!address.empty() && address != draft.config.client_address) {
-        draft.config.warnings.push_back(
-            fmt::format("{}: clientPortAddress={} is used, not the client address {} in the line server.{}",
-                        draft.place("clientPortAddress", name), printable(draft.config.client_address),
-                        printable(address), number_of(self)));
+    port = named->port;
+    const auto address = listening_address(named->host);
+    auto& given = secure ? config.secure_address : config.client_address;
+    if (!(secure ? draft.given.contains(key + "Address") : draft.has_address)) {
+        given = address;
+    } else if (!address.empty() && address != given) {
+        config.warnings.push_back(fmt::format(
+            "{}: {}Address={} is used, not the client address {} in the line server.{}",
+            draft.place(key + "Address", name), key, printable(given), printable(address), number_of(self)));
     }
     return {};
+}
+
+Result<void> set_client_endpoints(const std::string& name, const ServerLine& line, ConfigDraft& draft) {
+    const auto plain = set_client_endpoint(name, line, false, draft);
+    return plain ? set_client_endpoint(name, line, true, draft) : plain;
 }
 
 Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
@@ -221,7 +232,7 @@ Result<void> form_ensemble(const std::string& name, ConfigDraft& draft) {
             fmt::format("{}: peerType has no effect: the line server.{} sets another role for this server",
                         draft.place("peerType", name), number_of(*self)));
     }
-    if (auto set = set_client_endpoint(name, *own, draft); !set) return set;
+    if (auto set = set_client_endpoints(name, *own, draft); !set) return set;
     if (draft.config.local_sessions && !draft.config.local_sessions_upgrade) {
         draft.config.warnings.push_back(draft.place("localSessionsEnabled", name) +
                                         ": clients cannot create ephemeral nodes, as in ZooKeeper. To let them, set "
@@ -254,7 +265,7 @@ Result<void> complete_ensemble(const std::string& name, ConfigDraft& draft) {
     }
     if (auto checked = check_servers(name, draft); !checked) return checked;
     if (is_ensemble(draft)) return form_ensemble(name, draft);
-    return set_client_endpoint(name, *draft.ensemble.servers.begin(), draft);
+    return set_client_endpoints(name, *draft.ensemble.servers.begin(), draft);
 }
 
 }  // namespace zabd::server

@@ -299,18 +299,22 @@ KeyOutcome set_metrics_https_port(ConfigDraft& draft, std::string_view value) {
 
 void complete_metrics(const std::string& name, ConfigDraft& draft) {
     auto& metrics = draft.config.metrics;
-    if (!metrics.enabled || !metrics.https_port) return;
+    if (!metrics.enabled) return;
+    if (!metrics.https_port) {
+        if (metrics.tls.key_store.location.empty() || draft.given.contains("metricsProvider.httpPort")) return;
+        metrics.plain = false;
+        return draft.note_closed(
+            "metricsProvider.httpPort", name,
+            "the metrics have a key store, but no metricsProvider.httpsPort. Set one of the ports");
+    }
     metrics.tls = with_stores_of(draft.config.client_tls, metrics.tls);
     const bool needed = flag_of(draft.value("metricsProvider.ssl.need.client.auth", "true")).on;
     metrics.tls.client_certificate = needed ? tls::ClientCertificate::kNeed : tls::ClientCertificate::kNone;
-    if (!metrics.tls.key_store.location.empty() && (!needed || !metrics.tls.trust_store.location.empty())) {
-        metrics.plain = draft.given.contains("metricsProvider.httpPort");
-        return;
-    }
+    metrics.plain = draft.given.contains("metricsProvider.httpPort");
+    if (!metrics.tls.key_store.location.empty() && (!needed || !metrics.tls.trust_store.location.empty())) return;
     metrics.https_port.reset();
-    draft.config.warnings.push_back(draft.place("metricsProvider.httpsPort", name) +
-                                    ": metricsProvider.httpsPort has no effect: it needs a key store, and a trust "
-                                    "store unless metricsProvider.ssl.need.client.auth=false");
+    draft.note_closed("metricsProvider.httpsPort", name,
+                      "it needs a key store, and a trust store unless metricsProvider.ssl.need.client.auth=false");
 }
 
 // --- audit -----------------------------------------------------------------------------------------------------------

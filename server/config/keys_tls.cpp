@@ -148,7 +148,6 @@ void warn_of_untrusted(const tls::Options& options, const std::string& place, st
 
 Result<void> complete_client_tls(const std::string& name, ConfigDraft& draft) {
     auto& config = draft.config;
-    if (!config.serves_tls()) return {};
     const auto* key = config.secure_port ? "secureClientPort" : "client.portUnification";
     const auto refuse = [&](std::string_view why) {
         return failure(ErrorKind::kBadConfig, fmt::format("{}: {} {}", draft.place(key, name), key, why));
@@ -164,6 +163,23 @@ Result<void> complete_client_tls(const std::string& name, ConfigDraft& draft) {
     }
     warn_of_untrusted(config.client_tls, draft.place("ssl.trustStore.location", name), config.warnings);
     return check_understood(name, "ssl.", draft);
+}
+
+/// Where only a reconfig asks for a secure port, now or later, incomplete keys must not stop the start.
+Result<void> prepare_client_tls(const std::string& name, ConfigDraft& draft) {
+    auto& config = draft.config;
+    if (!config.serves_tls()) {
+        if (config.ensemble && config.reconfig_enabled)
+            config.client_tls_ready = complete_client_tls(name, draft) && tls::check(config.client_tls);
+        return {};
+    }
+    auto complete = complete_client_tls(name, draft);
+    const bool imposed =
+        config.ensemble && config.ensemble->own().secure_client && config.is_from_reconfig(draft.ensemble.version);
+    if (complete || !imposed || config.client_port_unified) return complete;
+    config.warnings.push_back(complete.error().where);
+    config.client_tls_ready = false;
+    return {};
 }
 
 Result<void> complete_quorum_tls(const std::string& name, ConfigDraft& draft) {
@@ -188,9 +204,7 @@ void close_unusable_secure_port(const std::string& name, ConfigDraft& draft) {
     auto& config = draft.config;
     if (!config.secure_port || !config.client_tls.key_store.location.empty()) return;
     config.secure_port.reset();
-    config.warnings.push_back(draft.place("secureClientPort", name) +
-                              ": secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and "
-                              "certificate");
+    draft.note_closed("secureClientPort", name, "it needs ssl.keyStore.location, the server's key and certificate");
     draft.given.erase("secureClientPort");
 }
 
@@ -200,7 +214,7 @@ Result<void> complete_tls(const std::string& name, ConfigDraft& draft) {
     if (!draft.given.contains("ssl.quorum.clientHostnameVerification")) config.quorum_tls.checks_client_host = true;
     for (auto* tls : {&config.client_tls, &config.quorum_tls})
         if (!tls->checks_server_host) tls->checks_client_host = false;
-    auto clients = complete_client_tls(name, draft);
+    auto clients = prepare_client_tls(name, draft);
     return clients ? complete_quorum_tls(name, draft) : clients;
 }
 

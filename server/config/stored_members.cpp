@@ -47,6 +47,13 @@ bool votes_alone(const Config& config, std::string_view stored) {
     return (newer ? members->membership : config.ensemble->membership).voters() == std::set{config.ensemble->self};
 }
 
+Config with_stored_members(Config config, std::string_view stored) {
+    if (!config.ensemble || !config.reconfig_enabled) return config;
+    const auto members = zab::Configuration::of(zab::recorded_members(stored));
+    if (members && members->version() > wire::version_in(config.ensemble->config_text)) config.set_members(*members);
+    return config;
+}
+
 std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree) {
     const bool versioned = wire::version_in(found.members) != Zxid{};
     if (versioned || !found.provisional || !config.ensemble || !config.reconfig_enabled) return found.members;

@@ -14,6 +14,9 @@ namespace zabd::server {
 /// Whether this server is standalone, or the only voter of its ensemble. `stored`: HardState::members.
 [[nodiscard]] bool votes_alone(const Config& config, std::string_view stored = {});
 
+/// The configuration as a start would use it: stored members overrule older ones in the files.
+[[nodiscard]] Config with_stored_members(Config config, std::string_view stored);
+
 /// HardState::members for the core. Data imported from ZooKeeper may end with a change of the members that it had
 /// acknowledged but not yet written to its files. Only /zookeeper/config shows that change.
 [[nodiscard]] std::string members_at_start(const Config& config, const HardState& found, const znode::Tree& tree);

@@ -1,6 +1,7 @@
 #include "server/takeover/departure.hpp"
 
 #include "base/assert.hpp"
+#include "server/config/listeners.hpp"
 #include "server/memory_shell.hpp"
 #include "server/process.hpp"
 #include "server/takeover/protocol.hpp"
@@ -46,8 +47,8 @@ Departure::State Departure::refuse(const std::string& why) {
     successor_.refuse(why);
     if (listening_.empty()) return State::kDeclined;
     server_.resume(std::exchange(listening_, {}));
-    if (config_.secure_port)
-        if (auto opened = server_.listen_secure(config_.secure_address, *config_.secure_port); !opened)
+    if (const auto secure = listener_to_open(config_, Listener::Kind::kSecureClient))
+        if (auto opened = server_.listen_secure(secure->address, secure->port); !opened)
             spdlog::error("{}", opened.error().where);
     return State::kDeclined;
 }

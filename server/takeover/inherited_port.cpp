@@ -1,6 +1,7 @@
 #include "server/takeover/inherited_port.hpp"
 
 #include "net/listener.hpp"
+#include "server/config/listeners.hpp"
 #include "wire/server_lines.hpp"
 
 #include <sys/socket.h>
@@ -11,12 +12,18 @@
 namespace zabd::server::takeover {
 
 Result<InheritedPort> InheritedPort::open(const Config& config, net::ListeningSockets inherited) {
+    InheritedPort port(config);
+    if (!listener_to_open(config, Listener::Kind::kClient)) {
+        // The secure port may take the number. If this process fails, the predecessor listens again.
+        if (config.secure_port == net::local_end_of(inherited.front()).port)
+            for (const auto& socket : inherited) ::shutdown(socket.get(), SHUT_RD);
+        return port;
+    }
     auto trial = net::listen_on(config.client_address, 0, config.client_backlog);  // on the addresses of a start
     if (!trial) return std::unexpected(trial.error());
     const auto had = net::local_end_of(inherited.front()).port, free = net::local_end_of(trial->front()).port;
 
-    InheritedPort port(config);
-    port.number_ = config.client_port != 0 ? config.client_port : config.serves_only_tls() ? free : had;
+    port.number_ = config.client_port != 0 ? config.client_port : had == 0 ? free : had;
     port.listening_ = std::move(*trial);
     for (const auto& socket : port.listening_) port.addresses_.push_back(net::local_end_of(socket).address);
     if (port.number_ != had) inherited.clear();
@@ -46,7 +53,7 @@ Result<void> InheritedPort::open_missing() {
 bool InheritedPort::admits(const net::Descriptor& connection) const {
     // A client inside the predecessor has come through no port, and is about to close its session.
     if (net::local_end_of(connection).port == 0) return true;
-    if (config_->serves_only_tls()) return false;
+    if (addresses_.empty()) return false;
     return wire::is_wildcard(addresses_.front()) ||
            std::ranges::count(addresses_, net::local_end_of(connection).address) != 0;
 }

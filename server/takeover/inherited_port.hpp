@@ -1,7 +1,8 @@
 // The plain client port of a process that takes over: what listens is what its own configuration says.
 //
 // Where the predecessor listened too, its socket stays, and no client that connects meanwhile is refused. For other
-// addresses new sockets are opened. The predecessor's sockets are not harmed before claim(), so that it can go on.
+// addresses new sockets are opened. The predecessor's sockets are not harmed before claim(), unless the secure
+// port needs their number. Either way the predecessor can go on.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,6 +20,7 @@ public:
     /// `config` must outlive the object. Looks up a host name.
     static Result<InheritedPort> open(const Config& config, net::ListeningSockets inherited);
 
+    /// 0: there is no plain port.
     [[nodiscard]] std::uint16_t number() const { return number_; }
     /// Whether a connection of the predecessor may stay: it could have been made now, if to another port number.
     [[nodiscard]] bool admits(const net::Descriptor& connection) const;

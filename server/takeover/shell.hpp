@@ -42,7 +42,9 @@ public:
 
     /// Before the core has started, to which `step` gives inputs. Sets up the client port and the clients.
     Result<void> inherit(Inheritance taken, const std::function<void(const core::Input&)>& step);
-    [[nodiscard]] std::uint16_t client_port() const { return arrival_ ? arrival_->port() : parts_.server.port(); }
+    [[nodiscard]] std::uint16_t client_port() const {
+        return arrival_ && arrival_->port() != 0 ? arrival_->port() : parts_.server.port();
+    }
     /// When the runtime begins to run.
     void start();
     /// After each batch of the core.

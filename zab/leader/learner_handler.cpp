@@ -223,7 +223,8 @@ LearnerStatus LearnerHandler::status() const {
             .observes = feed_.observes() || replica_.members().joint().observers().contains(server()),
             .up_to_date = up_to_date(),
             .acked = feed_.observes() ? feed_.cursor() : feed_.acked(),
-            .multi_address = info_.multi_address || !info_.zabd};
+            .multi_address = info_.multi_address || !info_.zabd,
+            .listeners = info_.listeners};
 }
 
 std::string LearnerHandler::why_lost(Instant now) const {

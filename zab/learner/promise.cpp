@@ -36,7 +36,8 @@ void Promise::send_info(bool observes, Outputs& out) {
         .priority = replica_.options().priority,
         .recorded = replica_.recorded(),
         .history = identity.unused ? HistoryId::kNone : identity.history,
-        .keeps_timelines = replica_.options().timeline_seed != 0};
+        .keeps_timelines = replica_.options().timeline_seed != 0,
+        .listeners = replica_.options().listeners};
     link_.send(observes ? PacketType::kObserverInfo : PacketType::kFollowerInfo,
                start_of(replica_.hard_state().accepted_epoch), encoded_info(info), out);
 }

@@ -182,7 +182,7 @@ class Config : public Command {
         const std::string path = kConfigPath;
         const auto node = co_await at(path, client->get(path, options));
         if (watch_) context.watches.add({client::WatcherType::kData, path});
-        auto text = client_form_ ? client_form(node.data) : node.data;
+        auto text = client_form_ ? client_form(node.data, context.client_options().tls.has_value()) : node.data;
         Json value{{"config", text}};
         if (with_stat_) {
             value["stat"] = json_of(node.stat);
@@ -191,9 +191,9 @@ class Config : public Command {
         context.output.show(value, text);
     }
 
-    static std::string client_form(std::string_view configuration) {
+    static std::string client_form(std::string_view configuration, bool tls) {
         std::string text;
-        for (const auto& host : client_hosts(wire::readable_server_lines(configuration)))
+        for (const auto& host : client_hosts(wire::readable_server_lines(configuration), tls))
             text += (text.empty() ? "" : ",") + text_of(host);
         return text;
     }

@@ -30,11 +30,11 @@ class MembersCommand : public Command {
             ->type_name(kTimeType);
     }
 
-    [[nodiscard]] Result<ops::scaling::MemberChange> change() const {
-        if (action_ == "add" && servers_.size() == 1) return ops::scaling::MemberChange::parse(servers_[0], "");
+    [[nodiscard]] Result<ops::scaling::MemberChange> change(bool tls) const {
+        if (action_ == "add" && servers_.size() == 1) return ops::scaling::MemberChange::parse(servers_[0], "", tls);
         if (action_ == "remove" && servers_.size() == 1) return ops::scaling::MemberChange::parse("", servers_[0]);
         if (action_ == "replace" && servers_.size() == 2 && !servers_[0].empty() && !servers_[1].empty())
-            return ops::scaling::MemberChange::parse(servers_[1], servers_[0]);
+            return ops::scaling::MemberChange::parse(servers_[1], servers_[0], tls);
         throw Failure(kUsage,
                       "write members list, members add SERVER, members remove ID, or members replace ID SERVER");
     }
@@ -49,7 +49,7 @@ class MembersCommand : public Command {
         const auto node = co_await at(path, client->get(path));
         auto members = Json::array();
         for (const auto& [id, member] : wire::readable_server_lines(node.data).servers) {
-            const auto host = ops::client_host(member);
+            const auto host = ops::client_host(member, !member.client || context.client_options().tls);
             members.push_back({{"id", static_cast<std::uint32_t>(id)},
                                {"role", member.observer ? "observer" : "participant"},
                                {"addresses", wire::addresses_text(member)},
@@ -61,7 +61,8 @@ class MembersCommand : public Command {
     }
 
     boost::asio::awaitable<void> make_change(Context& context) const {
-        const auto wished = change();
+        const auto tls = context.client_options().tls;
+        const auto wished = change(tls.has_value());
         if (!wished) throw Failure(kUsage, wished.error().where);
         auto* client = co_await context.root_client();
         auto steps = Json::array();
@@ -70,8 +71,12 @@ class MembersCommand : public Command {
             if (!context.output.json()) context.output.show({}, line);
         };
         const std::string path = "/zookeeper/config";
-        auto work =
-            carry_out(*client, *wished, {.dry_run = dry_run_, .patience = client::Millis(wait_ms_), .report = report});
+        auto work = carry_out(*client, *wished,
+                              {.dry_run = dry_run_,
+                               .patience = client::Millis(wait_ms_),
+                               .report = report,
+                               .tls = tls,
+                               .secure_port = parse_server(context.settings.server).hosts.front().port});
         try {
             auto members = co_await at(path, std::move(work));
             members.pop_back();

@@ -47,6 +47,9 @@ TEST_CASE("the servers in /zookeeper/config", "[client][rebalance]") {
     CHECK(hosts_in(lines + "version=1", {{"x", 9}}, true) == std::vector<Host>{{"a", 9}, {"::1", 9}});
     CHECK(hosts_in(lines + "version=1", {{"x", 8}}, true) == std::vector<Host>{{"a", 7}, {"::1", 8}});
     CHECK(hosts_in(lines + "version=0", {{"x", 9}}, false).empty());
+    const std::string secure = "server.1=a:1:2;7;17\nserver.2=b:1:2;;s:18\nserver.3=c:1:2;8\nversion=1";
+    CHECK(hosts_in(secure, {{"x", 9}}, true) == std::vector<Host>{{"a", 17}, {"s", 18}, {"c", 9}});
+    CHECK(hosts_in(secure, {{"x", 9}}, false) == std::vector<Host>{{"a", 7}, {"c", 8}});
     CHECK(hosts_in("nonsense", {{"x", 9}}, false).empty());
 }
 

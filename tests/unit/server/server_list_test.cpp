@@ -95,7 +95,8 @@ TEST_CASE("server lines", "[server][ensemble]") {
     struct Case {
         std::string line, error;
     };
-    const std::string form = "is not of the form host:quorumPort:electionPort[:role][;[clientHost:]clientPort]";
+    const std::string form =
+        "is not of the form host:quorumPort:electionPort[:role][;[[host:]clientPort][;[host:]secureClientPort]]";
     const auto c = GENERATE_COPY(values<Case>({
         {"here", form},
         {"a:1", form},
@@ -105,7 +106,8 @@ TEST_CASE("server lines", "[server][ensemble]") {
         {"[::1:1:2", form},
         {"a:1:2:observer:3", form},
         {"a:1:2;b:c", form},
-        {"a:1:2;2181;2281", form},
+        {"a:1:2;2181;2281;2381", form},
+        {"a:1:2;;b", form},
         {"a:1:2:boss", "has an unknown role: write participant or observer"},
         {"a:0:2", "has a port 0. Choose a fixed port, because the other servers connect to it"},
         {"a:2:2", "has the same quorum port and election port. Choose two different ports"},

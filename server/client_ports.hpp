@@ -1,0 +1,45 @@
+// Keeps the two client ports as the table of listeners has them: at the start, and when a reconfig changes our line.
+//
+// Moves     The former port stays open until the new one is. Connected clients stay, unless the plain port goes away.
+// Threads   the io thread only.
+#pragma once
+
+#include "net/connection.hpp"
+#include "server/config/listeners.hpp"
+#include "server/monitor/recurring_log.hpp"
+
+#include <array>
+#include <optional>
+
+namespace zabd::server {
+
+class ClientPorts {
+public:
+    /// The references must outlive the object.
+    ClientPorts(const Config& config, RecurringLog& log) : config_(config), log_(log) {}
+
+    /// `inherits_plain`: a hot restart has taken care of the plain port.
+    Result<void> open(net::ClientServer& server, bool inherits_plain);
+    void follow_config();
+    /// The server does not listen where its line says.
+    [[nodiscard]] bool must_move() const;
+    /// Call it while must_move().
+    void move(net::ClientServer& server);
+
+private:
+    struct Port {
+        Listener::Kind kind;
+        std::optional<Endpoint> wanted{};
+        std::optional<Endpoint> open{};
+        bool failed = false;  // the last attempt, which may have closed the former port
+
+        [[nodiscard]] bool must_move() const { return failed || wanted != open; }
+        Result<void> listen(net::ClientServer& server);
+    };
+
+    const Config& config_;
+    RecurringLog& log_;
+    std::array<Port, 2> ports_{{{Listener::Kind::kClient}, {Listener::Kind::kSecureClient}}};
+};
+
+}  // namespace zabd::server

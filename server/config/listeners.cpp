@@ -1,0 +1,146 @@
+#include "server/config/listeners.hpp"
+
+#include "base/host_port.hpp"
+#include "base/text.hpp"
+#include "tls/endpoint.hpp"
+#include "tls/self_test.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::server {
+namespace {
+
+void describe_access(const Config& config, Listener& listener) {
+    const auto set = [&](bool speaks_tls, const tls::Options& options, bool plain_too, bool needs_login) {
+        if (speaks_tls) listener.tls = options;
+        listener.plain = !speaks_tls || plain_too;
+        if (!listener.plain && options.client_certificate == tls::ClientCertificate::kNeed) {
+            listener.readers = "certificate required";
+        } else if (needs_login) {
+            listener.readers = "authentication required";
+        }
+    };
+    const auto& admin = config.admin;
+    switch (listener.kind) {
+        using enum Listener::Kind;
+        case kElection:
+        case kQuorum:
+        case kObservers:
+            listener.waits_for_name = true;
+            return set(config.has_quorum_tls(), config.quorum_tls, config.quorum_port_unified,
+                       config.sasl.members_must_log_in);
+        case kSecureClient:
+        case kClient:
+            listener.waits_for_name = config.ensemble.has_value();
+            return set(listener.kind == kSecureClient || config.client_port_unified, config.client_tls,
+                       listener.kind == kClient, !config.enforced_schemes.empty());
+        case kAdmin:
+            listener.prefix = "admin: ";
+            return set(admin.tls.has_value(), admin.tls.value_or(tls::Options{}), admin.plain_too,
+                       admin.reading_is_closed());
+        case kSecureMetrics:
+        case kMetrics:
+            listener.prefix = "metricsProvider: ";
+            return set(listener.kind == kSecureMetrics, config.metrics.tls, false, false);
+    }
+}
+
+bool is_imposed(const Config& config, std::uint16_t port) {
+    if (!config.ensemble || !config.is_from_reconfig(wire::version_in(config.ensemble->config_text))) return false;
+    core::Listeners named;
+    named.follow(config.ensemble->own());
+    return std::ranges::count(named.all(), port, &core::Listener::port) != 0;
+}
+
+Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::vector<Flaw>& flaws) {
+    using enum Listener::Kind;
+    if (!listener.tls || listener.kind == kElection || listener.kind == kObservers) return {};  // as the quorum port
+    tls::Purpose purpose{.between_members = listener.kind == kQuorum};
+    if (purpose.between_members)
+        for (const auto& address : config.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
+    const auto found = tls::self_test(*listener.tls, purpose);
+    if (!found) return failure(found.error().code, std::string(listener.prefix) + found.error().where);
+    for (const auto& [kind, text] : *found) {
+        auto id = fmt::format("{} TLS {}", listener.name(), static_cast<int>(kind));
+        if (std::ranges::count(flaws, id, &Flaw::id) == 0)
+            flaws.push_back({std::move(id), listener.name() + ": " + text});
+    }
+    return {};
+}
+
+}  // namespace
+
+core::Listeners listening_addresses(const Config& config) {
+    using enum Listener::Kind;
+    core::Listeners table{.client = {kClient, config.client_address, config.client_port, config.has_plain_port},
+                          .secure_client = {kSecureClient, config.secure_address, config.secure_port.value_or(0),
+                                            config.secure_port.has_value()},
+                          .observer_port = config.observer_master_port,
+                          .members_on_all_addresses = config.ensemble && config.ensemble->listen_on_all_ips,
+                          .stays_alone = config.stays_alone(),
+                          .has_client_tls = config.serves_tls()};
+    if (config.ensemble) table.line = config.ensemble->own();
+    if (const auto& admin = config.admin; admin.enabled)
+        table.http.push_back(
+            {.kind = kAdmin, .address = admin.address, .port = admin.port, .required = admin.port_given});
+    const auto& metrics = config.metrics;
+    if (metrics.enabled && metrics.https_port)
+        table.http.push_back({kSecureMetrics, metrics.address, *metrics.https_port});
+    if (metrics.enabled && metrics.plain) table.http.push_back({kMetrics, metrics.address, metrics.port});
+    return table;
+}
+
+std::vector<Listener> listeners_of(const Config& config) {
+    const auto table = listening_addresses(config);
+    std::vector<Listener> listeners;
+    for (const auto& address : table.all()) {
+        Listener listener{address};
+        describe_access(config, listener);
+        listener.imposed = is_imposed(config, address.port);
+        listener.why_closed = table.why_closed(address);
+        listeners.push_back(std::move(listener));
+    }
+    return listeners;
+}
+
+std::optional<Listener> listener_to_open(const Config& config, Listener::Kind kind) {
+    for (auto& listener : listeners_of(config))
+        if (listener.kind == kind && listener.why_closed.empty()) return std::move(listener);
+    return std::nullopt;
+}
+
+std::optional<Listener> main_client_listener(const Config& config) {
+    if (auto plain = listener_to_open(config, Listener::Kind::kClient)) return plain;
+    return listener_to_open(config, Listener::Kind::kSecureClient);
+}
+
+std::string listeners_text(const Config& config) {
+    std::string text;
+    for (const auto& one : listeners_of(config)) {
+        const auto* speaks = !one.tls ? "plain" : one.plain ? "TLS or plain" : "TLS";
+        text += fmt::format("{:<26} {:<22} {:<13} {}\n", one.name(), printable(host_port_text(one.address, one.port)),
+                            speaks, one.why_closed.empty() ? one.readers : "closed");
+    }
+    return text;
+}
+
+Result<std::vector<Flaw>> check_listeners(const Config& config) {
+    auto flaws = config.closed_ports;
+    for (const auto& listener : listeners_of(config)) {
+        if (listener.why_closed.empty()) {
+            if (auto usable = add_tls_flaws(config, listener, flaws); !usable) return std::unexpected(usable.error());
+        } else if (listener.required && !listener.imposed) {
+            return failure(ErrorKind::kBadConfig, listener.why_closed);
+        } else {
+            flaws.push_back({listener.name(), "a port stays closed: " + listener.why_closed});
+        }
+    }
+    if (config.client_tls_ready == true)  // a start opens these stores even without a secure port
+        if (auto usable = tls::check(config.client_tls); !usable) return std::unexpected(usable.error());
+    return flaws;
+}
+
+}  // namespace zabd::server

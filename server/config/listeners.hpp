@@ -1,0 +1,43 @@
+// The table of a configuration's listeners: address, TLS and who may read; and its validation for a start, a hot
+// restart and `zabd --check`. The rules for addresses are in core/ensemble/listeners.hpp, where a reconfig meets them.
+//
+// Effects   check_listeners() reads the stores. Nothing here opens a port or looks up a name.
+// Threads   any.
+#pragma once
+
+#include "base/result.hpp"
+#include "core/ensemble/listeners.hpp"
+#include "server/config/config.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zabd::server {
+
+struct Listener : core::Listener {
+    std::optional<tls::Options> tls{};
+    bool plain = true;  // it speaks without TLS, perhaps besides TLS
+    std::string_view readers = "anybody";
+    std::string_view prefix{};    // of its messages
+    bool waits_for_name = false;  // a name that does not lead here yet does not stop the start
+    /// Its port is one that a reconfig may have put into our line. No file of ours can change that, so the server starts
+    /// even if the port cannot be opened.
+    bool imposed = false;
+    std::string why_closed{};  // empty: it is to be opened
+};
+
+[[nodiscard]] core::Listeners listening_addresses(const Config& config);
+[[nodiscard]] std::vector<Listener> listeners_of(const Config& config);
+/// The first of its kind. nullopt: there is none, or it stays closed.
+[[nodiscard]] std::optional<Listener> listener_to_open(const Config& config, Listener::Kind kind);
+/// The plain client port, or else the secure one.
+[[nodiscard]] std::optional<Listener> main_client_listener(const Config& config);
+/// A line for each listener.
+[[nodiscard]] std::string listeners_text(const Config& config);
+
+/// An error: the server cannot start.
+Result<std::vector<Flaw>> check_listeners(const Config& config);
+
+}  // namespace zabd::server
