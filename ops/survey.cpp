@@ -60,6 +60,13 @@ MemberHealth Survey::health_of(ServerId member) const {
     return std::ranges::any_of(asked_, follows) ? MemberHealth::kServes : MemberHealth::kUnknown;
 }
 
+bool Survey::is_away(ServerId member) const {
+    const auto* answer = answer_of(member);
+    if (answer && answer->in_quorum())
+        return answer->health && answer->health->refusal && answer->health->refusal->kind == wire::RefusalKind::kStalled;
+    return health_of(member) == MemberHealth::kNotServing || health_of(member) == MemberHealth::kUnreachable;
+}
+
 std::map<ServerId, MemberHealth> Survey::health_of(const zab::Membership& members) const {
     std::map<ServerId, MemberHealth> all;
     for (const auto* part : {&members.voters(), &members.observers()})

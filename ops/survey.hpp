@@ -27,6 +27,8 @@ public:
     [[nodiscard]] const SrvrAnswer* leader() const;
     /// By its own answer. If it was not asked: by the health records of the others.
     [[nodiscard]] MemberHealth health_of(ServerId member) const;
+    /// It is known not to acknowledge proposals. One that only lacks room for clients' writes still does.
+    [[nodiscard]] bool is_away(ServerId member) const;
     /// As the health records have it, without groups and weights. nullopt: none has members.
     [[nodiscard]] std::optional<zab::Membership> membership() const;
 

@@ -14,9 +14,11 @@ namespace asio = boost::asio;
 std::optional<ServerId> member_id(const ServerStatus& server, const wire::EnsembleLines& members) {
     if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
     std::vector<ServerId> fitting;
-    for (const auto& [id, member] : members.servers)
-        if (member.client ? server.host == ops::client_host(member) : server.host.name == member.host)
+    for (const auto& [id, member] : members.servers) {
+        const auto secure = ops::client_host(member, true);
+        if (secure ? server.host == secure || server.host == ops::client_host(member) : server.host.name == member.host)
             fitting.push_back(id);
+    }
     return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
 }
 
@@ -43,10 +45,11 @@ asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context) {
 
 asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
                                  std::vector<ServerStatus>& servers) {
-    if (context.client_options().tls) co_return;  // the configuration names no ports for TLS
+    const bool tls = context.client_options().tls.has_value();
     std::vector<client::Host> hosts;
     for (const auto& member : members.servers) {
-        const auto host = ops::client_host(member.second);
+        if (tls && !member.second.secure_client) continue;
+        const auto host = ops::client_host(member.second, tls);
         const auto is_it = [&](const auto& one) { return one.host == host || member_id(one, members) == member.first; };
         if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
     }
@@ -54,10 +57,10 @@ asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& me
     std::ranges::move(others, std::back_inserter(servers));
 }
 
-std::vector<client::Host> client_hosts(const wire::EnsembleLines& members) {
+std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls) {
     std::vector<client::Host> hosts;
     for (const auto& [id, member] : members.servers)
-        if (const auto host = ops::client_host(member)) hosts.push_back(*host);
+        if (const auto host = ops::client_host(member, tls)) hosts.push_back(*host);
     return hosts;
 }
 

@@ -29,8 +29,8 @@ boost::asio::awaitable<std::vector<ServerStatus>> ask_named(Context& context);
 boost::asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& members,
                                         std::vector<ServerStatus>& servers);
 
-/// Of the members whose lines have a client port.
-[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members);
+/// Of the members whose lines have a client port. With `tls`, a secure one comes first.
+[[nodiscard]] std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool tls = false);
 
 [[nodiscard]] ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers);
 

@@ -17,12 +17,14 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <optional>
 #include <sstream>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace zabd::program {
 namespace {
@@ -64,7 +66,8 @@ Result<void> check_restart(const server::Config& running, const server::Reread& 
     if (!config) return std::unexpected(config.error());
     if (auto mounted = check_mounts(*config); !mounted) return mounted;
     const auto check = check_start(*config);
-    return check.data ? check.listening : check.data;
+    if (!check.data) return check.data;
+    return check.flaws.empty() || !check.listening ? check.listening : failure(ErrorKind::kBadConfig, check.flaws.front());
 } catch (const std::exception& exception) {
     return failure(ErrorKind::kIo, exception.what());
 }
@@ -82,6 +85,8 @@ private:
     /// What follows a step. An exit code: the process ends. nullopt: a runtime serves with `inheritance_`.
     using End = std::optional<int>;
 
+    End check_config();
+    [[nodiscard]] Result<void> check_reopening() const;
     End take_over();
     End serve_once();
     End run(server::Runtime& runtime, admin::Admin& admin, server::SpaceWait& wait);
@@ -90,6 +95,8 @@ private:
     End hand_over(server::takeover::Succession succession);
 
     const server::Config& config_;
+    server::Config current_;  // with the stored members, as the last runtime began
+    std::vector<server::Flaw> flaws_;
     const ServingOptions& options_;
     Leftovers& leftovers_;
     server::HeldSignals signals_;
@@ -100,6 +107,7 @@ private:
 
 int Life::live() {
     if (const auto mounted = check_mounts(config_); !mounted) return fail(mounted.error(), kExitUnexpected);
+    if (const auto end = check_config()) return *end;
     if (const auto end = options_.take_over ? take_over() : End()) return *end;
     server::SpaceWait wait(config_, options_.service_manager);
     const auto adopted = wait.repeat("take over the data of ZooKeeper",
@@ -109,6 +117,21 @@ int Life::live() {
     while (!stops_())
         if (const auto end = serve_once()) return *end;
     return kExitNormal;
+}
+
+Life::End Life::check_config() {
+    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
+    auto flaws = check_ports(current_config(config_));
+    if (!flaws) return fail(flaws.error(), kExitUnexpected);
+    flaws_ = std::move(*flaws);
+    for (const auto& flaw : flaws_)
+        if (std::ranges::count(config_.warnings, flaw.text) == 0) spdlog::warn("{}", flaw.text);
+    return std::nullopt;
+}
+
+Result<void> Life::check_reopening() const {
+    const auto flaws = check_ports(current_);
+    return flaws ? Result<void>() : std::unexpected(flaws.error());
 }
 
 Life::End Life::take_over() {
@@ -127,7 +150,6 @@ Life::End Life::take_over() {
 Life::End Life::serve_once() {
     constexpr std::chrono::milliseconds kLeftoversMax{1000};
     std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
-    for (const auto& warning : config_.warnings) spdlog::warn("{}", warning);
     Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] {
         using enum server::Runtime::Start;
@@ -140,7 +162,8 @@ Life::End Life::serve_once() {
     if (wait.stopped()) return kExitNormal;
     if (!opened) return fail(opened.error(), kExitNoData);
     if (stops_()) (*runtime)->stop();  // the signal may have come before the runtime caught any
-    auto admin = admin::Admin::open(config_, (*runtime)->queries(), (*runtime)->data());
+    current_ = current_config(config_);
+    auto admin = admin::Admin::open(current_, (*runtime)->queries(), (*runtime)->data());
     if (!admin) return fail(admin.error(), kExitUnexpected);
     if (const auto listening = (*runtime)->listen(std::exchange(inheritance_, {})); !listening)
         return fail(listening.error(), kExitUnexpected);
@@ -162,8 +185,9 @@ Life::End Life::run(server::Runtime& runtime, admin::Admin& admin, server::Space
     runtime.set_observer(admin.observer());
     runtime.set_surroundings({.service_manager = service_manager,
                               .admin_port = admin.port(),
+                              .flaws = flaws_,
                               .on_ready = [&] { greet(runtime.port(), admin), service_manager.ready(); },
-                              .check_reopening = [this] { return check_key_files(config_); },
+                              .check_reopening = [this] { return check_reopening(); },
                               .check_restart = std::bind_front(check_restart, config_, options_.reread),
                               .on_restart = [this] { return server::takeover::begin_successor(options_.arguments); }});
     admin.start(runtime.port());
@@ -191,7 +215,7 @@ Result<void> Life::save_only_copy(server::Runtime& runtime, server::SpaceWait& w
 
 void Life::greet(std::uint16_t port, const admin::Admin& admin) {
     for (const auto& note : loopback_notes(config_, admin.port(), admin.metrics_port())) spdlog::info("{}", note);
-    const auto text = greeting(config_, port, {.url = admin.url(), .token_file = admin.token_file()});
+    const auto text = greeting(current_, port, {.url = admin.url(), .token_file = admin.token_file()});
     if (!config_.log_as_json)  // nobody may be reading
         return leftovers_.add([text] { (void)!TEMP_FAILURE_RETRY(::write(STDOUT_FILENO, text.data(), text.size())); });
     std::istringstream lines(text);

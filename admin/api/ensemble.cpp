@@ -93,17 +93,19 @@ void set_lag(json& row, ServerId id, const ops::Survey& survey) {
 /// What the configuration says of each server.
 json configured_rows(const server::Config& config) {
     auto rows = json::array();
+    const auto own_port = config.has_plain_port ? config.client_port : config.secure_port.value_or(0);
     if (!config.ensemble) {
         wire::EnsembleServer server;
         server.host = config.client_address;
-        rows.push_back(blank_row(ServerId{}, server, {server.host, config.client_port}));
+        rows.push_back(blank_row(ServerId{}, server, {server.host, own_port}));
         rows[0]["quorum_port"] = rows[0]["election_port"] = nullptr;
         return rows;
     }
     const auto known = client_endpoints(*config.ensemble, config.client_port);
     for (const auto& [id, server] : config.ensemble->servers) {
-        rows.push_back(blank_row(id, server, client_endpoint(server, config.client_port)));
-        if (id != config.ensemble->self && !known.contains(id)) rows.back()["client_port"] = nullptr;
+        const auto& secure = server.secure_client;
+        rows.push_back(blank_row(id, server, client_endpoint(server, secure ? secure->port : own_port)));
+        if (id != config.ensemble->self && !known.contains(id) && !secure) rows.back()["client_port"] = nullptr;
     }
     return rows;
 }

@@ -43,6 +43,11 @@ struct ConfigDraft {
     /// So if it cannot be fulfilled, that is no error: what it was to protect stays closed.
     std::set<std::string> reinterpreted;
 
+    /// Says that the port of this key stays closed. `name` is the file's.
+    void note_closed(const std::string& key, const std::string& name, const std::string& why) {
+        config.warnings.push_back(place(key, name) + ": " + key + " stays closed: " + why);
+        config.closed_ports.push_back({key, config.warnings.back()});
+    }
     /// For messages: the place of a key, such as "zoo.cfg:12", or `otherwise` if the key is not set.
     [[nodiscard]] std::string place(std::string_view key, const std::string& otherwise) const {
         const auto line = given.find(key);

@@ -224,7 +224,8 @@ LearnerStatus LearnerHandler::status() const {
             .up_to_date = up_to_date(),
             .acked = feed_.observes() ? feed_.cursor() : feed_.acked(),
             .multi_address = info_.multi_address || !info_.zabd,
-            .lag = lag_.current()};
+.lag = lag_.current(),
+.listeners = info_.listeners};
 }
 
 std::string LearnerHandler::why_lost(Instant now) const {

@@ -70,6 +70,17 @@ TEST_CASE("servers without a record disagree only if their roles prove it", "[op
     CHECK_FALSE(green_beside("standalone", 0));
 }
 
+TEST_CASE("a member without memory still counts for a change of the members", "[ops][health]") {
+    std::vector records{sound_record(1), sound_record(2)};
+    records[0].refusal = {{wire::RefusalKind::kMemory, "full"}};
+    records[1].refusal = {{wire::RefusalKind::kStalled, "hangs"}};
+    CHECK_FALSE(surveyed(records).is_away(ServerId{1}));
+    CHECK(surveyed(records).is_away(ServerId{2}));
+    CHECK_FALSE(surveyed(records).is_away(ServerId{3}));
+    records[0].learners.pop_back();
+    CHECK(surveyed(records).is_away(ServerId{3}));
+}
+
 TEST_CASE("a warning names its servers unless all have it", "[ops][health]") {
     std::vector records{sound_record(1), sound_record(2), sound_record(3)};
     for (auto& record : records)
