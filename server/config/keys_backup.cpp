@@ -1,12 +1,20 @@
 #include "server/config/keys_backup.hpp"
 
+#include <unistd.h>
+
+#include <cerrno>
+
 namespace zabd::server {
 
 KeyOutcome set_archive_directory(ConfigDraft& draft, std::string_view value) {
     if (value.empty()) return error("is empty. Write a directory or remove the line");
     draft.config.backup.archive_directory = value;
-    if (std::error_code ignored; std::filesystem::is_directory(value, ignored)) return accepted();
-    return warning("is not a directory. Nothing is archived until you create or mount it");
+    const auto& directory = draft.config.backup.archive_directory;
+    if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
+        return warning("is not a directory. Nothing is archived until you create or mount it");
+    if (::access(directory.c_str(), R_OK | W_OK | X_OK) == 0) return accepted();
+    return warning(errno == EROFS ? "is read-only. Mount it for writing, and under systemd add it to ReadWritePaths"
+                                  : "is not writable. The server's user must own it, with the same uid on all members");
 }
 
 KeyOutcome set_archive_command(ConfigDraft& draft, std::string_view value) {
