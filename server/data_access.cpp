@@ -2,6 +2,7 @@
 
 #include "backup/moment.hpp"
 #include "base/text.hpp"
+#include "server/state_stream.hpp"
 #include "server/storage_shell.hpp"
 #include "zab/ensemble_id.hpp"
 
@@ -16,14 +17,17 @@ public:
         : access_(access), bytes_per_second_(mebibytes_per_second << 20), kept_(access.storage_.log_holds().add()) {}
 
     /// A learner applies before its log has the transaction, and a backup must have what its clients have seen. The
-    /// wait ends, because a member that lags leaves its role.
+    /// wait ends, because a member that lags leaves its role. On a full disk it ends before callers time out.
     Result<backup::Present> applied() override {
         constexpr milliseconds kLookInterval{2};
+        const auto overdue_at = std::chrono::steady_clock::now() + std::chrono::seconds(3);
         for (std::optional<Zxid> seen;;) {
             const auto now = access_.ask([](QueryContext& context, StorageShell&) { return context.core().status(); });
             if (!now) return std::unexpected(now.error());
             if (!seen) seen = now->zxid_applied;
             if (now->zxid_logged >= *seen || (!now->serving && !now->partitioned)) break;
+            if (std::chrono::steady_clock::now() > overdue_at && disk_is_full())
+                return failure(ErrorKind::kInUse, blocked_by_full_disk("log lacks the last writes"));
             if (auto slept = access_.sleep(kLookInterval); !slept) return std::unexpected(slept.error());
         }
         const auto server = static_cast<std::int32_t>(access_.self_);
@@ -53,6 +57,10 @@ public:
         const auto damage =
             access_.ask([](QueryContext&, StorageShell& storage) { return storage.checkpoint_damage(); });
         if (damage && !damage->empty()) return failure(ErrorKind::kDamaged, *damage);
+        // The disk has no space for the first batch, so the log still has every transaction.
+        if (access_.ask([](QueryContext&, StorageShell& storage) { return storage.log_has_all(); }).value_or(false))
+            return initial_snapshot();
+        if (disk_is_full()) return failure(ErrorKind::kIo, blocked_by_full_disk("checkpoint is half written"));
         return failure(ErrorKind::kIo, "the checkpoint cannot be opened now");
     }
 
@@ -76,6 +84,14 @@ public:
     }
 
 private:
+    bool disk_is_full() {
+        return access_.ask([](QueryContext&, StorageShell& storage) { return storage.disk_is_full(); }).value_or(false);
+    }
+
+    static std::string blocked_by_full_disk(const std::string& effect) {
+        return "this server's disk is full, and its " + effect + ": free some space, or ask another member";
+    }
+
     DataAccess& access_;
     std::uint64_t bytes_per_second_;
     LogHolds::Hold kept_;

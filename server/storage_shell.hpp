@@ -89,6 +89,10 @@ public:
     /// See core::Backpressure.
     [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
     [[nodiscard]] Zxid zxid_checkpointed() const { return progress_.checkpoint().zxid_durable; }
+    /// No checkpoint was written yet: the state is the log, applied to an empty tree.
+    [[nodiscard]] bool log_has_all() const {
+        return !storage_.checkpoint_found.present && zxid_checkpointed() == Zxid{} && log_begin() == Zxid{};
+    }
     [[nodiscard]] bool disk_is_full() const { return full_disk_.full(); }
     /// It may not be durable yet.
     [[nodiscard]] const HardState& hard_state() const { return hard_state_; }

@@ -1,6 +1,7 @@
 #include "server/convert/export.hpp"
 
 #include "core/imported_state.hpp"
+#include "server/state_stream.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/recovery.hpp"
@@ -8,7 +9,6 @@
 #include "storage/zookeeper/directory.hpp"
 #include "storage/zookeeper/log_file.hpp"
 #include "storage/zookeeper/snapshot_file.hpp"
-#include "wire/snapshot_stream.hpp"
 #include "wire/txn_dialect.hpp"
 
 #include <fmt/format.h>
@@ -24,26 +24,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kChunkBytes = 256 << 10;
-
-std::string stream_of(const znode::State& state, const session::Table& sessions) {
-    const auto& [acls, tree, quotas] = state;
-    std::string bytes;
-    wire::SnapshotEncoder out(bytes);
-    const auto lists = acls.images();
-    out.begin_sessions(sessions.size());
-    for (const auto& [id, timeout] : sessions.all())
-        out.add(wire::SnapshotSession{id, static_cast<std::int32_t>(timeout.count())});
-    out.begin_acls(lists.size());
-    for (const auto& list : lists)
-        out.add(wire::SnapshotAcl{static_cast<std::int64_t>(list.id), list.encoded_list.value_or(std::string())});
-    tree.for_each_in_subtree(*tree.find("/"), [&](const znode::Node& node) {
-        const bool open = node.acl == AclId::kOpen;
-        out.add(wire::element_of(tree.record_of(node), tree.path_of(node), node.data,
-                                 open ? wire::kOpenAclInStream : static_cast<std::int64_t>(node.acl)));
-    });
-    out.end_nodes();
-    return bytes;
-}
 
 class Export {
 public:

@@ -131,12 +131,13 @@ private:
         for (const auto& ready : snapshots_waiting_) ready(nullptr);
     }
 
-    /// Opens the requested snapshots, between two batches. Requests before the first batch wait for it.
+    /// Opens the requested snapshots, between two batches. Requests before the first batch wait for it, but not for
+    /// disk space.
     void open_snapshots() {
         while (!snapshots_waiting_.empty()) {
             auto source = writer_.damage().empty() ? store_->open_snapshot(instant_of(steady_clock::now()))
                                                    : failure(ErrorKind::kDamaged, writer_.damage());
-            if (source && !*source) return;
+            if (source && !*source && !writer_.progress().out_of_space) return;
             const auto ready = std::move(snapshots_waiting_.front());
             snapshots_waiting_.pop_front();
             ready(source ? std::move(*source) : nullptr);

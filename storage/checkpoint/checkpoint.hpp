@@ -126,8 +126,8 @@ public:
     /// over. Before start() the images are only merged in memory.
     virtual bool put(StateImages images) = 0;
     /// Calls `ready` on the checkpoint's thread: at once if a batch is on disk, else after the first one. It gets
-    /// nullptr if no more snapshots can be open, if the disk could not be read, or if the checkpoint stops first.
-    /// Requires start().
+    /// nullptr if no more snapshots can be open, if the disk could not be read or has no space for a batch that it
+    /// needs, or if the checkpoint stops first. Requires start().
     virtual void open_snapshot(std::function<void(std::unique_ptr<SnapshotSource>)> ready) = 0;
     /// Begins a batch now with all that was put, at the usual pace. Requires start().
     virtual void hurry() = 0;

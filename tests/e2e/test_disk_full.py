@@ -9,6 +9,8 @@ import harness
 import timings
 import wire
 from admin import admin_server
+from backups import create, lasting, restored_tree, zabctl
+from every_kind import tree_of
 from small_disk import SmallDisk
 from waiting import eventually, throughout
 from wire import Err, Mode, Op
@@ -135,6 +137,21 @@ def test_a_burst_of_large_writes_does_not_block_the_log(disk, server, size):
     assert errors[-2:] == [Err.SYSTEM_ERROR] * 2
     with wire.open_session(server) as newcomer:
         assert newcomer.result(Op.EXISTS, wire.exists("/w")).version == errors.count(Err.OK)
+
+
+@pytest.mark.parametrize("checkpointed", [False, True])
+def test_a_backup_needs_no_space(disk, tmp_path, checkpointed):
+    with admin_server(tmp_path / "server", dataDir=disk.path / "data", preAllocSize=SEGMENT_KIB) as server:
+        if checkpointed:
+            create(server, "/early")
+            server.restart()
+        with wire.open_session(server) as link:
+            disk.fill()
+            while link.call(Op.CREATE, wire.create("/n", 20 * DATA, flags=Mode.SEQUENTIAL)).err == Err.OK:
+                pass
+        zabctl(server, "backup", tmp_path / "backups")
+        nodes = tree_of(server.server)
+    assert lasting(restored_tree(tmp_path / "backups", tmp_path / "restored")) == lasting(nodes)
 
 
 def test_memory_is_no_disk(server):
