@@ -76,6 +76,8 @@ def test_the_service_runs_once_it_is_installed(machine: Machine) -> None:
     assert machine.run("stat --format=%U-%a /var/lib/zabd").strip() == "zabd-750"
     eventually(lambda: "recovered zxid=" in machine.run("journalctl --unit zabd"))
     eventually(lambda: status(machine) == "standalone", lambda: status(machine))
+    machine.run(f"sed 's/^#server/server/; s/=10.0/=127.0/' /{CONFIGURATION} >ensemble.cfg\n"
+                "echo 1 >/var/lib/zabd/myid; zabd --check ensemble.cfg")
 
 
 def test_the_service_may_do_little(machine: Machine) -> None:
@@ -107,6 +109,8 @@ def test_an_upgrade_disconnects_nobody(machine: Machine) -> None:
     assert machine.run("systemctl is-active zabd").strip() == "active"
     machine.run("systemctl stop zabd")
     assert machine.run("pidof zabd", check=False) == ""
+    machine.await_true(f"journalctl | grep 'zabd.{new}.*stopped'")
+    assert "SIGKILL" not in machine.run("journalctl --unit zabd")
 
 
 def test_a_server_that_cannot_hand_over_is_restarted() -> None:
