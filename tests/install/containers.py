@@ -143,6 +143,7 @@ class Container:
 
     def start(self) -> None:
         """Creates the namespaces, connects the network, then lets the command begin."""
+        self.pid = 0
         created, tell_created = os.pipe()
         may_begin, let_begin = os.pipe()
         options = ["--info-fd", str(tell_created), "--block-fd", str(may_begin)]
@@ -161,12 +162,21 @@ class Container:
         return pathlib.Path(f"/proc/{self.pid}/environ").read_text().strip("\0").split("\0")
 
     def __enter__(self) -> "Container":
-        self.start()
+        try:
+            self.start()
+        except BaseException:
+            self._remove()
+            raise
         return self
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None,
                  trace: TracebackType | None) -> None:
-        if self._process is not None:
-            self._process.kill()            # and with it all that runs inside
-            self._process.wait()
+        self._remove()
+
+    def _remove(self) -> None:
+        if self._process is not None and self.running():
+            # Process 1 takes all others with it. It outlives bubblewrap once it has changed its user.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self.pid or self._process.pid, signal.SIGKILL)
+            self._process.wait(SECONDS)
         shutil.rmtree(self._folder, ignore_errors=True)

@@ -307,3 +307,9 @@ def test_a_member_comes_back_with_another_address(bundle: pathlib.Path) -> None:
             container.resolve("zoo3", moved.address)
         with client_of(moved) as client:
             assert client.exists("/before")
+
+
+def test_a_removed_container_leaves_no_process(bundle: pathlib.Path) -> None:
+    with Container(bundle) as container:
+        container.await_in_log("listens on")
+    assert not pathlib.Path(f"/proc/{container.pid}").exists()
