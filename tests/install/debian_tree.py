@@ -9,6 +9,7 @@
 Commands run without a network but loopback, unless they install something. Needs root, mmdebstrap and systemd-nspawn.
 The first tree of a process takes half a minute, each further one a second or two: it is a copy. To try tests again and
 again, keep the first one: ZABD_DEBIAN_TREE=/var/tmp/base is made if it does not exist.
+ZABD_DEBS=build/packages takes the packages from there instead of building them.
 """
 
 import atexit
@@ -81,9 +82,12 @@ def _base() -> pathlib.Path:
 @functools.cache
 def packages(*options: str) -> dict[str, pathlib.Path]:
     """The .deb files of this repository by the names of their packages, built once. `options`: of scripts/package."""
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="packages-", dir=_workplace()))
-    _run(["env", "ZABD_WERROR=ON", "DPKG_DEB_COMPRESSOR_LEVEL=1", str(REPOSITORY / "scripts/package"), *options,
-          "--output", str(folder)], timeout=7200)
+    if not options and "ZABD_DEBS" in os.environ:
+        folder = pathlib.Path(os.environ["ZABD_DEBS"]).resolve()
+    else:
+        folder = pathlib.Path(tempfile.mkdtemp(prefix="packages-", dir=_workplace()))
+        _run(["env", "ZABD_WERROR=ON", "DPKG_DEB_COMPRESSOR_LEVEL=1", str(REPOSITORY / "scripts/package"), *options,
+              "--output", str(folder)], timeout=7200)
     return {deb.name.split("_")[0]: deb for deb in folder.glob("*.deb")}
 
 
@@ -106,10 +110,10 @@ class DebianTree:
     """A system of its own. `root` is its folder: files may be read and written there at any time. `options` are further
     ones of systemd-nspawn, for commands, not for a boot."""
 
-    def __init__(self, *options: str) -> None:
+    def __init__(self, *options: str, copy_of: pathlib.Path | None = None) -> None:
         self._options = options
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="tree-", dir=_workplace()))
-        _run(["cp", "--archive", "--reflink=auto", f"{_base()}/.", str(self.root)], timeout=600)
+        _run(["cp", "--archive", "--reflink=auto", f"{copy_of or _base()}/.", str(self.root)], timeout=600)
 
     def run(self, command: str, timeout: float = SECONDS, check: bool = True) -> str:
         """What a line of bash prints, output and errors together. Raises CommandFailed unless it ends with 0."""
@@ -134,8 +138,8 @@ class DebianTree:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
 
-    def booted(self) -> "Machine":
-        return Machine(self)
+    def booted(self, *options: str) -> "Machine":
+        return Machine(self, *options)
 
     def place(self, *packages: str | os.PathLike[str]) -> str:
         """Copies .deb files into the tree. Returns the arguments for its apt-get."""
@@ -174,17 +178,32 @@ def shared_archives() -> list[str]:
     return [f"--bind={_workplace() / 'archives'}:{ARCHIVES}"]
 
 
+def _new_control_groups(name: str) -> list[pathlib.Path]:
+    """Below those of this process, in the hierarchies by which systemd tracks processes. Machines that shared them would
+    take each other's services for their own."""
+    own = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
+    parents = [pathlib.Path(f"/sys/fs/cgroup/{mount}{own[hierarchy]}")
+               for mount, hierarchy in (("", ""), ("unified", ""), ("systemd", "name=systemd")) if hierarchy in own]
+    groups = [parent / f"zabd-{name}" for parent in parents if os.access(parent / "cgroup.procs", os.W_OK)]
+    for group in groups:
+        group.mkdir()
+    return groups
+
+
 class Machine:
     """A tree that its systemd has booted, with loopback as its only network. `with` shuts it down."""
 
-    def __init__(self, tree: DebianTree) -> None:
+    def __init__(self, tree: DebianTree, *options: str) -> None:
         self.tree = tree
+        self._groups = _new_control_groups(tree.root.name)
+        enter = "".join(f"echo $$ >{shlex.quote(str(group))}/cgroup.procs; " for group in self._groups)
         with _notify_socket() as notified:
             environment = {**os.environ, "NOTIFY_SOCKET": notified.getsockname()}
             self._log = open(tree.root.with_suffix(".console"), "w+b")
             self._process = subprocess.Popen(
-                [*NSPAWN, "--boot", "--notify-ready=yes", "--private-network", "--console=pipe",
-                 f"--directory={tree.root}", *shared_archives()],
+                ["sh", "-ec", f'{enter}exec "$@"', "sh",
+                 *NSPAWN, "--boot", "--notify-ready=yes", "--private-network", "--console=pipe",
+                 f"--directory={tree.root}", *shared_archives(), *options],
                 stdin=subprocess.DEVNULL, stdout=self._log, stderr=subprocess.STDOUT, env=environment)
             try:
                 self._leader = self._await_boot(notified)
@@ -225,6 +244,10 @@ class Machine:
             self._process.kill()
             self._process.wait()
         self._log.close()
+        for group in self._groups:
+            for folder, _, _ in os.walk(group, topdown=False):
+                with contextlib.suppress(OSError):
+                    os.rmdir(folder)
 
     def _await_boot(self, notified: socket.socket) -> str:
         """The process id of the machine's systemd, as soon as that has started all services."""

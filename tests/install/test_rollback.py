@@ -1,0 +1,35 @@
+"""A production ensemble of the last packaged release is upgraded, rolled back as the manual says, and upgraded again."""
+
+import pytest
+
+import production
+from debian_tree import REPOSITORY, package
+from production import as_app, block, check_service, filled, lasting_session
+
+OLD = max((REPOSITORY / "tests/releases").glob("*/zabd_*.deb"))
+
+
+@pytest.mark.long
+@pytest.mark.production
+def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
+    with production.site(tmp_path, OLD, package("zabd")) as site:
+        def upgrade():
+            for member in site.members:
+                assert "zabd: " not in member.machine.install(package("zabd"))
+            site.await_all()
+
+        site.configuration = filled(site.configuration, {";;2281": ""})
+        site.follow_guide()
+        with lasting_session(site):
+            upgrade()
+            site[1].type(f"{as_app(site[1])} create /app/kept precious")
+            site.each(block("production.md#7-test-the-archive-and-a-failure"))
+            for member in site.members:
+                member.type("mkdir earlier; mv zabd_*.deb earlier")
+                member.type(block("install.md#roll-an-upgrade-back"))
+                assert OLD.parent.name in member.type(f"/proc/{member.service('MainPID')}/exe --version")
+                check_service(site)
+                assert "SIGKILL" not in member.log()
+            upgrade()
+        check_service(site)
+        site.each(block("production.md#7-test-the-archive-and-a-failure"))
