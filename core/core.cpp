@@ -82,6 +82,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     const auto passed = started_ ? time.now.monotonic - now_.monotonic : Reaper::kUnknownTime;
     now_ = {time.now.monotonic, back_ms > 0 && back_ms <= kWaitedOutMs ? now_.wall : time.now.wall};
     pipeline_.set_time(now_.monotonic);
+    pipeline_.meter().set_time(now_);
     clients_.on(time.send_buffers, out);
     if (!started_) start(out);
     work_.grant(options_.work_per_step);

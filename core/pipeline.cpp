@@ -2,6 +2,7 @@
 
 #include "base/assert.hpp"
 #include "core/look_ahead.hpp"
+#include "zab/history.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -61,7 +62,9 @@ void Pipeline::submit(const Asker& asker, const Proposer::Operation& operation, 
     const auto last = zab_.zxid_proposed();
     ZABD_ASSERT(proposer_.zxid_prepared() == last);
     const auto zxid = zab_.next_zxid();
+    const auto changes_before = proposer_.overlay().size();
     const auto txn = proposer_.prepare(asker, operation, {.zxid = zxid, .mixed = zab_.hard_state().mixed()}, out);
+    meter_.prepared(proposer_.overlay().size() - changes_before);
     if (alone_ && zxid.epoch() != last.epoch())
         out.items.emplace_back(Event{Event::Kind::kEpochAdvanced, SessionId::kNone, zxid, {}});
     step_zab(zab::Submit{zxid, txn}, out);
@@ -82,6 +85,7 @@ void Pipeline::on(const LogRecovered& recovered, Outputs& out) {
 
 void Pipeline::on(const LogDurable& durable, Outputs& out) {
     log_times_.durable(durable.up_to, now_);
+    meter_.durable(durable.up_to, zab::records_between(zab_.zxid_durable(), zab_.zxid_proposed()));
     step_zab(durable, out);
     unlogged_.release(zab_.zxid_durable(), out);
 }
@@ -108,6 +112,7 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
             ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
             if (machine_.evicted()) continue;
             const auto fit = committed->zxid <= zab_.hard_state().fuzzy_until ? znode::Fit::kFuzzy : znode::Fit::kExact;
+            meter_.committed(committed->zxid, !is_behind());
             unapplied_.push({committed->zxid, std::move(committed->txn), fit});
         }
         if (may_apply) apply_while_work_is_left(out);
@@ -128,11 +133,15 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
 void Pipeline::carry_out(zab::Output&& output, Outputs& out) {
     if (auto* append_to_log = std::get_if<AppendToLog>(&output)) {
         log_times_.logged(append_to_log->zxid, now_);
+        meter_.logged();
+        if (meter_.wants_sample() && zab_.serving())
+            meter_.sample(append_to_log->zxid, append_to_log->txn.view(), zab_.role() != zab::Role::kLeading);
         if (zab_.serving() && zab_.role() == zab::Role::kFollowing) ++proposals_received_;
         out.items.emplace_back(std::move(*append_to_log));
     } else if (auto* role = std::get_if<zab::RoleChanged>(&output)) {
         ZABD_ASSERT(!role->serving || !machine_.evicted());
         unapplied_.drop_role();
+        meter_.drop_sample();
         if (role->serving && is_behind()) return unapplied_.defer(std::move(*role));
         on_output_(std::move(output), out);
     } else if (const auto* truncate = std::get_if<TruncateLog>(&output)) {
@@ -154,6 +163,8 @@ bool Pipeline::can_apply() const {
 }
 
 void Pipeline::apply_while_work_is_left(Outputs& out) {
+    if (!is_behind()) return;
+    meter_.begin_run(unapplied_.queue().size());
     while (can_apply() && (pace_ != Pace::kNone || !is_whole()) && work_.may_continue(Chore::kTransactions)) {
         if (prefetched_ == 0) {
             prefetch_for_transactions(unapplied_, state().tree);
@@ -162,6 +173,7 @@ void Pipeline::apply_while_work_is_left(Outputs& out) {
         --prefetched_;
         apply_next(out);
     }
+    meter_.end_run();
 }
 
 void Pipeline::make_whole(Outputs& out) {

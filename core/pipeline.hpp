@@ -19,6 +19,7 @@
 #include "core/core.hpp"
 #include "core/log_times.hpp"
 #include "core/proposer.hpp"
+#include "core/queue_meter.hpp"
 #include "core/state_machine.hpp"
 #include "core/unapplied.hpp"
 #include "core/unlogged.hpp"
@@ -66,6 +67,7 @@ public:
     void on(const LogRoom& room, Outputs& out);
     [[nodiscard]] const LogTimes::Times& times_of_applied() const { return log_times_.of_applied(); }
     [[nodiscard]] std::uint64_t proposals_received() const { return proposals_received_; }
+    [[nodiscard]] QueueMeter& meter() { return meter_; }
 
     // --- the state ---
     /// Transactions wait to be applied.
@@ -149,6 +151,7 @@ private:
     Instant memory_due_{};
     MemoryLeft memory_;
     LogTimes log_times_;
+    QueueMeter meter_;
     Unlogged unlogged_;
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;

@@ -9,7 +9,7 @@ namespace {
 
 ServerState state_of(const Pipeline& pipeline, const ClientSessions& clients) {
     if (pipeline.alone()) return ServerState::kStandalone;
-    if (clients.read_only()) return ServerState::kReadOnly;
+    if (clients.read_only().active()) return ServerState::kReadOnly;
     return state_in(pipeline.zab().role());
 }
 
@@ -48,6 +48,7 @@ Status Core::status() const {
     status.outstanding = clients.outstanding();
     status.write_window_bytes = member.window().size();
     status.sessions = pipeline.sessions().size();
+    status.local_sessions = clients.read_only().reader_count();
     status.nodes = tree.nodes;
     status.ephemerals = tree.ephemerals;
     status.watches = clients.watches().count();
@@ -72,6 +73,8 @@ Status Core::status() const {
     status.members_differing = zab.review().count(false);
     status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
+    auto& queues = status.counters.queues = impl_->pipeline_.meter().figures();
+    queues.changes_removed = queues.changes_queued - pipeline.proposer().overlay().size();
     if (member.leads()) status.syncs_pending = member.syncs_pending();
     status.latency_ms_max_recent = clients.latency_max();
     status.uptime = impl_->now_.monotonic - impl_->started_at_;

@@ -4,6 +4,7 @@
 #include "base/ids.hpp"
 #include "base/summary.hpp"
 #include "base/time.hpp"
+#include "core/queue_figures.hpp"
 #include "wire/opcodes.hpp"
 #include "zab/events.hpp"
 
@@ -33,8 +34,7 @@ enum class ServerState : std::uint8_t { kStandalone, kLooking, kLeading, kFollow
 /// Of a member of an ensemble that is not read-only.
 [[nodiscard]] ServerState state_in(zab::Role role);
 
-/// Since the start: srst does not reset these. Times in ms. docs/monitoring.md lists the names that ZooKeeper gives
-/// them.
+/// Since the start: srst does not reset these. Times in ms. server/monitor/metric_table.cpp has their public names.
 struct Counters {
     // The search for a leader.
     std::uint64_t lookings = 0;   // how often it began
@@ -68,6 +68,13 @@ struct Counters {
     std::uint64_t event_bytes = 0;  // of watch events
     /// Watches fired by one event, for each type of event: created, deleted, data changed, children changed.
     std::array<Summary, 4> watches_fired;
+    std::uint64_t watchers_dropped = 0;  // connections that ended with watches
+    Summary watcher_removal;             // from then until their watches are gone
+    std::uint64_t ensemble_right = 0;    // this and the next two: auth packets of the scheme "ensemble"
+    std::uint64_t ensemble_wrong = 0;
+    std::uint64_t ensemble_unnamed = 0;
+
+    QueueFigures queues;
 };
 
 struct Status {
@@ -93,7 +100,8 @@ struct Status {
     std::uint64_t write_window_bytes = 0;  // see WriteWindow
     std::size_t syncs_pending = 0;         // leader: syncs of its clients and learners that are not answered yet
     std::size_t sessions = 0;
-    std::size_t nodes = 0;  // without ZooKeeper's second root
+    std::size_t local_sessions = 0;  // see ReadOnlyMode
+    std::size_t nodes = 0;           // without ZooKeeper's second root
     std::size_t ephemerals = 0;
     std::size_t watches = 0;
     std::uint64_t approximate_bytes = 0;  // of paths and data

@@ -30,6 +30,7 @@ public:
     /// Call once for every successful enter() and every enter_again(), when that connection is closed.
     void leave(const std::string& address);
     [[nodiscard]] std::size_t total() const { return total_; }
+    [[nodiscard]] std::size_t handshakes() const { return handshakes_; }
 
 private:
     [[nodiscard]] bool has_descriptor() const {

@@ -1,3 +1,4 @@
+#include "base/host_port.hpp"
 #include "net/connections.hpp"
 #include "tls/first_byte.hpp"
 
@@ -29,6 +30,10 @@ Refusal::Reason reason_of(std::size_t frame_bytes, bool first) {
     if (first && frame_bytes >> 16 == kTlsHandshake) return kTls;
     if (first && std::ranges::find(kMethods, text) != std::end(kMethods)) return kHttp;
     return frame_bytes >= kNegative ? kNoFrame : kTooLong;
+}
+
+void count_plaintext(ConnectionFigures& counts, std::string_view address) {
+    ++(is_loopback(address) ? counts.plaintext_local : counts.plaintext_remote);
 }
 
 }  // namespace
@@ -93,7 +98,7 @@ bool Connection::begins_with_tls() {
 
 void Connection::begin_tls() {
     if (!server_.admission.enter_handshake()) {
-        ++server_.rejected;
+        ++server_.counts.rejected;
         server_.events.on_refused({.reason = Refusal::Reason::kFull, .address = address_});
         return close_now();
     }
@@ -154,6 +159,7 @@ void Connection::handle_input(std::string_view bytes) {
 }
 
 void Connection::handle_start(std::string_view bytes) {
+    if (start_.empty() && !socket_.encrypted() && !adopted_) count_plaintext(server_.counts, address_);
     start_.append(bytes);
     if (start_.size() < kWordBytes) return;
     const auto word = std::string_view(start_).substr(0, kWordBytes);
@@ -304,7 +310,7 @@ void Connection::close_if_overdue() {
     const bool kept_waiting = state_ == State::kOpen && had_frame_ && !wants_input();
     if (kept_waiting && awaits_room_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
-    if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.expired;
+    if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.counts.expired;
     if (has_stalled() || (server_.now > deadline_ && !outbox_.empty() && state_ == State::kClosing))
         return close_unread();
     if (state_ == State::kOpen && room_bytes_ != 0 && !kept_waiting && server_.frame_room.is_wanted())
@@ -350,7 +356,9 @@ std::optional<ConnectionImage> Connection::take_image() {
 }
 
 void Connection::go_on_with(const ConnectionImage& image) {
+    adopted_ = true;
     if (image.had_frame) {
+        count_plaintext(server_.counts, address_);
         had_frame_ = true;
         input_ = Input::kFrames;
         deadline_ = kNever;

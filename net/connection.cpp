@@ -56,7 +56,7 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
 void Connections::accept(const Accepted& accepted, bool secure) {
     if (!accepting || !admission.enter(accepted.address)) {
         ::close(accepted.descriptor);
-        ++rejected;
+        ++counts.rejected;
         using enum Refusal::Reason;
         if (accepting)
             events.on_refused({.reason = admission.full() ? kFull : kAddressFull, .address = accepted.address});
@@ -398,7 +398,11 @@ bool ClientServer::uses_io_uring() const { return connections_->batch.way() == S
 
 std::size_t ClientServer::connection_count() const { return connections_->open_count; }
 
-std::uint64_t ClientServer::rejected_count() const { return connections_->rejected; }
-std::uint64_t ClientServer::expired_count() const { return connections_->expired; }
+ConnectionFigures ClientServer::figures() const {
+    auto figures = connections_->counts;
+    figures.handshakes = connections_->admission.handshakes();
+    figures.full = connections_->admission.full();
+    return figures;
+}
 
 }  // namespace zabd::net

@@ -115,6 +115,17 @@ struct ConnectionImage {
     std::string unsent;
 };
 
+struct ConnectionFigures {
+    // Since the start.
+    std::uint64_t rejected = 0;         // because of a limit
+    std::uint64_t expired = 0;          // closed because the first frame did not come in time
+    std::uint64_t plaintext_local = 0;  // from loopback: sent something without TLS, or were taken over
+    std::uint64_t plaintext_remote = 0;
+    // Now.
+    std::size_t handshakes = 0;
+    bool full = false;  // a connection from any address would be refused
+};
+
 struct ServerOptions {
     std::size_t frame_bytes_max = 1048575;
     std::size_t read_bytes_total_max = 256 << 20;
@@ -207,8 +218,7 @@ public:
     [[nodiscard]] std::size_t queued_bytes_max() const;
     [[nodiscard]] bool uses_io_uring() const;
     [[nodiscard]] std::size_t connection_count() const;
-    [[nodiscard]] std::uint64_t rejected_count() const;  // refused because of a limit
-    [[nodiscard]] std::uint64_t expired_count() const;   // closed because the first frame did not come in time
+    [[nodiscard]] ConnectionFigures figures() const;
 
 private:
     Result<std::unique_ptr<Listener>> open_listener(const std::string& address, std::uint16_t port, bool secure);

@@ -100,9 +100,8 @@ public:
     std::size_t queued_total = 0;
     bool buffers_full = false;  // as the owner was last told
     std::size_t open_count = 0;
-    std::uint64_t rejected = 0;
-    std::uint64_t expired = 0;  // closed because the first frame did not come in time
-    bool accepting = true;      // connections and input
+    ConnectionFigures counts;
+    bool accepting = true;  // connections and input
     bool writing = true;
     bool turn_scheduled = false;
     bool abandoned = false;
@@ -204,6 +203,7 @@ private:
     bool awaits_room_ = false;
     bool read_posted_ = false;  // for what TLS has taken from the socket already
     bool dirty_ = false;        // its id is in Connections::dirty. It must not be there twice: a batch would send twice
+    bool adopted_ = false;      // no listener of ours has accepted it
     bool had_frame_ = false;    // the first frame was complete
     std::string start_;         // received part of the first four bytes, or of a word and its argument
     wire::FrameSplitter splitter_;

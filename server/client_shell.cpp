@@ -49,8 +49,13 @@ void ClientShell::add_figures(ServerFigures& figures) const {
     figures.words_received = words_received_;
     figures.words_sent = words_sent_;
     figures.bytes_received = bytes_received_;
-    figures.connections_rejected = server_->rejected_count();
-    figures.connections_expired = server_->expired_count();
+    const auto counts = server_->figures();
+    figures.connections_rejected = counts.rejected;
+    figures.connections_expired = counts.expired;
+    figures.connections_full = counts.full;
+    figures.tls_handshakes = counts.handshakes;
+    figures.plaintext_local = counts.plaintext_local;
+    figures.plaintext_remote = counts.plaintext_remote;
     figures.io_uring = server_->uses_io_uring();
 }
 

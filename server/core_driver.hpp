@@ -85,6 +85,7 @@ public:
     [[nodiscard]] const core::Core& operator*() const { return *core_; }
     [[nodiscard]] const core::Core* operator->() const { return &*core_; }
     [[nodiscard]] StageSampler& stages() { return stages_; }
+    [[nodiscard]] const StageSampler& stages() const { return stages_; }
     [[nodiscard]] TurnMeter& turns() { return turns_; }
     [[nodiscard]] const TurnMeter& turns() const { return turns_; }
 

@@ -467,6 +467,9 @@ void Runtime::Impl::reset_statistics(bool connections_only) {
 ServerFigures Runtime::Impl::figures() const {
     ServerFigures figures;
     figures.recovery = recovery_;
+    figures.steps = core_.stages().steps();
+    figures.voters = core_->members().committed().membership.voters().size();
+    figures.learners = core_->inspect().learners();
     figures.proposals = proposals_;
     figures.limit_hits = event_log_.limit_hits();
     figures.memory_bytes_max = memory_.budget().limit.bytes;

@@ -413,6 +413,8 @@ void StorageShell::add_figures(ServerFigures& figures) const {
     figures.log_bytes = log.size_bytes;
     figures.syncs = log.syncs;
     figures.sync_us_sum = log.sync_us_sum;
+    figures.sync_records = log.sync_records;
+    figures.sync_us_min = log.sync_us_min;
     figures.sync_us_max = log.sync_us_max;
     figures.sync_us_max_recent = log.sync_us_max_recent;
     figures.sync_us_now = log.sync_us_now;

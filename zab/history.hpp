@@ -16,6 +16,12 @@
 
 namespace zabd::zab {
 
+/// The records after `from` up to `to`, as far as they are of the epoch of `to`. For statistics.
+[[nodiscard]] constexpr std::uint64_t records_between(Zxid from, Zxid to) {
+    if (to <= from) return 0;
+    return to.counter() - (from.epoch() == to.epoch() ? from.counter() : 0);
+}
+
 class History {
 public:
     /// The log has the records after `begin` up to `last`. `epoch_ends`: the last zxid of each epoch before that of

@@ -12,6 +12,7 @@
 //           received before UPTODATE counts as committed.
 #pragma once
 
+#include "base/summary.hpp"
 #include "base/time.hpp"
 #include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
@@ -88,6 +89,9 @@ struct LearnerStatus {
     bool up_to_date = false;     // synchronised
     Zxid acked{};                // durable in its log. Observers do not report this: last one sent
     bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
+    bool votes = false;
+    Summary ack_ms{};   // of one proposal at a time, from sending it
+    Summary backlog{};  // records that it had not acknowledged then
 };
 
 class Participant {

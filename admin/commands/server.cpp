@@ -3,9 +3,8 @@
 #include "admin/commands/commands.hpp"
 #include "admin/reply.hpp"
 #include "admin/server_reading.hpp"
-#include "server/monitor/monitor.hpp"
+#include "server/monitor/metric_table.hpp"
 #include "server/process.hpp"
-#include "server/version.hpp"
 
 #include <fmt/format.h>
 
@@ -23,10 +22,6 @@ bool answering(const core::Status& status) { return status.serving || status.sta
 
 CommandResult not_serving() { return command_error("This ZooKeeper instance is not currently serving requests"); }
 
-std::size_t voters(const server::Config& config) {
-    return config.ensemble ? config.ensemble->membership.voters().size() : 1;
-}
-
 /// The address for clients of a server; "" if the configuration does not have it.
 std::string client_address(const server::Config& config, ServerId id) {
     if (config.ensemble && id == config.ensemble->self)
@@ -35,8 +30,18 @@ std::string client_address(const server::Config& config, ServerId id) {
     return client ? host_and_port(client->host, client->port) : std::string();
 }
 
-CommandJson sizes(std::int64_t last, std::int64_t min, std::int64_t max) {
-    return {{"last_buffer_size", last}, {"min_buffer_size", min}, {"max_buffer_size", max}};
+CommandJson monitor_json(const core::Status& status, const server::ServerFigures& figures) {
+    CommandJson fields;
+    for (const auto& figure : server::metrics_of(status, figures).flat())
+        std::visit([&](const auto& value) { fields[figure.name] = value; }, figure.value);
+    return fields;
+}
+
+CommandJson sizes(const CommandJson& monitor, std::string_view of) {
+    CommandJson fields;
+    for (const auto* which : {"last", "min", "max"})
+        fields[fmt::format("{}_buffer_size", which)] = monitor.at(fmt::format("{}_{}_size", which, of));
+    return fields;
 }
 
 CommandJson address_list(const std::vector<wire::Endpoint>& endpoints) {
@@ -75,46 +80,36 @@ std::string host_and_port(const std::string& host, std::uint16_t port) {
 }
 
 CommandJson server_stats_json(const core::Status& status, const server::ServerFigures& figures) {
-    const auto& traffic = status.traffic;
-    const auto replies = sizes(status.reply_bytes_last, status.reply_bytes_min, status.reply_bytes_max);
+    const auto monitor = monitor_json(status, figures);
+    const auto replies = sizes(monitor, "client_response");
     CommandJson stats;
-    stats["packets_sent"] = traffic.sent + figures.words_sent;
-    stats["packets_received"] = traffic.received + figures.words_received;
-    stats["fsync_threshold_exceed_count"] = figures.slow_syncs;
+    for (const auto* name : {"packets_sent", "packets_received", "server_state", "outstanding_requests", "avg_latency",
+                             "max_latency", "min_latency", "uptime", "auth_failed_count"})
+        stats[name] = monitor.at(name);
+    stats["fsync_threshold_exceed_count"] = monitor.at("zabd_log_slow_syncs");
+    stats["data_dir_size"] = monitor.at("zabd_checkpoint_bytes");
+    stats["log_dir_size"] = monitor.at("zabd_log_bytes");
+    stats["num_alive_client_connections"] = monitor.at("num_alive_connections");
+    stats["non_mtlsremote_conn_count"] = monitor.at("non_mtls_remote_conn_count");
+    stats["non_mtlslocal_conn_count"] = monitor.at("non_mtls_local_conn_count");
     stats["client_response_stats"] = replies;
-    stats["data_dir_size"] = figures.checkpoint_bytes;
-    stats["log_dir_size"] = figures.log_bytes;
     stats["provider_null"] = !answering(status);
-    stats["server_state"] = server::state_name(status.state);
     stats["last_processed_zxid"] = status.zxid_applied.value;
-    stats["outstanding_requests"] = status.outstanding;
-    stats["avg_latency"] = server::average(traffic.latency_ms_sum, traffic.requests);
-    stats["max_latency"] = traffic.latency_ms_max;
-    stats["min_latency"] = traffic.latency_ms_min;
-    stats["num_alive_client_connections"] = status.connections;
-    stats["uptime"] = status.uptime.count();
-    stats["auth_failed_count"] = status.auth_failures;
-    stats["non_mtlsremote_conn_count"] = 0;
-    stats["non_mtlslocal_conn_count"] = 0;
 
     CommandJson fields;
-    fields["version"] = server::zookeeper_version_text();
+    fields["version"] = monitor.at("version");
     fields["read_only"] = status.state == core::ServerState::kReadOnly;
     fields["server_stats"] = std::move(stats);
     fields["client_response"] = replies;
-    if (status.state == core::ServerState::kLeading)
-        fields["proposal_stats"] = sizes(figures.proposals.last, figures.proposals.min, figures.proposals.max);
-    fields["node_count"] = status.nodes + 1;
+    if (status.state == core::ServerState::kLeading) fields["proposal_stats"] = sizes(monitor, "proposal");
+    fields["node_count"] = monitor.at("znode_count");
     return fields;
 }
 
 CommandAnswer monitor_command(Services& services) {
     const auto state = co_await state_of(services);
     CommandResult result;
-    for (const auto& figure : server::monitor_figures(state.status, state.figures, voters(services.config))) {
-        auto& field = result.fields[std::string(figure.name)];
-        std::visit([&](const auto& value) { field = value; }, figure.value);
-    }
+    result.fields = monitor_json(state.status, state.figures);
     co_return result;
 }
 

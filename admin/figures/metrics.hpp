@@ -8,8 +8,8 @@
 
 namespace zabd::admin {
 
-/// Runs on the admin thread. The metrics contain no secrets, paths or user names; labels have fixed values. `services`
-/// must outlive the coroutine.
+/// Runs on the admin thread. The metrics contain no secrets or user names, and of paths only children of the root that
+/// any client could list. `services` must outlive the coroutine.
 [[nodiscard]] boost::asio::awaitable<http::Response> metrics_reply(Services& services);
 
 }  // namespace zabd::admin

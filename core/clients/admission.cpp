@@ -29,6 +29,7 @@ void Admission::hold(Client& client, std::string_view frame) {
     held.queue_.push_back({core_.now.monotonic, std::string(frame)});
     set_held_bytes(held, held.bytes_ + frame.size());
     ++frames_held_;
+    core_.pipeline.meter().held(frames_held_);
     if (held.size() == 1) scheduler_.wake(client);
 }
 

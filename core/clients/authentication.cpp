@@ -87,8 +87,15 @@ Authentication::Verdict Authentication::handle_auth(Client& client, const Reques
         if (!add_digest(client, *packet->auth)) return turn_away(client, Event::Kind::kTooManyLogins, out);
     } else if (packet->scheme == "ensemble" && options.ensemble_names) {
         const auto expected = packet->auth.value_or("");
-        if (!expected.empty() && !options.ensemble_names->empty() && !is_among(expected, *options.ensemble_names))
+        auto& counters = core_.status.counters;
+        if (expected.empty() || options.ensemble_names->empty()) {
+            ++counters.ensemble_unnamed;
+        } else if (is_among(expected, *options.ensemble_names)) {
+            ++counters.ensemble_right;
+        } else {
+            ++counters.ensemble_wrong;
             return turn_away(client, Event::Kind::kOtherEnsemble, out);
+        }
     } else if (packet->scheme != "ip" && (packet->scheme != "x509" || !has_scheme(client, "x509"))) {
         return refuse(client, request, out);
     }

@@ -129,7 +129,7 @@ public:
     [[nodiscard]] std::uint64_t latency_max() const { return replies_.latency_max(); }
     [[nodiscard]] const Loads& loads() const { return loads_; }
     [[nodiscard]] const Passwords& passwords() const { return passwords_; }
-    [[nodiscard]] bool read_only() const { return availability_.read_only().active(); }
+    [[nodiscard]] const ReadOnlyMode& read_only() const { return availability_.read_only(); }
     void check_invariants() const;
 
 private:

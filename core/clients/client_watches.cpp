@@ -51,7 +51,8 @@ void ClientWatches::adopt(ConnectionId connection, const std::vector<ClientImage
 
 void ClientWatches::drop(ConnectionId connection) {
     if (table_.count_of(connection) == 0) return;
-    dropped_.push_back(connection);
+    dropped_.push_back({connection, core_.now.monotonic});
+    ++core_.status.counters.watchers_dropped;
     maintain();
 }
 
@@ -60,7 +61,9 @@ void ClientWatches::maintain() {
     while (has_work() && core_.work.may_continue(Chore::kWatches)) {
         core_.work.add(Work::kItem);
         table_.count_some(kCountedPerItem);
-        if (!dropped_.empty() && table_.remove_some(dropped_.front(), 1) == 0) dropped_.pop_front();
+        if (dropped_.empty() || table_.remove_some(dropped_.front().connection, 1) != 0) continue;
+        core_.status.counters.watcher_removal.add(core_.ms_since(dropped_.front().at));
+        dropped_.pop_front();
     }
 }
 

@@ -56,7 +56,11 @@ private:
     CoreContext core_;
     znode::Watches& table_;
     Tenants& tenants_;
-    std::deque<ConnectionId> dropped_;
+    struct Dropped {
+        ConnectionId connection;
+        Instant at;
+    };
+    std::deque<Dropped> dropped_;
 };
 
 }  // namespace zabd::core

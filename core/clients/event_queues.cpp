@@ -133,7 +133,7 @@ std::size_t EventQueues::take_some(Client& client, std::string& bytes) {
         ++frames;
     }
     core_.work.add(Work::kSocket);
-    core_.status.counters.event_bytes += bytes.size() - begin;
+    core_.status.counters.event_bytes += bytes.size() - begin - frames * wire::kFramePrefixBytes;
     while (lists-- != 0) pop_share(client);
     return frames;
 }

@@ -10,6 +10,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 
+#include <cstddef>
 #include <map>
 #include <vector>
 
@@ -34,6 +35,7 @@ public:
         deadlines_[session] = deadline;
     }
     [[nodiscard]] bool is_reader(SessionId session) const { return deadlines_.contains(session); }
+    [[nodiscard]] std::size_t reader_count() const { return deadlines_.size(); }
     /// False: the session was no reader.
     bool remove_reader(SessionId session) { return deadlines_.erase(session) != 0; }
     /// Removes the readers whose deadlines have come, and returns them in ascending order.

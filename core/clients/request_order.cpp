@@ -29,24 +29,27 @@ bool is_turn_next(const Client& client) {
     return client.pending.front().what == kTurn || client.pending.front().what == kRefusal;
 }
 
+bool changes_state(const Waiting& waiting) { return is_write(waiting.op) || waiting.op == OpCode::kCreateSession; }
+
 }  // namespace
 
 void RequestOrder::push(Client& client, Waiting&& waiting) {
     ++pending_;
     pending_bytes_ += waiting.frame.size();
+    core_.pipeline.meter().joined(changes_state(waiting), client.pending.size() + 1);
     client.pending.push(std::move(waiting));
 }
 
 Waiting RequestOrder::pop(Client& client) {
     --pending_;
     pending_bytes_ -= client.pending.front().frame.size();
+    core_.pipeline.meter().left(changes_state(client.pending.front()), client.pending.size() - 1);
     return client.pending.pop();
 }
 
 void RequestOrder::release(Client& client, Outputs& out) {
     audit_.abandoned(client, out);
-    pending_ -= client.pending.size();
-    pending_bytes_ -= client.pending.frame_bytes();
+    while (!client.pending.empty()) pop(client);
     client.pending = {};
 }
 
@@ -88,6 +91,7 @@ void RequestOrder::add_write(Client& client, const Request& request, Outputs& ou
     ZABD_ASSERT(!client.pending.has_barrier() || core_.pipeline.alone());
     const auto op = request.header.op;
     Waiting waiting{.what = Waiting::For::kWrite, .xid = request.header.xid, .op = op, .since = request.since};
+    core_.pipeline.meter().write_admitted(request.since);
     waiting.bytes = static_cast<std::uint32_t>(request.frame.size());
     if (!core_.pipeline.alone() || core_.options.audit) waiting.frame = request.frame;
     lost_writes_.sent(waiting);
@@ -134,11 +138,13 @@ void RequestOrder::submit_create_session(const Client& client, Outputs& out) {
 Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) {
     ZABD_ASSERT(header.zxid == core_.zxid_applied());
     auto* client = owner_of(header.session);
-    if (!client || client->pending.empty()) return nullptr;
+    auto& meter = core_.pipeline.meter();
+    if (!client || client->pending.empty()) return meter.applied(false), nullptr;
     // Only the front can be the request: a session's writes commit in the order in which it sent them.
     const auto& front = client->pending.front();
     const bool is_its_result = front.what == Waiting::For::kWrite && front.xid == header.xid &&
                                header.zxid > client->attached_at && may_become(front.op, header.type);
+    meter.applied(is_its_result);
     if (!is_its_result) return nullptr;
     replies_.send_all_events(*client, out);
     const auto done = pop(*client);
@@ -153,8 +159,10 @@ Client* RequestOrder::answer_write(const wire::TxnHeader& header, Outputs& out) 
     ReplyWriter writer(out.bytes);
     const auto error = write_reply(done.op, header.type, results, writer.encoder());
     replies_.send_reply(*client, writer, {{done.xid, core_.zxid_applied(), error}, done.since, false, done.op}, out);
+    const auto waited = client->pending.size();
     // Even without a leader: the next write may have committed already, and a read before it must not see that.
     while (is_turn_next(*client)) answer_turn(*client, out);
+    meter.write_answered(waited - client->pending.size());
     take_up(*client, out);
     return nullptr;
 }
@@ -223,6 +231,7 @@ void RequestOrder::answer_turn(Client& client, Outputs& out) {
     }
     const auto request = parse_request(turn.frame, turn.since);
     ZABD_ASSERT(request);
+    core_.pipeline.meter().read_released(turn.since);
     reader_.answer(client, *request, out);
 }
 

@@ -106,7 +106,10 @@ std::vector<LearnerView> Member::learners() const {
         all.push_back({.server = learner.server,
                        .observer = learner.observes,
                        .up_to_date = learner.up_to_date,
-                       .acked = learner.acked});
+                       .acked = learner.acked,
+                       .votes = learner.votes,
+                       .ack_ms = learner.ack_ms,
+                       .backlog = learner.backlog});
     return all;
 }
 

@@ -66,6 +66,13 @@ std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) co
 
 PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().paths(); }
 
+NamespaceLoads Inspector::namespace_loads(bool may_name) const {
+    constexpr std::string_view kAnyChild = "/zookeeper";
+    const bool named = may_name && core_.impl_->options_.enforced_schemes.empty() &&
+                       core_.residence() == Residence::kInMemory && shown_path(kAnyChild, {}) != kHiddenRest;
+    return core_.impl_->clients_.loads().namespaces().all(named);
+}
+
 std::array<PeriodLoads, 2> Inspector::client_loads() const { return core_.impl_->clients_.loads().periods(); }
 
 std::vector<DigestSample> Inspector::digests() const {

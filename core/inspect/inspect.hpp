@@ -72,6 +72,9 @@ struct LearnerView {
     bool observer = false;
     bool up_to_date = false;  // synchronised
     Zxid acked{};             // durable in its log; of an observer: last one sent
+    bool votes = false;
+    Summary ack_ms{};  // this and the next: see zab::LearnerStatus
+    Summary backlog{};
 };
 
 /// Ends a path of which an ACL hides the rest.
@@ -123,6 +126,8 @@ public:
     [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max = SIZE_MAX) const;
     [[nodiscard]] std::vector<LearnerView> learners() const;
     [[nodiscard]] PathLoads path_loads() const;
+    /// They have names only if `may_name`, and if an unauthenticated client could list the root.
+    [[nodiscard]] NamespaceLoads namespace_loads(bool may_name) const;
     /// The period before this one, and this one so far.
     [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
     /// Secret: a client that knows the password can take over the session.

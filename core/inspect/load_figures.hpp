@@ -5,7 +5,10 @@
 #include "base/time.hpp"
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace zabd::core {
@@ -19,6 +22,21 @@ struct PathLoads {
     std::vector<PathLoad> paths;  // those used most come first
     bool complete = true;         // false: paths with little use were dropped
 };
+
+/// Since the start. See namespace_loads.hpp.
+struct NamespaceLoad {
+    std::uint64_t reads = 0, read_bytes = 0, writes = 0, written_bytes = 0;
+
+    NamespaceLoad& operator+=(const NamespaceLoad& other) {
+        reads += other.reads;
+        read_bytes += other.read_bytes;
+        writes += other.writes;
+        written_bytes += other.written_bytes;
+        return *this;
+    }
+};
+using NamespaceLoads = std::map<std::string, NamespaceLoad, std::less<>>;
+inline constexpr std::string_view kOtherNamespaces = "(other)";
 
 struct Usage {
     std::int64_t requests = 0;

@@ -23,6 +23,7 @@ void Loads::time_passed() {
     if (core_.now.monotonic >= second_ends_) {
         second_ends_ = core_.now.monotonic + std::chrono::seconds(1);
         exact_left_ = kExactPerSecond;
+        namespaces_.allow_sweep();
     }
     const WallTime begin{std::to_underlying(core_.now.wall) / kLoadPeriodMs * kLoadPeriodMs};
     if (begin == begin_) return;
@@ -59,7 +60,11 @@ void Loads::count(const Client& client, const Request& request, Answered answere
 }
 
 void Loads::count_path(std::string_view path, bool write, std::size_t bytes, std::uint64_t times) {
-    if (path.empty() || path.size() > kPathBytesMax) return;
+    if (path.empty()) return;
+    auto& space = namespaces_.of(path, core_.pipeline.state().tree);
+    (write ? space.writes : space.reads) += times;
+    (write ? space.written_bytes : space.read_bytes) += bytes * times;
+    if (path.size() > kPathBytesMax) return;
     const auto is_it = [&](const PathLoad& load) { return load.path == path; };
     auto& load = paths_.weigh(std::hash<std::string_view>{}(path), (1 + bytes / kBytesPerUse) * times, is_it,
                               [&] { return PathLoad{std::string(path)}; });

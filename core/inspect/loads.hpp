@@ -12,6 +12,7 @@
 #include "core/context.hpp"
 #include "core/inspect/heavy_hitters.hpp"
 #include "core/inspect/load_figures.hpp"
+#include "core/inspect/namespace_loads.hpp"
 #include "core/request.hpp"
 
 #include <array>
@@ -50,6 +51,7 @@ public:
     void reset_paths() { paths_ = {}; }
 
     [[nodiscard]] PathLoads paths() const;
+    [[nodiscard]] const NamespaceCounter& namespaces() const { return namespaces_; }
     /// The period before this one, and this one so far.
     [[nodiscard]] std::array<PeriodLoads, 2> periods() const;
 
@@ -66,6 +68,7 @@ private:
 
     CoreContext core_;
     HeavyHitters<PathLoad, kPathsMax> paths_;
+    NamespaceCounter namespaces_;
     HeavyHitters<ClientLoad, kClientsMax> clients_;  // of this period, as the next two
     Usage total_;
     WallTime begin_{};

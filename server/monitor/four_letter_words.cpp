@@ -3,6 +3,7 @@
 #include "base/host_port.hpp"
 #include "base/text.hpp"
 #include "server/config/word_names.hpp"
+#include "server/monitor/metric_table.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/version.hpp"
 
@@ -191,9 +192,9 @@ ConnectionsText cons_text(ConnectionId asker) {
     return {.begin = "", .end = "\n", .asker = asker, .with_sessions = true};
 }
 
-std::string mntr_text(const core::Status& status, const ServerFigures& figures, std::size_t voters) {
+std::string mntr_text(const core::Status& status, const ServerFigures& figures) {
     Text text;
-    for (const auto& [name, value] : monitor_figures(status, figures, voters)) {
+    for (const auto& [name, value] : metrics_of(status, figures).flat()) {
         text.add("zk_{}\t", name);
         if (const auto* real = std::get_if<double>(&value)) {
             text.add("{}\n", decimal(*real));

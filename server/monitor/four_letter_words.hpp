@@ -10,6 +10,7 @@
 #include "core/inspect/inspect.hpp"
 #include "core/status.hpp"
 #include "server/config/config.hpp"
+#include "server/monitor/stage_sampler.hpp"
 
 #include <algorithm>
 #include <array>
@@ -73,12 +74,18 @@ struct ServerFigures {
     std::uint64_t bytes_received = 0;        // from clients, since start
     std::uint64_t connections_rejected = 0;  // because of a limit
     std::uint64_t connections_expired = 0;   // closed because they asked for no session in time
-    bool io_uring = false;                   // is in use for client sockets
+    bool connections_full = false;           // the next one would be refused
+    std::uint64_t tls_handshakes = 0;        // in progress
+    std::uint64_t plaintext_local = 0;       // connections from loopback, since start
+    std::uint64_t plaintext_remote = 0;
+    bool io_uring = false;  // is in use for client sockets
     std::uint64_t checkpoint_bytes = 0;
     Summary checkpoint_write_ms{};  // per batch
     std::uint64_t log_bytes = 0;
     std::uint64_t syncs = 0;  // of the log
+    Summary sync_records{};
     std::uint64_t sync_us_sum = 0;
+    std::uint64_t sync_us_min = 0;
     std::uint64_t sync_us_max = 0;
     std::uint64_t sync_us_max_recent = 0;  // within the last second or two
     std::uint64_t sync_us_now = 0;         // how long the running sync has taken so far; 0: none is running
@@ -90,6 +97,9 @@ struct ServerFigures {
     std::optional<ArchiveFigures> archive{};
     CheckFigures checks{};
     Recovery recovery{};
+    StepTimes steps{};
+    std::size_t voters = 1;
+    std::vector<core::LearnerView> learners{};
     ProposalSizes proposals{};
     milliseconds time_in_role{0};        // since this server became leader, follower, ...
     LimitHits limit_hits{};              // since start
@@ -128,8 +138,7 @@ struct ConnectionsText {
 };
 [[nodiscard]] ConnectionsText stat_text(const core::Status& status, const ServerFigures& figures, ConnectionId asker);
 [[nodiscard]] ConnectionsText cons_text(ConnectionId asker);
-/// `voters`: the number of voters in the ensemble.
-[[nodiscard]] std::string mntr_text(const core::Status& status, const ServerFigures& figures, std::size_t voters = 1);
+[[nodiscard]] std::string mntr_text(const core::Status& status, const ServerFigures& figures);
 /// zabd's own word, by which zabctl finds the HTTP endpoint. `port`: where that listens; 0: it does not.
 [[nodiscard]] std::string admn_text(const AdminConfig& admin, std::uint16_t port);
 [[nodiscard]] std::string isro_text(const core::Status& status);

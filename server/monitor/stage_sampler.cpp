@@ -3,7 +3,9 @@
 #include "core/request.hpp"
 #include "wire/jute.hpp"
 #include "wire/txns.hpp"
+#include "zab/history.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -21,19 +23,25 @@ void StageSampler::before_frame(const core::Outputs& outputs) {
 }
 
 void StageSampler::after_frame(const core::ClientFrame& frame, const core::Outputs& outputs, const core::Core& core) {
+    const auto request = core::parse_request(frame.frame, {});
+    if (!request) return;
+    const auto op = request->header.op;
     for (auto i = items_before_; i < outputs.items.size(); ++i) {
         if (const auto* append = std::get_if<core::AppendToLog>(&outputs.items[i])) {
-            begin();
-            return prepared(append->zxid);
+            begin(core.zxid_applied());
+            prepared(append->zxid);
+            if (op == wire::OpCode::kCloseSession) steps_.prepare_close.add(nanos(prepared_at_ - frame_began_));
+            return steps_.prepare.add(nanos(prepared_at_ - frame_began_));
         }
     }
-    // A packet for the leader may have been added to the output before it.
-    if (outputs.bytes.size() == bytes_before_ || !std::holds_alternative<core::SendToPeer>(outputs.items.back()))
-        return;
-    const auto request = core::parse_request(frame.frame, {});
+    // A reply, or a packet for the leader, may have been added to the output before it.
+    if (outputs.bytes.size() == bytes_before_) return;
+    if (!core::is_write(op) && std::holds_alternative<core::SendToClient>(outputs.items.back()))
+        return steps_.read.add(nanos(Clock::now() - frame_began_));
+    if (!core::is_write(op) || !std::holds_alternative<core::SendToPeer>(outputs.items.back())) return;
     const auto connection = core.inspect().connection(frame.connection);
-    if (!request || !core::is_write(request->header.op) || !connection) return;
-    begin();
+    if (!connection) return;
+    begin(core.zxid_applied());
     forwarded_ = {connection->session, request->header.xid};
 }
 
@@ -42,7 +50,8 @@ void StageSampler::on_append(const core::AppendToLog& append) {
     if (header && forwarded_ == std::pair(header->session, header->xid)) prepared(append.zxid);
 }
 
-void StageSampler::begin() {
+void StageSampler::begin(Zxid applied) {
+    zxid_applied_ = applied;
     measuring_ = true;
     durable_ = applied_ = false;
     times_ = {};
@@ -66,6 +75,11 @@ void StageSampler::before_step(const core::Input& input) {
 }
 
 void StageSampler::after_step(Zxid applied) {
+    if (const auto before = std::exchange(zxid_applied_, applied); !forwarded_ && before < zxid_ && zxid_ <= applied) {
+        const auto took = nanos(Clock::now() - step_began_);
+        steps_.apply_batch.add(took);
+        steps_.apply.add(took / std::max<std::uint64_t>(zab::records_between(before, applied), 1));
+    }
     if (applied_ || !durable_ || applied < zxid_) return;
     applied_ = true;
     applied_at_ = Clock::now();

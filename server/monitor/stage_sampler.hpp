@@ -6,6 +6,7 @@
 // Threads   the io thread only.
 #pragma once
 
+#include "base/summary.hpp"
 #include "core/core.hpp"
 #include "server/runtime_observer.hpp"
 
@@ -16,6 +17,15 @@
 #include <utility>
 
 namespace zabd::server {
+
+/// How long the core worked on the sampled requests, in ns.
+struct StepTimes {
+    Summary read;
+    Summary prepare;
+    Summary prepare_close;  // of closeSession alone
+    Summary apply_batch;    // the step that applied the write
+    Summary apply;          // the same, divided by the transactions that it applied
+};
 
 class StageSampler {
 public:
@@ -44,6 +54,7 @@ public:
     [[nodiscard]] std::optional<StageTimes> after_outputs();
     /// Gives up the running measurement.
     void cancel() { measuring_ = false; }
+    [[nodiscard]] const StepTimes& steps() const { return steps_; }
 
 private:
     using Clock = std::chrono::steady_clock;
@@ -53,7 +64,11 @@ private:
         return std::chrono::duration_cast<Micros>(to - from);
     }
 
-    void begin();
+    static std::uint64_t nanos(Clock::duration time) {
+        return static_cast<std::uint64_t>(std::chrono::nanoseconds(time).count());
+    }
+
+    void begin(Zxid applied);
     void prepared(Zxid zxid);
 
     std::uint32_t frames_ = 0;
@@ -64,7 +79,9 @@ private:
     bool durable_ = false;
     bool applied_ = false;
     Zxid zxid_{};
+    Zxid zxid_applied_{};  // before the current step
     StageTimes times_;
+    StepTimes steps_;
     Clock::time_point batch_began_, frame_began_, prepared_at_, durable_at_, step_began_, applied_at_;
 };
 

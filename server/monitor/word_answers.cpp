@@ -38,10 +38,9 @@ std::string WordAnswers::answer(ConnectionId asker, std::string_view word, std::
     if (word == "admn") return admn_text(config_.admin, admin_port_);
     if (word == "isro") return isro_text(core.status());
     const auto self = config_.ensemble ? std::optional(config_.ensemble->self) : std::nullopt;
-    const auto voters = config_.ensemble ? config_.ensemble->membership.voters().size() : 1;
     if (word == "srvr") return srvr_text(core.status(), server_.figures(), self);
     if (word == "stat") return stat_text(core.status(), server_.figures(), asker).whole(core.inspect().connections());
-    if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.figures()), voters);
+    if (word == "mntr") return mntr_text(core.status(), with_descriptors(server_.figures()));
     if (word == "conf") return conf_text(config_, server_.figures());
     if (word == "cons") return cons_text(asker).whole(core.inspect().connections());
     if (word == "envi") return envi_text(environment());

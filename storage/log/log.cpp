@@ -233,12 +233,14 @@ private:
     // Call count_start() and count_end() under the lock.
     void count_start(std::span<const LogRecord> batch, steady_clock::time_point start) {
         figures_.records += batch.size();
+        figures_.sync_records.add(batch.size());
         for (const auto& record : batch) figures_.bytes += record.txn.size();
         sync_began_ = start;
     }
 
     void count_end() {
         last_sync_us_ = microseconds_since(*sync_began_);
+        figures_.sync_us_min = figures_.syncs == 0 ? last_sync_us_ : std::min(figures_.sync_us_min, last_sync_us_);
         ++figures_.syncs;
         figures_.sync_us_max = std::max(figures_.sync_us_max, last_sync_us_);
         sync_us_max_recent_.add(steady_clock::now(), last_sync_us_);

@@ -19,6 +19,7 @@
 #include "base/ids.hpp"
 #include "base/log_record.hpp"
 #include "base/result.hpp"
+#include "base/summary.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -113,6 +114,8 @@ public:
         std::uint64_t syncs = 0;
         std::uint64_t records = 0;
         std::uint64_t bytes = 0;
+        Summary sync_records{};
+        std::uint64_t sync_us_min = 0;
         std::uint64_t sync_us_max = 0;
         std::uint64_t sync_us_max_recent = 0;  // within the last second or two
         std::uint64_t sync_us_sum = 0;

@@ -13,7 +13,7 @@ END = 2**31 - 1     # the first number that is not given
 ZXID = 0x100000002
 
 
-def near_the_end(server: harness.Server, *parents: str, left: int = 0) -> harness.Server:
+def near_the_end(server: harness.Server, *parents: str, left: int = 0, zxid: int = ZXID) -> harness.Server:
     """Gives a server of either kind, which has never run, a ZooKeeper snapshot with `parents` and their ancestors.
 
     Each parent is persistent and empty, and has `left` numbers left. Below 0, its counter has wrapped. For an ensemble,
@@ -28,11 +28,11 @@ def near_the_end(server: harness.Server, *parents: str, left: int = 0) -> harnes
     for path in sorted(paths):
         creations = END - left if path in parents else 0
         content += text(path.rstrip("/")) + text("")
-        content += struct.pack(">qqqqqiIiqq", 1, ZXID, ZXID, 0, 0, 0, creations, 0, 0, ZXID)
+        content += struct.pack(">qqqqqiIiqq", 1, zxid, zxid, 0, 0, 0, creations, 0, 0, zxid)
     content += text("/")
     folder = server.data_dir / "version-2"
     folder.mkdir(parents=True)
-    (folder / f"snapshot.{ZXID:x}").write_bytes(content + struct.pack(">q", zlib.adler32(content)) + text("/"))
+    (folder / f"snapshot.{zxid:x}").write_bytes(content + struct.pack(">q", zlib.adler32(content)) + text("/"))
     for name in ("acceptedEpoch", "currentEpoch"):
-        (folder / name).write_text(str(ZXID >> 32))
+        (folder / name).write_text(str(zxid >> 32))
     return server

@@ -23,71 +23,18 @@ import namespaces
 import timings
 import wire
 from ensemble import Ensemble
+from exposition import NAME, Metrics, metrics
+from secured import Certificates, secure_settings
 from waiting import SECONDS, eventually
 from wire import Mode, Op
 
 pytestmark = pytest.mark.usefixtures("only_zabd")
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs" / "monitoring"
-NAME = r"[a-zA-Z_:][a-zA-Z0-9_:]*"
-LABEL = r'([a-zA-Z_][a-zA-Z0-9_]*)="((?:[^"\\\n]|\\["\\n])*)"'
-NUMBER = r"[+-]?(?:\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|Inf)|NaN"
-SAMPLE = re.compile(rf"({NAME})(?:\{{({LABEL}(?:,{LABEL})*)?\}})? ({NUMBER})")
 # promtool's opinion of names that are ZooKeeper's.
-ZOOKEEPERS_NAMES = re.compile(r"^(\w+_count|stale_sessions_expired|sessionless_connections_expired|"
-                              r"connection_rejected|response_bytes|watch_bytes) ")
-
-
-class Metrics:
-    """A parsed exposition: families in order, each once, their samples together and each with its own labels."""
-
-    def __init__(self, text):
-        assert text.endswith("\n")
-        self.types, self.samples = {}, {}
-        self._helped, self._current = set(), None
-        for line in text.splitlines():
-            self._take(line)
-
-    def _take(self, line):
-        if help_line := re.fullmatch(rf"# HELP ({NAME}) (\S.*)", line):
-            assert help_line[1] not in self._helped, line
-            self._helped.add(help_line[1])
-        elif type_line := re.fullmatch(rf"# TYPE ({NAME}) (counter|gauge|summary|histogram|untyped)", line):
-            assert type_line[1] not in self.types, line
-            self.types[type_line[1]] = type_line[2]
-            self._current = type_line[1]
-        else:
-            sample = SAMPLE.fullmatch(line)
-            assert sample, line
-            labels = tuple(sorted(re.findall(LABEL, sample[2] or "")))
-            suffixes = {"summary": "(_sum|_count)?", "histogram": "(_bucket|_sum|_count)"}
-            allowed = suffixes.get(self.types[self._current], "")
-            assert re.fullmatch(re.escape(self._current) + allowed, sample[1]), f"{line} is within {self._current}"
-            assert (sample[1], labels) not in self.samples, line
-            value = float(sample[sample.lastindex])
-            self.samples[sample[1], labels] = value
-
-    def __getitem__(self, key):
-        name, labels = (key, {}) if isinstance(key, str) else key
-        return self.samples[name, tuple(sorted(labels.items()))]
-
-    def check_histogram(self, name):
-        """Cumulative, closed by +Inf, which is the count."""
-        for labels in {tuple(pair for pair in labels if pair[0] != "le")
-                       for sample, labels in self.samples if sample == f"{name}_bucket"}:
-            buckets = sorted((float(dict(own)["le"]), value) for (sample, own), value in self.samples.items()
-                             if sample == f"{name}_bucket" and set(labels) < set(own))
-            counts = [count for _, count in buckets]
-            assert counts == sorted(counts)
-            assert buckets[-1][0] == math.inf
-            assert counts[-1] == self.samples[f"{name}_count", labels]
-
-
-def metrics(server):
-    answer = server.http("GET", "/metrics")
-    assert answer.status == 200
-    assert answer.headers["content-type"].startswith("text/plain; version=0.0.4")
-    return Metrics(answer.text)
+ZOOKEEPERS_NAMES = re.compile(r"^(?!zabd_)(\w+_count|stale_sessions_expired|sessionless_connections_expired|"
+                              r"connection_rejected|response_bytes|watch_bytes|\w+_time_ms|\w+_queued|"
+                              r"ensemble_auth_\w+|dead_watchers_cleared|outstanding_changes_removed) ")
 
 
 @pytest.fixture(scope="module")
@@ -274,6 +221,35 @@ def test_types_are_those_of_zookeepers_provider(server: admin.WithAdmin) -> None
                  "observer_sync_time", "startup_txns_loaded", "node_changed_watch_count"):
         assert found.types[name] == "summary", name
         assert found[f"{name}_count"] >= 0 and found[f"{name}_sum"] >= 0
+
+
+@pytest.mark.parametrize("guard", [None, "acl", "tls"])
+def test_namespaces_are_named_only_if_anybody_could_list_them(
+        guard: str | None, certificates: Certificates, tmp_path: pathlib.Path) -> None:
+    with admin.admin_server(tmp_path, secure_settings(certificates) if guard == "tls" else {}) as server, \
+            wire.open_session(server) as link:
+        for path in ("/app", "/app/a", "/app/b", '/"odd"', '/"odd"/a'):
+            link.result(Op.CREATE, wire.create(path))
+        link.call(Op.EXISTS, wire.exists("/missing/a"))
+        link.result(Op.SET_ACL, wire.set_acl("/", [(31, "ip", "127.0.0.1")] if guard == "acl" else wire.OPEN_ACL))
+        assert writes_by_namespace(server) == ({"(other)": 6} if guard else {"app": 2, "(other)": 4})
+
+
+def test_namespaces_are_bounded_and_deleted_ones_make_room(tmp_path: pathlib.Path) -> None:
+    with admin.admin_server(tmp_path) as server, wire.open_session(server) as link:
+        def is_named_after_a_write(name: str) -> bool:
+            link.result(Op.SET_DATA, wire.set_data(f"/{name}", b""))
+            return name in writes_by_namespace(server)
+        link.result(Op.MULTI, wire.multi([(Op.CREATE, wire.create(f"/{n}")) for n in range(65)]))
+        link.result(Op.MULTI, wire.multi([(Op.SET_DATA, wire.set_data(f"/{n}", b"")) for n in range(63)]))
+        assert is_named_after_a_write("63") and not is_named_after_a_write("64")
+        link.result(Op.DELETE, wire.delete("/0"))
+        eventually(lambda: is_named_after_a_write("64"))
+
+
+def writes_by_namespace(server: admin.WithAdmin) -> dict[str, float]:
+    return {dict(labels)["key"]: value for (name, labels), value in metrics(server).samples.items()
+            if name == "write_per_namespace_count"}
 
 
 def test_zookeepers_counters_move_with_what_they_count(server: admin.WithAdmin) -> None:

@@ -78,9 +78,8 @@ def test_a_standalone_server_reports_damage_and_serves(tmp_path: pathlib.Path) -
         create(server, "/later")
 
 
-def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_path: pathlib.Path) -> None:
-    ensemble = Ensemble(tmp_path)
-
+def give_another_tree(ensemble: Ensemble, tmp_path: pathlib.Path) -> None:
+    """To member 3, before the first start."""
     def copy(source: int, target: int) -> None:
         harness.run("cp", "-a", ensemble[source].data_dir / "zabd", ensemble[target].data_dir)
 
@@ -94,6 +93,11 @@ def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_pat
     copy(1, 2)
     # With the same timelines it is no fork, as if a bug had changed the tree.
     harness.run("cp", ensemble[1].data_dir / "zabd/hard-state", ensemble[3].data_dir / "zabd")
+
+
+def test_the_member_with_another_tree_repairs_itself_and_names_the_nodes(tmp_path: pathlib.Path) -> None:
+    ensemble = Ensemble(tmp_path)
+    give_another_tree(ensemble, tmp_path)
     with ensemble:
         ensemble[3].await_in_log(r"3 differed: /changed \(data\), /right \(missing\), /wrong \(extra\)")
         ensemble.await_converged()

@@ -220,6 +220,7 @@ void Leader::handle_ack(Instant now, LearnerHandler& learner, Zxid zxid, Outputs
     if (zxid.counter() == 0) return handle_newleader_ack(now, learner, zxid, out);
     if (!learner.acknowledge(zxid))
         return drop(now, learner, "acknowledged " + hex(zxid) + ", which it was not sent", out);
+    learner.measure_ack(now);
     if (!learner.up_to_date() || !learner.votes()) return;
     broadcast_.count_ack(now, learner);
     commit(now, out);

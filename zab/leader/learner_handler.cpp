@@ -130,7 +130,14 @@ void LearnerHandler::on(Instant now, const SnapshotStreamed&, Outputs& out) {
 }
 
 void LearnerHandler::send_records(Instant now, Outputs& out) {
-    if (!feed_.send_records(out)) return;
+    const auto sent_before = feed_.cursor();
+    const bool caught_up = feed_.send_records(out);
+    if (timed_ == Zxid{} && feed_.cursor() != sent_before && up_to_date() && !feed_.observes()) {
+        timed_ = feed_.cursor();
+        timed_since_ = now;
+        backlog_.add(records_between(feed_.acked(), replica_.history().last()));
+    }
+    if (!caught_up) return;
     ZABD_ASSERT(phase_ == Phase::kCatchingUp);
     phase_ = Phase::kNewLeader;
     pulse_.note_progress(now);
@@ -147,6 +154,12 @@ void LearnerHandler::on(Instant now, const LinkCongested& congested, Outputs& ou
     feed_.set_congested(congested.congested);
     pulse_.note_progress(now);  // it reads what we send
     send_records(now, out);
+}
+
+void LearnerHandler::measure_ack(Instant now) {
+    if (timed_ == Zxid{} || feed_.acked() < timed_) return;
+    timed_ = {};
+    ack_ms_.add(static_cast<std::uint64_t>((now - timed_since_).count()));
 }
 
 void LearnerHandler::acknowledge_newleader() {
@@ -223,7 +236,10 @@ LearnerStatus LearnerHandler::status() const {
             .observes = feed_.observes() || replica_.members().joint().observers().contains(server()),
             .up_to_date = up_to_date(),
             .acked = feed_.observes() ? feed_.cursor() : feed_.acked(),
-            .multi_address = info_.multi_address || !info_.zabd};
+            .multi_address = info_.multi_address || !info_.zabd,
+            .votes = votes_,
+            .ack_ms = ack_ms_,
+            .backlog = backlog_};
 }
 
 std::string LearnerHandler::why_lost(Instant now) const {

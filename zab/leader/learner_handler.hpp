@@ -67,6 +67,8 @@ public:
     [[nodiscard]] bool on(Instant now, const LogRead& read, Outputs& out);
     /// False: it was not sent this record.
     [[nodiscard]] bool acknowledge(Zxid zxid) { return feed_.acknowledge(zxid); }
+    /// After acknowledge().
+    void measure_ack(Instant now);
     void ping(Outputs& out);
 
     void on(Instant now, const LinkCongested& congested, Outputs& out);
@@ -123,6 +125,10 @@ private:
     Lag lag_;
     Zxid finished_;          // by it, at the last tick
     Instant finished_at_{};  // when that last rose, or was all that it was sent; in Replica::lived()
+    Zxid timed_;             // the proposal whose ACK is being timed; 0: none
+    Instant timed_since_{};
+    Summary ack_ms_;  // this and the next: see LearnerStatus
+    Summary backlog_;
     LearnerFeed feed_;
     LearnerPulse pulse_;
 };

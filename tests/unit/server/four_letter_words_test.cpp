@@ -194,6 +194,7 @@ TEST_CASE("mntr", "[server][words]") {
                                 .connections_rejected = 3,
                                 .syncs = 4,
                                 .sync_us_sum = 5000,
+                                .sync_us_min = 1000,
                                 .sync_us_max = 2999,
                                 .descriptors_open = 12,
                                 .descriptors_max = 1024};
@@ -229,14 +230,13 @@ TEST_CASE("mntr", "[server][words]") {
                            "zk_non_mtls_remote_conn_count\t0\n"
                            "zk_non_mtls_local_conn_count\t0\n"
                            "zk_stale_sessions_expired\t4\n"
-                           "zk_connection_rejected\t3\n"
-                           "zk_avg_fsynctime\t1.25\n"
-                           "zk_max_fsynctime\t2\n"
-                           "zk_cnt_fsynctime\t4\n"
-                           "zk_sum_fsynctime\t5\n"));
+                           "zk_connection_rejected\t3\n"));
+    CHECK(mntr_text(busy(), figures)
+              .contains("zk_avg_fsynctime\t1.25\nzk_min_fsynctime\t1\nzk_max_fsynctime\t2\n"
+                        "zk_cnt_fsynctime\t4\nzk_sum_fsynctime\t5\n"));
 }
 
-TEST_CASE("mntr tells of the ensemble", "[server][words]") {
+TEST_CASE("mntr tells of the ensemble within the 4096 bytes that collectd reads", "[server][words]") {
     auto status = busy();
     status.state = core::ServerState::kLeading;
     status.leader = ServerId{3};
@@ -256,21 +256,30 @@ TEST_CASE("mntr tells of the ensemble", "[server][words]") {
         "zk_digest_mismatches_count\t1\n"
         "zk_leader_id\t3\n";
     const std::string leader =
-        "zk_learners\t3\n"
-        "zk_followers\t2\n"
+        "zk_learners\t5\n"
+        "zk_followers\t4\n"
         "zk_synced_followers\t2\n"
-        "zk_synced_non_voting_followers\t0\n"
+        "zk_synced_non_voting_followers\t1\n"
         "zk_synced_observers\t1\n"
         "zk_pending_syncs\t5\n"
         "zk_leader_uptime\t90\n"
         "zk_last_proposal_size\t8\n"
         "zk_min_proposal_size\t2\n"
         "zk_max_proposal_size\t9\n";
-    const ServerFigures figures{.proposals = {.last = 8, .min = 2, .max = 9}, .time_in_role = 90ms};
-    CHECK(mntr_text(status, figures, 3).ends_with(member + leader));
+    const ServerFigures figures{.voters = 3,
+                                .learners = {{.up_to_date = true, .votes = true},
+                                             {.up_to_date = true, .votes = true},
+                                             {.votes = true},
+                                             {.up_to_date = true},
+                                             {.observer = true, .up_to_date = true}},
+                                .proposals = {.last = 8, .min = 2, .max = 9},
+                                .time_in_role = 90ms};
+    CHECK(mntr_text(status, figures).substr(0, 4096).contains(member + leader));
     status.state = core::ServerState::kFollowing;
-    CHECK(mntr_text(status, figures, 3).find("zk_peer_state\tfollowing - broadcast\n") != std::string::npos);
-    CHECK(mntr_text(status, figures, 3).find("synced_followers") == std::string::npos);
+    CHECK(mntr_text(status, figures).find("zk_peer_state\tfollowing - broadcast\n") != std::string::npos);
+    CHECK(mntr_text(status, figures).find("synced_followers") == std::string::npos);
+    status.serving = false;
+    CHECK(mntr_text(status, figures).contains("zk_peer_state\tfollowing - synchronization\n"));
 }
 
 TEST_CASE("mntr has ZooKeeper's counters, and its summaries in five parts", "[server][words]") {

@@ -1,0 +1,37 @@
+// The table of all metrics. It feeds the word mntr, /commands and /metrics.
+//
+// Names     ZooKeeper's for metrics of the same meaning, with times in ms; process_... as is usual in Prometheus;
+//           zabd_... in base units for all others.
+// Types     ZooKeeper's, so some gauges only rise.
+// New rows  need a mover in tests/e2e/test_metric_movers.py.
+// Pure      The metrics depend only on the arguments.
+#pragma once
+
+#include "core/inspect/load_figures.hpp"
+#include "server/monitor/four_letter_words.hpp"
+#include "server/monitor/metric.hpp"
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace zabd::server {
+
+/// What is read only for /metrics: the HTTP endpoint owns it, or the io thread must not wait for it.
+struct ScrapeFigures {
+    std::vector<std::pair<std::string_view, Distribution>> stages;
+    core::NamespaceLoads namespaces;
+    std::uint64_t audit_records = 0;
+    std::uint64_t audit_records_dropped = 0;
+    std::optional<std::filesystem::space_info> log_disk;
+    double cpu_seconds = 0;
+    std::uint64_t resident_bytes = 0;
+};
+
+[[nodiscard]] Metrics metrics_of(const core::Status& status, const ServerFigures& figures,
+                                 const ScrapeFigures* scrape = nullptr);
+
+}  // namespace zabd::server
