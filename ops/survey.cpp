@@ -63,7 +63,8 @@ MemberHealth Survey::health_of(ServerId member) const {
 bool Survey::is_away(ServerId member) const {
     const auto* answer = answer_of(member);
     if (answer && answer->in_quorum())
-        return answer->health && answer->health->refusal && answer->health->refusal->kind == wire::RefusalKind::kStalled;
+        return answer->health && answer->health->refusal &&
+               answer->health->refusal->kind == wire::RefusalKind::kStalled;
     return health_of(member) == MemberHealth::kNotServing || health_of(member) == MemberHealth::kUnreachable;
 }
 

@@ -12,6 +12,7 @@
 //           received before UPTODATE counts as committed.
 #pragma once
 
+#include "base/summary.hpp"
 #include "base/time.hpp"
 #include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
@@ -90,7 +91,10 @@ struct LearnerStatus {
     Zxid acked{};                // durable in its log. Observers do not report this: last one sent
     bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
     Millis lag{0};
-    Bytes listeners{};           // see wire::LearnerInfo
+    Bytes listeners{};  // see wire::LearnerInfo
+    bool votes = false;
+    Summary ack_ms{};   // of one proposal at a time, from sending it
+    Summary backlog{};  // records that it had not acknowledged then
 };
 
 class Participant {

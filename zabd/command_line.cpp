@@ -3,8 +3,8 @@
 #include "base/host_port.hpp"
 #include "server/config/config_file.hpp"
 #include "server/config/effective_keys.hpp"
-#include "server/takeover/script_user.hpp"
 #include "server/config/listeners.hpp"
+#include "server/takeover/script_user.hpp"
 #include "server/version.hpp"
 #include "zabd/backup_commands.hpp"
 

@@ -67,7 +67,8 @@ Result<void> check_restart(const server::Config& running, const server::Reread& 
     if (auto mounted = check_mounts(*config); !mounted) return mounted;
     const auto check = check_start(*config);
     if (!check.data) return check.data;
-    return check.flaws.empty() || !check.listening ? check.listening : failure(ErrorKind::kBadConfig, check.flaws.front());
+    return check.flaws.empty() || !check.listening ? check.listening
+                                                   : failure(ErrorKind::kBadConfig, check.flaws.front());
 } catch (const std::exception& exception) {
     return failure(ErrorKind::kIo, exception.what());
 }

@@ -11,8 +11,8 @@
 #include "server/config/keys_monitoring.hpp"
 #include "server/config/keys_sasl.hpp"
 #include "server/config/keys_tls.hpp"
-#include "server/config/restrictions.hpp"
 #include "server/config/listeners.hpp"
+#include "server/config/restrictions.hpp"
 
 #include <fmt/format.h>
 
