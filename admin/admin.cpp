@@ -22,6 +22,7 @@
 #include "server/config/listeners.hpp"
 #include "server/memory_shell.hpp"
 #include "server/process.hpp"
+#include "tls/endpoint.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -227,6 +228,9 @@ struct Admin::Impl final : public server::RuntimeObserver {
     }
 
     // RuntimeObserver
+    void add_figures(server::ServerFigures& figures) const override {
+        for (const auto& [port, https] : services.https) figures.certificates_expire[port] = https->expires();
+    }
     void on_event(const core::Event& event, WallTime time) override {
         role_changes.on_event(event, time);
         slow_requests.on_event(event, time);

@@ -493,6 +493,7 @@ ServerFigures Runtime::Impl::figures() const {
     upkeep_->add_figures(figures);
     storage_.add_figures(figures);
     security_.add_figures(figures);
+    if (observer_) observer_->add_figures(figures);
     return figures;
 }
 

@@ -10,6 +10,8 @@
 
 namespace zabd::server {
 
+struct ServerFigures;
+
 /// How long one write spent in each stage on this server. Taken of a sample of the writes.
 struct StageTimes {
     using Micros = std::chrono::microseconds;
@@ -28,6 +30,8 @@ public:
     virtual void on_audited(core::Audited audited) = 0;
     /// Of the queue of those records: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
+    /// Those of the HTTPS ports.
+    virtual void add_figures(ServerFigures& figures) const = 0;
     virtual void on_stages(const StageTimes& stages) = 0;
     /// Other members are committed.
     virtual void on_members(const zab::Configuration& members) = 0;

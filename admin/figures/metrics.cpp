@@ -91,9 +91,12 @@ asio::awaitable<http::Response> metrics_reply(Services& services) {
         return context.core().inspect().namespace_loads(may_name);
     };
     auto namespaces = co_await ask(services.queries, query);
-    auto state = co_await state_of(services);
-    for (const auto& [port, endpoint] : services.https) state.figures.certificates_expire[port] = endpoint->expires();
-    const auto scrape = scrape_figures(services, std::move(namespaces));
+    const auto state = co_await state_of(services);
+    auto scrape = scrape_figures(services, std::move(namespaces));
+    auto health = [](server::QueryContext& context) {
+        return context.health(server::QueryContext::kFileCheckInterval);
+    };
+    scrape.health = co_await ask(services.queries, health);
     http::Response response;
     response.content_type = "text/plain; version=0.0.4; charset=utf-8";
     response.body = prometheus_text(server::metrics_of(state.status, state.figures, &scrape));

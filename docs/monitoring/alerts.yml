@@ -1,6 +1,6 @@
 # Alert rules for zabd. The label `ensemble` tells ensembles apart; without it all are taken for one. prometheus.yml and
 # the Helm chart set it. Other programs have metrics of the same names as those without zabd_, so their rules also ask
-# for zabd_info.
+# for zabd_info. zabd_write_refusal and zabd_warnings show the server's health record: zabctl status prints its texts.
 groups:
   - name: zabd-quorum
     rules:
@@ -19,6 +19,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer clients"
           description: It is looking for a leader. See the roles of all members on the admin page.
+      - alert: ZabdTakesNoWrites
+        expr: zabd_write_refusal{reason!="not_serving"} > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} takes no writes: {{ $labels.reason }}"
+          description: zabctl status says what to do.
+      - alert: ZabdSeveralLeaders
+        expr: sum by (ensemble, namespace, kubernetes_namespace) (zabd_server_state{state="leader",ensemble!=""}) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The ensemble has {{ $value }} leaders"
+          description: Clients may see different trees. Run zabctl status, and compare the server lines of the members.
       - alert: ZabdNoLeader
         expr: sum by (ensemble, namespace, kubernetes_namespace) (zabd_server_state{state=~"leader|standalone"}) == 0
         for: 30s
@@ -62,11 +76,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refused writes because its disk is full"
       - alert: ZabdDiskFillsUp
-        expr: zabd_disk_free_bytes / zabd_disk_size_bytes < 0.1
+        expr: zabd_warnings{kind="disk_space"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Less than a tenth of the log's disk is free on {{ $labels.instance }}"
+          summary: "Disk space is short on {{ $labels.instance }}"
       - alert: ZabdDiskStalled
         expr: zabd_log_sync_running_seconds > 5
         labels: {severity: critical}
@@ -83,11 +97,11 @@ groups:
   - name: zabd-memory
     rules:
       - alert: ZabdMemoryShort
-        expr: zabd_tree_memory_bytes / zabd_tree_memory_max_bytes > 0.8
+        expr: zabd_warnings{kind="memory"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The tree takes {{ $value | humanizePercentage }} of its memory, says {{ $labels.instance }}"
+          summary: "The tree takes most of its memory, says {{ $labels.instance }}"
           description: At 100%, writes that grow it are refused. Delete nodes, or give the smallest voter more memory.
       - alert: ZabdMemoryFull
         expr: increase(zabd_limit_hits_total{limit=~"memory|watch_memory"}[5m]) > 0
@@ -106,11 +120,18 @@ groups:
           summary: "Clients of {{ $labels.instance }} keep running into the limit {{ $labels.limit }}"
           description: Its log names them.
       - alert: ZabdSequenceCounterRunsOut
-        expr: zabd_sequence_used_ratio >= 0.75
+        expr: zabd_warnings{kind="sequence"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "A sequence counter is {{ $value | humanizePercentage }} used, says {{ $labels.instance }}"
+          summary: "A sequence counter nears its end, says {{ $labels.instance }}"
           description: Its log names the node. At 100%, sequential creates under it are refused. Delete it when it is empty.
+      - alert: ZabdChildListLong
+        expr: zabd_warnings{kind="child_list"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A child list nears the 1 MiB that Java clients can read, says {{ $labels.instance }}"
+          description: zabctl status names the node. Delete children, or raise the clients' jute.maxbuffer.
       - alert: ZabdLatencyHigh
         expr: rate(zabd_request_seconds_sum[5m]) / rate(zabd_request_seconds_count[5m]) > 0.1
         for: 5m
@@ -145,6 +166,23 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors"
 
+  - name: zabd-configuration
+    rules:
+      - alert: ZabdCertificateExpires
+        expr: zabd_warnings{kind="certificate"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }}, or one of its CAs, expires soon"
+          description: zabctl status names the port. Renew the certificate.
+      - alert: ZabdCannotRestart
+        expr: zabd_warnings{kind="restart"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} would not start, or not work, after a restart"
+          description: Its log and zabd --check say why.
+
   - name: zabd-integrity
     rules:
       - alert: ZabdDigestMismatch
@@ -160,11 +198,11 @@ groups:
           summary: "The audit log of {{ $labels.instance }} has gaps"
           description: Its file cannot be written, or its disk is too slow. The server's log says why.
       - alert: ZabdArchiveLags
-        expr: zabd_archive_lag_seconds > 300
+        expr: zabd_warnings{kind="archive"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The archive of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          summary: "The archive of {{ $labels.instance }} is behind"
           description: Its directory or its command fails, or the server has no leader. The server's log says why.
       - alert: ZabdArchiveHasGap
         # The second part is for a gap right after a start, which the first scrape has already.

@@ -325,6 +325,16 @@ void archive(Metrics& out, const ArchiveFigures& figures) {
     out.counter("zabd_archive_gaps_total", figures.gaps, "Times that the archive could not go on where it ended");
 }
 
+void health(Metrics& out, const wire::HealthRecord& record) {
+    auto& refusals = out.family("zabd_write_refusal", kGauge, "1 for the reason why this server takes no writes");
+    for (const auto name : wire::kRefusalNames)
+        refusals.add({{"reason", std::string(name)}}, record.refusal && wire::kind_name(record.refusal->kind) == name);
+    auto& warnings = out.family("zabd_warnings", kGauge, "Warnings in the health record, which zabctl status prints");
+    const auto name_of = [](const auto& warning) { return wire::kind_name(warning.kind); };
+    for (const auto name : wire::kWarningNames)
+        warnings.add({{"kind", std::string(name)}}, std::ranges::count(record.warnings, name, name_of));
+}
+
 void scraped(Metrics& out, const ScrapeFigures& scrape, const ServerFigures& figures) {
     auto& stages = out.family("zabd_stage_seconds", kHistogram, "Time that a sample of the writes spent in each stage");
     for (const auto& [stage, times] : scrape.stages) stages.add({{"stage", std::string(stage)}}, times);
@@ -369,6 +379,7 @@ Metrics metrics_of(const core::Status& status, const ServerFigures& figures, con
     rows::limits(out, status, figures);
     rows::stored_data(out, status, figures);
     if (figures.archive) rows::archive(out, *figures.archive);
+    if (scrape) rows::health(out, scrape->health);
     if (scrape) rows::scraped(out, *scrape, figures);
     return out;
 }

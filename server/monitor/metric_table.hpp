@@ -29,6 +29,7 @@ struct ScrapeFigures {
     std::optional<std::filesystem::space_info> log_disk;
     double cpu_seconds = 0;
     std::uint64_t resident_bytes = 0;
+    wire::HealthRecord health;
 };
 
 [[nodiscard]] Metrics metrics_of(const core::Status& status, const ServerFigures& figures,

@@ -39,13 +39,13 @@ FAULTS = {
     "ZabdElectionsOften": {"zabd_elections_total": "1+1"},
     "ZabdDiskFull": {"zabd_disk_full": "1+0"},
     "ZabdWritesRefused": {"zabd_writes_refused_total": "0+1"},
-    "ZabdDiskFillsUp": {"zabd_disk_free_bytes": "1000+0"},
+    "ZabdDiskFillsUp": {'zabd_warnings{kind="disk_space"}': "1+0"},
     "ZabdDiskStalled": {"zabd_log_sync_running_seconds": "6+0"},
     "ZabdDiskSlow": {"zabd_log_sync_seconds_sum": "0+2", "zabd_log_sync_seconds_count": "0+10"},
-    "ZabdMemoryShort": {"zabd_tree_memory_bytes": "900+0", "zabd_tree_memory_max_bytes": "1000+0"},
+    "ZabdMemoryShort": {'zabd_warnings{kind="memory"}': "1+0"},
     "ZabdMemoryFull": {'zabd_limit_hits_total{limit="memory"}': "0+1"},
     "ZabdClientAtLimit": {'zabd_limit_hits_total{limit="requests"}': "0+1"},
-    "ZabdSequenceCounterRunsOut": {"zabd_sequence_used_ratio": "0.75+0"},
+    "ZabdSequenceCounterRunsOut": {'zabd_warnings{kind="sequence"}': "1+0"},
     "ZabdLatencyHigh": {"zabd_request_seconds_sum": "0+2", "zabd_request_seconds_count": "0+10"},
     "ZabdRequestsQueue": {"outstanding_requests": "600+0"},
     "ZabdConnectionsRejected": {"connection_rejected": "0+1"},
@@ -53,7 +53,11 @@ FAULTS = {
     "ZabdDescriptorsRunOut": {"process_open_fds": "900+0", "process_max_fds": "1024+0"},
     "ZabdDigestMismatch": {"digest_mismatches_count": "0+1"},
     "ZabdAuditRecordsDropped": {"zabd_audit_records_dropped_total": "0+1"},
-    "ZabdArchiveLags": {"zabd_archive_lag_seconds": "400+60"},
+    "ZabdArchiveLags": {'zabd_warnings{kind="archive"}': "1+0"},
+    "ZabdChildListLong": {'zabd_warnings{kind="child_list"}': "1+0"},
+    "ZabdCertificateExpires": {'zabd_warnings{kind="certificate"}': "1+0"},
+    "ZabdCannotRestart": {'zabd_warnings{kind="restart"}': "1+0"},
+    "ZabdTakesNoWrites": {'zabd_write_refusal{reason="stalled"}': "1+0"},
     "ZabdArchiveHasGap": {"zabd_archive_gaps_total": "1+0"},
     "ZabdDataDamaged": {"zabd_data_damaged": "1+0"},
     "ZabdRepairedItself": {"zabd_repairs_total": "0+1"},
@@ -100,8 +104,8 @@ def scrape(pod: pods.Pod) -> Series:
     named = set(re.findall(r"\w+", " ".join(RULES.values())))
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{pod.address}:7000/metrics") as got:
         samples = dict(line.rsplit(" ", 1) for line in got.read().decode().splitlines() if not line.startswith("#"))
-    assert "zabd_disk_free_bytes" in samples
-    samples |= {"up": "1", "zabd_disk_free_bytes": samples["zabd_disk_size_bytes"]}
+    assert 'zabd_warnings{kind="disk_space"}' in samples
+    samples |= {"up": "1", 'zabd_warnings{kind="disk_space"}': "0"}
     return {name: f"{float(value):f}+0" for name, value in samples.items() if name.partition("{")[0] in named}
 
 
@@ -165,10 +169,12 @@ def test_each_alert_fires_for_its_fault_and_for_no_other(scraped: Scraped, tmp_p
 
     def fire(pod: str, *names: str) -> list[tuple[str, str]]:
         return [(name, f"{pod}.{namespace}:7000") for name in names for namespace in WAYS]
-    assert FAULTS.keys() == RULES.keys()
+    assert {*FAULTS, "ZabdSeveralLeaders"} == RULES.keys()
     cases = {"all is well": case(everywhere(scraped.leader, {})),
              "an observer is down": case(everywhere("zabd-observer-0", FAULTS["ZabdDown"]),
                                          *fire("zabd-observer-0", "ZabdDown"))}
+    cases["two lead"] = case(everywhere("zabd-observer-0", {'zabd_server_state{state="leader"}': "1+0"}),
+                             *[("ZabdSeveralLeaders", "")] * len(WAYS))
     for name, fault in FAULTS.items():
         series = everywhere(scraped.leader, fault)
         firing = fire(scraped.leader, *{name, *FIRES_TOO.get(name, ())} - {"ZabdNoLeader"})

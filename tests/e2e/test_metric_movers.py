@@ -309,7 +309,7 @@ def test_a_sequence_counter_runs_out(meter, tmp_path):
 
 
 @moves("""zabd_disk_size_bytes zabd_disk_free_bytes zabd_disk_full zabd_writes_refused_total
-    zabd_audit_records_dropped_total""")
+    zabd_audit_records_dropped_total zabd_write_refusal zabd_warnings""")
 def test_a_small_disk_fills_up(start, meter, tmp_path):
     if not SmallDisk.available(tmp_path / "trial"):
         pytest.skip("cannot mount a file system")
@@ -318,8 +318,11 @@ def test_a_small_disk_fills_up(start, meter, tmp_path):
             admin_server(tmp_path / "small", {"audit.enable": "true"}, dataDir=tmp_path / "disk/data") as server, \
             wire.open_session(server) as link:
         disk.fill()
-        meter.await_moved(server, lambda: link.call(Op.CREATE, wire.create("/" + "n" * 3000, bytes(500_000),
-                                                                           flags=Mode.SEQUENTIAL)))
+
+        def write() -> None:
+            for size in (500_000, 20_000, 0):
+                link.call(Op.CREATE, wire.create("/" + "n" * (3000 if size else 1), bytes(size), flags=Mode.SEQUENTIAL))
+        meter.await_moved(server, write)
 
 
 @moves("zabd_scrubs_total", zabd_data_damaged=1)
