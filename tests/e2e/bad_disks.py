@@ -23,6 +23,10 @@ class BadDiskEnsemble(Ensemble):
     def mend_disks(self) -> None:
         for member in self.members.values():
             (member.directory / "full").unlink(missing_ok=True)
+        self.release_syncs()
+
+    def release_syncs(self) -> None:
+        for member in self.members.values():
             if (pipe := member.directory / "hung").exists():
                 writer = os.open(pipe, os.O_RDWR)
                 pipe.unlink()

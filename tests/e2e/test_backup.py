@@ -16,7 +16,8 @@ import harness
 import wire
 from admin import OPERATOR, READER, WithAdmin, admin_server
 from admin_ensemble import AdminEnsemble
-from backups import create, flip, lasting, restored_tree, run, session, zabctl, zabd
+from backups import create, flip, lasting, restored_tree, run, session, zabctl, zabd, zxid_of
+from bad_disks import BadDiskEnsemble
 from every_kind import LIVES_MS, tree_of, write_every_kind
 from mixed import SETTINGS
 from small_disk import SmallDisk
@@ -113,6 +114,23 @@ def test_a_full_disk_leaves_no_half_of_a_backup_or_restore(server: WithAdmin, tm
         assert "No space" in zabctl(server, "backup", disk.path, code=1).stderr
         zabd("restore", "--from", tmp_path / "backups", "--to", disk.path, code=3)
         assert list(disk.path.rglob("*")) == [disk.path / "unfinished"]  # so that no server starts with nothing
+
+
+def test_a_member_whose_log_is_stuck_refuses_a_backup(tmp_path: pathlib.Path) -> None:
+    class Members(BadDiskEnsemble, AdminEnsemble):
+        pass
+
+    with Members(tmp_path, syncLimit=1000) as ensemble:
+        stuck, healthy = ensemble.followers()
+        ensemble.spoil_disk(stuck, "hung")      # so it applies writes that it has not logged
+        create(ensemble[healthy], "/syncing")
+        ensemble[stuck].await_in_log("slow disk")
+        create(ensemble[healthy], "/queued")
+        zxid = zxid_of(ensemble[healthy])
+        eventually(lambda: zxid_of(ensemble[stuck]) >= zxid)
+        ensemble.spoil_disk(stuck, "full")
+        ensemble.release_syncs()
+        assert "disk is full, and its log lacks" in ensemble.admin(stuck).http("GET", "/api/v1/backup").text
 
 
 def test_clients_that_saw_more_come_back_to_a_restored_ensemble(tmp_path: pathlib.Path) -> None:

@@ -179,8 +179,8 @@ def shared_archives() -> list[str]:
 
 
 def _new_control_groups(name: str) -> list[pathlib.Path]:
-    """Below those of this process, in the hierarchies by which systemd tracks processes. Machines that shared them would
-    take each other's services for their own."""
+    """Below those of this process, in the hierarchies by which systemd tracks processes. Machines that shared them
+    would take each other's services for their own."""
     own = dict(line.split(":", 2)[1:] for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines())
     parents = [pathlib.Path(f"/sys/fs/cgroup/{mount}{own[hierarchy]}")
                for mount, hierarchy in (("", ""), ("unified", ""), ("systemd", "name=systemd")) if hierarchy in own]

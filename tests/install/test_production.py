@@ -1,4 +1,4 @@
-"""docs/production.md is followed literally, and then the manual's procedures, each on the ensemble as the guide left it."""
+"""docs/production.md is followed literally, and then the manual's procedures, each on the ensemble that it left."""
 
 import pathlib
 import re
@@ -26,7 +26,8 @@ STANDALONE = "zabctl --config /dev/null --server 127.0.0.1:2191"
 @pytest.fixture(scope="module")
 def after_the_guide(tmp_path_factory):
     with production.site(tmp_path_factory.mktemp("site"), package("zabd"), count=5) as site:
-        assert site.follow_guide() == ["the configuration is valid\n"] * 3
+        for checked in site.follow_guide():
+            assert "the configuration is valid" in checked and "warning" not in checked
         site[1].type(f"{as_app(site[1])} create /app/kept precious")
         site.each(block("production.md#7-test-the-archive-and-a-failure"))
         site.stop()

@@ -1,4 +1,4 @@
-"""A production ensemble of the last packaged release is upgraded, rolled back as the manual says, and upgraded again."""
+"""A production ensemble of the last packaged release is upgraded, rolled back by the manual, and upgraded again."""
 
 import pytest
 
