@@ -353,6 +353,8 @@ def test_root_runs_the_scripts_as_the_servers_user(somebodys):
     server._command = [program, "--run-scripts"]
     server.replace()
     assert (server.data_dir / "ran-as").read_text() == "54321\n"
+    os.chown(server.data_dir / "zabd/lock", 54322, 0)
+    assert "a process of another user" in zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
 
 
 @needs_root
