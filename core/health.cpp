@@ -3,6 +3,7 @@
 #include "core/core_impl.hpp"
 #include "core/inspect/inspect.hpp"
 #include "zab/ensemble_id.hpp"
+#include "zab/history.hpp"
 #include "znode/sequence_counter.hpp"
 
 #include <string>
@@ -50,7 +51,7 @@ void add_members(HealthRecord& record, const zab::Participant& zab) {
     for (const auto& learner : zab.learners()) {
         if (learner.up_to_date)
             record.learners.push_back(
-                {learner.server, wire::txns_behind(zab.zxid_proposed(), learner.acked), learner.lag});
+                {learner.server, zab::records_between(learner.acked, zab.zxid_proposed()), learner.lag});
     }
     for (const auto& [server, zxid] : zab.review().differing()) record.differing.insert(server);
 }

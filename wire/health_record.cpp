@@ -94,11 +94,6 @@ const HealthRecord::Warning* HealthRecord::warning(WarningKind kind) const {
     return found == warnings.end() ? nullptr : &*found;
 }
 
-std::uint64_t txns_behind(Zxid ahead, Zxid behind) {
-    if (behind >= ahead) return 0;
-    return behind.epoch() == ahead.epoch() ? ahead.counter() - behind.counter() : ahead.counter();
-}
-
 std::string health_lines(const HealthRecord& record) {
     std::string text;
     const auto add = [&](std::string_view name, std::string_view value) {

@@ -77,9 +77,6 @@ struct HealthRecord {
     friend bool operator==(const HealthRecord&, const HealthRecord&) = default;
 };
 
-/// Zxids from `behind` to `ahead`. If `behind` is from an older epoch, this is a lower bound.
-[[nodiscard]] std::uint64_t txns_behind(Zxid ahead, Zxid behind);
-
 [[nodiscard]] std::string health_lines(const HealthRecord& record);
 /// nullopt: the text has no record, or not its end. Findings are reduced to printable ASCII.
 [[nodiscard]] std::optional<HealthRecord> parse_health_lines(std::string_view text);

@@ -12,6 +12,7 @@
 #include "server/config/server_list.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/version.hpp"
+#include "zab/history.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -86,7 +87,7 @@ void set_lag(json& row, ServerId id, const ops::Survey& survey) {
         row["lag_txns"] = learner->lag_txns;
         row["lag_ms"] = learner->lag.count();
     } else if (leader && leader->zxid && member && member->zxid) {
-        row["lag_txns"] = wire::txns_behind(*leader->zxid, *member->zxid);
+        row["lag_txns"] = zab::records_between(*member->zxid, *leader->zxid);
     }
 }
 

@@ -15,6 +15,7 @@ struct MuteRuntime final : CoreFeed, QueryContext {
     [[nodiscard]] Zxid log_needed() const override { return {}; }
     [[nodiscard]] const core::Core& core() const override { return *driver; }
     [[nodiscard]] ServerFigures figures() const override { return {}; }
+    [[nodiscard]] wire::HealthRecord health(Millis) const override { return {}; }
     void reset_statistics(bool) override {}
     void send(wire::MemberMessage) override {}
     void connect(const LocalClient&, net::Descriptor) override {}

@@ -321,7 +321,7 @@ TEST_CASE("a file needs a data directory and a client port", "[server][config]")
 }
 
 TEST_CASE("what was warned about before an error is told as well", "[server][config]") {
-    const auto [config, warnings] = parse_with_flags("dataDir=/d\nclinetPort=2181\n", "zoo.cfg", {}, {});
+    const auto [config, warnings, reread] = parse_with_flags("dataDir=/d\nclinetPort=2181\n", "zoo.cfg", {}, {});
     CHECK_FALSE(config);
     CHECK(warnings == Strings{"zoo.cfg:2: clinetPort is not a known key and has no effect. Did you mean clientPort?"});
 }
