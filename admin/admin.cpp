@@ -22,7 +22,6 @@
 #include "server/config/listeners.hpp"
 #include "server/memory_shell.hpp"
 #include "server/process.hpp"
-#include "tls/endpoint.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>

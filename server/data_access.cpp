@@ -2,7 +2,7 @@
 
 #include "backup/moment.hpp"
 #include "base/text.hpp"
-#include "server/state_stream.hpp"
+#include "server/convert/state_stream.hpp"
 #include "server/storage_shell.hpp"
 #include "zab/ensemble_id.hpp"
 

@@ -1,7 +1,7 @@
 #include "server/convert/export.hpp"
 
 #include "core/imported_state.hpp"
-#include "server/state_stream.hpp"
+#include "server/convert/state_stream.hpp"
 #include "storage/disk/file.hpp"
 #include "storage/new_directory.hpp"
 #include "storage/recovery.hpp"

@@ -90,8 +90,8 @@ def test_a_check_lists_the_ports_and_tests_the_members_stores(certificates: Cert
     member.write_config(**{"ssl.quorum.keyStore.location": certificates.app.pem})      # it names no host
     assert "quorum port: " in zabd("--check", member.config_file).stderr
     member.write_config(**admin.admin_config(member.port))
-    for arguments in (["--check"], []):
-        assert "collides with clientPort" in zabd(*arguments, member.config_file, code=2).stderr
+    assert "collides with clientPort" in zabd("--check", member.config_file, code=2).stderr
+    assert "collides with clientPort" in zabd(member.config_file, code=2).stderr
 
 
 def test_no_reconfig_keeps_a_member_from_starting(certificates: Certificates, tmp_path: pathlib.Path):
@@ -161,7 +161,8 @@ def test_no_line_gets_a_secure_port_beside_an_earlier_release(certificates: Cert
 def test_members_that_serve_only_tls_are_added_and_replaced(certificates: Certificates, tmp_path: pathlib.Path):
     port, http_port = harness.free_port(), harness.free_port()
     own = certificates.authority.issue("listeners-member", hosts=[harness.HOST, "127.0.0.2"])
-    ensemble = ChangingEnsemble(tmp_path, {1: ZABD}, **{**stores(certificates), "ssl.keyStore.location": own.pem})
+    settings = {**stores(certificates), "ssl.keyStore.location": str(own.pem)}
+    ensemble = ChangingEnsemble(tmp_path, {1: ZABD}, **settings)
     ensemble[1].write_config(secureClientPort=port, secureClientPortAddress=harness.HOST,
                              **admin.admin_config(http_port))
 

@@ -1,4 +1,4 @@
-#include "server/state_stream.hpp"
+#include "server/convert/state_stream.hpp"
 
 namespace zabd::server {
 namespace {
