@@ -99,7 +99,9 @@ std::string Kin::why_foreign(ServerId server) const {
 
 std::string Kin::obstacles() const {
     const auto& heard = heard_.messages();
-    const auto other = std::ranges::find_if(heard, [&](const auto& entry) { return foreign(entry.first); });
+    // A message without records may date from before the ensemble was founded, when each server had a key of its own.
+    const auto other = std::ranges::find_if(
+        heard, [&](const auto& entry) { return entry.second.notification.zxid > 0 && foreign(entry.first); });
     if (other != heard.end()) return " Also, " + why_foreign(other->first) + ".";
     const auto why = why_behind_archive(identity_.branch, archived_);
     if (why.empty()) return {};

@@ -21,6 +21,10 @@ TEST_CASE("a server of another ensemble is foreign only to one with records", "[
     std::vector<Output> out;
     for (const int minute : {0, 9, 10}) kin.report(Instant(Millis(minute * 60'000)), kTwo, out);
     CHECK(out.size() == 2);
+
+    CHECK(kin.obstacles().contains("another ensemble"));
+    heard.on(Instant{}, {kTwo, {.leader = 2, .zxid = 0, .zabd = wire::NotificationExtension{.ensemble = 22}}});
+    CHECK(kin.obstacles().empty());  // it may have said that before we founded the ensemble together
 }
 
 TEST_CASE("nobody may lead who lacks the end of the archive, until we have served", "[zab][election]") {
