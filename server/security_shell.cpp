@@ -41,7 +41,13 @@ void SecurityShell::follow_own_line() {
     if (!quorum_tls_) return;
     tls::Purpose purpose{.between_members = true};
     for (const auto& address : config_.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
-    quorum_tls_->set_purpose(std::move(purpose));
+    quorum_tls_->set_purpose(purpose);
+    // Files that both ports share are refused for both: the members' test is the stricter one.
+    const auto &clients = config_.client_tls, &members = config_.quorum_tls;
+    if (!members.checks_server_host) purpose.hosts.clear();
+    if (client_tls_ && clients.key_store.location == members.key_store.location &&
+        clients.trust_store.location == members.trust_store.location)
+        client_tls_->set_purpose(std::move(purpose));
 }
 
 net::PeerLinksOptions SecurityShell::for_peers() {

@@ -70,9 +70,9 @@ def test_a_flawed_certificate_does_not_replace_a_good_one(certificates, tmp_path
             put(members[why].keys, own.pem, late.certificate, early.certificate)
         for why, member in members.items():
             refusal = f"new certificates are not used: .*{why}"
-            member.server.await_in_log(f"(?s){refusal}.*{refusal}" if why in for_all else refusal)
+            member.server.await_in_log(f"(?s){refusal}.*{refusal}")       # both ports have these files
             assert shows(member.for_members, certificates.server), why
-            eventually(lambda: shows(member.for_clients, for_members.get(why, certificates.server)))
+            assert shows(member.for_clients, certificates.server), why
 
 
 def test_rotations_are_not_refused(certificates, tmp_path):
