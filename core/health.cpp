@@ -15,6 +15,9 @@ using wire::HealthRecord;
 
 /// A server takes writes if it would admit one of this size.
 constexpr std::size_t kSmallWriteBytes = 1024;
+/// What a create with so many bytes of data needs in memory, with room for a name.
+constexpr std::size_t kSmallNodeBytes =
+    znode::heap_bytes(kSmallWriteBytes) + znode::kNodeBytes + sizeof(znode::NodeDetails) + znode::kOwnedNodeBytes + 64;
 /// Longer than the slowest syncs with which an ensemble still works.
 constexpr Millis kWriteStallMax{5000};
 constexpr std::size_t kLongListsNamed = 3;
@@ -39,7 +42,7 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
     if (stalled > kWriteStallMax)
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
-    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) < kSmallWriteBytes)
+    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) < kSmallNodeBytes)
         return {{kMemory, "the tree has no memory to grow. Delete nodes, or raise zabd.memoryMaxMiB"}};
     return std::nullopt;
 }

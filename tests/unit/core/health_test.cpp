@@ -25,18 +25,19 @@ TEST_CASE("the health record follows the room in the log", "[core][health]") {
 
 TEST_CASE("the health record warns of memory before it refuses", "[core][health]") {
     auto options = default_options();
-    options.state_bytes_max = 100'000;
+    options.state_bytes_max = GENERATE(range(100'000U, 101'400U, 200U));
     Server server(options);
     const auto session = server.connect();
     bool warned = false;
     for (int n = 0; refusal_name(server) == "none"; ++n) {
         warned = server.core().health().warning(wire::WarningKind::kMemory) != nullptr;
-        REQUIRE(server.create(session, "/" + std::to_string(n), {}, std::string(500, 'x')) == wire::ErrorCode::kOk);
+        REQUIRE(server.create(session, "/" + std::to_string(n), {}, std::string(1024, 'x')) == wire::ErrorCode::kOk);
         server.advance(Millis(100));
     }
     CHECK(warned);
     CHECK(refusal_name(server) == "memory");
-    CHECK(server.create(session, "/last", {}, std::string(1024, 'x')) == wire::ErrorCode::kSystemError);
+    CHECK(server.create(session, "/" + std::string(64, 'n'), {}, std::string(1024, 'x')) ==
+          wire::ErrorCode::kSystemError);
 }
 
 TEST_CASE("a hung disk shows in the health record once a write has waited for it", "[core][health]") {
