@@ -335,9 +335,11 @@ Result<void> check_data_dir(const fs::path& root, const fs::path& log_root) {
     for (const auto& place : {own, log}) {
         if (auto checked = check_place(place, own); !checked) return checked;
         if (auto usable = check_access(place / "zabd"); !usable) return usable;
-        if (auto unlocked = check_unlocked(place); !unlocked) return unlocked;
     }
-    return check_pair(own, log);
+    // The locks come last, so that a check beside a running server finds everything else.
+    if (auto fitting = check_pair(own, log); !fitting) return fitting;
+    if (auto unlocked = check_unlocked(own); !unlocked) return unlocked;
+    return check_unlocked(log);
 }
 
 Result<void> check_log_mounted(const fs::path& root, const fs::path& log_root) {

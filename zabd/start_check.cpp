@@ -11,7 +11,11 @@
 #include "storage/data_dir_check.hpp"
 #include "storage/hard_state.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <utility>
 
@@ -33,6 +37,19 @@ Result<void> check_addresses(const server::Config& config, bool takes_over, Star
         }
     }
     for (auto& warning : server::loopback_name_warnings(config)) check.obstacles.push_back(std::move(warning));
+    return {};
+}
+
+/// A start creates the file and its directories, so the nearest that exists decides.
+Result<void> check_audit_file(const server::AuditConfig& audit) {
+    if (!audit.enabled || audit.file.empty()) return {};
+    std::error_code ignored;
+    auto path = std::filesystem::absolute(audit.file, ignored);
+    for (; ::access(path.c_str(), W_OK) != 0; path = path.parent_path()) {
+        if (errno != ENOENT || !path.has_relative_path())
+            return failure(ErrorKind::kIo,
+                           audit.file.string() + ": cannot open the audit log: " + std::strerror(errno));
+    }
     return {};
 }
 
@@ -92,6 +109,7 @@ StartCheck check_start(const server::Config& config, bool takes_over) {
     StartCheck check;
     check.data = check_data(config, check.obstacles);
     check.listening = check_listening(current_config(config), takes_over, check);
+    if (check.listening && !takes_over) check.listening = check_audit_file(config.audit);
     return check;
 }
 

@@ -68,6 +68,7 @@ def test_hung_disks_and_a_lost_quorum_are_red_while_they_last(tmp_path: pathlib.
         ensemble.kill(2, 3)
         judge(servers[:1], green=False)
         eventually(lambda: "there is no leader yet: not heard: server=2" in status(servers).stdout)
+        assert "another ensemble" not in status(servers).stdout
 
 
 class WithoutClientPorts(Ensemble):
@@ -145,7 +146,10 @@ def test_certificate_archive_and_next_start_warn_and_stay_green(certificates: Ce
         await_warning(server, "archive")
         archive.mkdir()
         await_no_warning(server, "archive")
-        for file, text in ((store, "lost"), (server.config_file, server.config_file.read_text() + "tickTime=secret\n")):
+        (tmp_path / "log").mkdir()
+        lines = ("tickTime=secret", f"dataLogDir={tmp_path}/log", f"audit.enable=true\nzabd.audit.file={store}/audit")
+        edits = [(server.config_file, server.config_file.read_text() + line) for line in lines]
+        for file, text in ((store, "lost"), *edits):
             await_no_warning(server, "restart")
             before = file.read_text()
             file.write_text(text)
