@@ -49,7 +49,7 @@ std::string finding_text(const auto& finding) {
 }
 
 template <class Kind>
-HealthRecord::Finding<Kind> parse_finding(const auto& names, std::string_view text) {
+HealthFinding<Kind> parse_finding(const auto& names, std::string_view text) {
     const auto kind = static_cast<Kind>(std::ranges::find(names, cut_before(": ", text)) - names.begin());
     return {kind, ascii_line(text)};
 }

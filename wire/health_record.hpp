@@ -41,15 +41,16 @@ inline constexpr std::array<std::string_view, 9> kWarningNames{
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);
 [[nodiscard]] std::string_view kind_name(WarningKind kind);
 
+template <class Kind>
+struct HealthFinding {
+    Kind kind{};
+    std::string text;  // one line: the cause, and what to do
+    friend bool operator==(const HealthFinding&, const HealthFinding&) = default;
+};
+
 struct HealthRecord {
-    template <class Kind>
-    struct Finding {
-        Kind kind{};
-        std::string text;  // one line: the cause, and what to do
-        friend bool operator==(const Finding&, const Finding&) = default;
-    };
-    using Refusal = Finding<RefusalKind>;
-    using Warning = Finding<WarningKind>;
+    using Refusal = HealthFinding<RefusalKind>;
+    using Warning = HealthFinding<WarningKind>;
     struct Learner {
         ServerId id{};
         std::uint64_t lag_txns = 0;
