@@ -1,3 +1,4 @@
+#include "base/assert.hpp"
 #include "base/host_port.hpp"
 #include "net/connections.hpp"
 #include "tls/first_byte.hpp"
@@ -13,7 +14,6 @@ namespace zabd::net {
 namespace {
 
 namespace asio = boost::asio;
-using boost::system::error_code;
 
 constexpr std::size_t kSpareBufferBytesMax = 64 << 10;  // larger buffers are freed instead of reused
 constexpr std::size_t kSpareBuffersMax = 256;
@@ -39,68 +39,79 @@ void count_plaintext(ConnectionFigures& counts, std::string_view address) {
 
 }  // namespace
 
-void Connection::wait_for_input() {
-    if (!wants_input()) return;
-    if (socket_.stream().more() && !std::exchange(read_posted_, true)) {
-        asio::post(server_.io, [self = shared_from_this()] {
-            self->read_posted_ = false;
-            (void)self->on_readable();  // with TLS it reads by itself
-        });
-    }
-    watch(EPOLLIN, true);
+void Connection::start() { socket_.watch(EPOLLIN | EPOLLRDHUP) ? request_io() : close_now(); }
+
+void Connection::on_ready(std::uint32_t events) {
+    reset_ = reset_ || (events & (EPOLLERR | EPOLLHUP)) != 0;
+    hung_up_ = hung_up_ || reset_ || (events & EPOLLRDHUP) != 0;
+    readable_ = readable_ || hung_up_ || (events & EPOLLIN) != 0;
+    writable_ = writable_ || reset_ || (events & EPOLLOUT) != 0;
+    request_io();
 }
 
-void Connection::watch(std::uint32_t event, bool on) {
-    if (!socket_.watch(event, on)) asio::post(server_.io, [self = shared_from_this()] { self->close_now(); });
+void Connection::request_io() {
+    if (in_transfer_ || state_ == State::kClosed) return;
+    if (can_read() && !std::exchange(in_read_queue_, true)) server_.enqueue(Direction::kRead, shared_from_this());
+    if ((can_write() || can_finish() || is_reset_unread()) && !std::exchange(in_write_queue_, true))
+        server_.enqueue(Direction::kWrite, shared_from_this());
 }
 
-bool Connection::on_ready(std::uint32_t events) {
-    if ((events & (EPOLLERR | EPOLLHUP)) != 0) {
-        if (state_ == State::kOpen && (paused_ || awaits_room_)) return close_now(), false;
-        watch(EPOLLHUP, false);
-        events |= EPOLLIN | EPOLLOUT;
+std::optional<Transfer> Connection::begin_transfer(Direction direction, bool may_read) {
+    (direction == Direction::kRead ? in_read_queue_ : in_write_queue_) = false;
+    if (in_transfer_ || state_ == State::kClosed) return std::nullopt;
+    if (may_read && can_read() && server_.options.tls_on_plain_port) detect_tls();
+    const bool reads = may_read && can_read() && has_frame_room();
+    const bool cannot_answer = shaking_hands_ && (can_write() || can_finish());
+    if (cannot_answer || is_reset_unread()) close_now();
+    if (can_finish()) linger();
+    if (state_ == State::kClosed || !(reads || can_write())) return std::nullopt;
+
+    Transfer transfer{.stream = &socket_.stream(), .plain_descriptor = socket_.encrypted() ? -1 : descriptor()};
+    // The flags are cleared now, so that an event which comes during the transfer is not lost.
+    if (reads) {
+        transfer.read_bytes_max = read_bytes_max();
+        readable_ = hung_up_;
     }
-    if (socket_.watches(events & EPOLLOUT)) {
-        watch(EPOLLOUT, false);
-        write();
+    if (can_write()) {
+        if (sending_.empty()) std::swap(sending_, outbox_);
+        transfer.output = sending_.waiting();
+        writable_ = false;
     }
-    return socket_.watches(events & EPOLLIN) && on_readable();
+    in_transfer_ = true;
+    return transfer;
 }
 
-bool Connection::on_readable() {
-    if (!wants_input() || !has_frame_room()) {
-        watch(EPOLLHUP, state_ == State::kOpen && (paused_ || awaits_room_));  // keeps the socket in the epoll set
-        return watch(EPOLLIN, false), false;
-    }
-    if (server_.options.tls_on_plain_port && begins_with_tls()) return begin_tls(), false;
-    if (!socket_.encrypted()) return true;
-    error_code failure;
-    const auto size = socket_.stream().read_some(std::span(server_.read_buffer).first(read_bytes_max()), failure);
-    on_read({server_.read_buffer.data(), size}, failure);
-    return false;
+void Connection::end_transfer(const Transfer& transfer) {
+    using enum Transfer::Outcome;
+    in_transfer_ = false;
+    if (state_ == State::kClosed) return release_socket();
+    if (transfer.write == kBroken || transfer.read == kBroken) return close_now();
+    if (transfer.write != kNotAsked) on_written(transfer);
+    if (transfer.read != kNotAsked) on_read(transfer);
+    request_io();
 }
 
-void Connection::on_read(std::string_view bytes, const error_code& failure) {
-    if (state_ == State::kClosed) return;  // because of what an earlier client of the batch sent
-    if (failure == asio::error::eof) {
+void Connection::on_read(const Transfer& transfer) {
+    if (transfer.read == Transfer::Outcome::kEnd) {
         peer_finished_ = true;
         return state_ == State::kLingering ? close_now() : begin_close();
     }
-    if (failure && failure != asio::error::would_block) return close_now();
-    if (state_ == State::kOpen && !bytes.empty()) handle_input(bytes);
-    wait_for_input();
+    readable_ = readable_ || transfer.read == Transfer::Outcome::kReady;
+    if (state_ == State::kOpen && !transfer.input.empty()) handle_input(transfer.input);
 }
 
 /// No word and no frame that is short enough begins as a handshake does.
-bool Connection::begins_with_tls() {
-    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.encrypted()) return false;
-    return tls::first_byte(socket_.descriptor()) == tls::FirstByte::kHandshake;
+void Connection::detect_tls() {
+    if (state_ != State::kOpen || input_ != Input::kStart || !start_.empty() || socket_.encrypted()) return;
+    const auto first = tls::first_byte(socket_.descriptor());
+    if (first == tls::FirstByte::kNone) readable_ = hung_up_;
+    if (first == tls::FirstByte::kHandshake) begin_tls();
 }
 
 void Connection::begin_tls() {
     if (!server_.admission.enter_handshake()) {
         ++server_.counts.rejected;
-        server_.events.on_refused({.reason = Refusal::Reason::kFull, .address = address_});
+        server_.refused.push_back({Refusal::Reason::kFull, address_});
         return close_now();
     }
     shaking_hands_ = true;
@@ -124,7 +135,8 @@ void Connection::on_handshake(tls::Handshake handshake) {
     for (const auto& spelling : handshake.stream->peer_subject()) server_.events.on_certificate(id_, spelling);
     server_.schedule_turn();
     socket_.stream().encrypt(std::move(handshake.stream));
-    wait_for_input();
+    readable_ = true;  // the handshake may have read beyond its own end
+    start();
 }
 
 void Connection::end_handshake() {
@@ -148,13 +160,12 @@ std::size_t Connection::read_bytes_max() const {
 void Connection::take_frame_room(std::size_t bytes) {
     room_bytes_ = bytes;
     awaits_room_ = false;
-    wait_for_input();
+    request_io();
 }
 
 void Connection::return_frame_room() { server_.frame_room.give_back(std::exchange(room_bytes_, 0)); }
 
 void Connection::handle_input(std::string_view bytes) {
-    server_.schedule_turn();
     if (input_ == Input::kStart) return handle_start(bytes);
     handle_frames(bytes);
 }
@@ -207,46 +218,27 @@ void Connection::append(std::string_view bytes) {
     }
     outbox_.append(bytes);
     server_.queued_total += bytes.size();
-    mark_dirty();
+    if (!in_write_queue_) request_io();
 }
 
-void Connection::mark_dirty() {
-    if (std::exchange(dirty_, true)) return;
-    server_.dirty.push_back(id_);
-    server_.schedule_turn();
-}
-
-std::string_view Connection::plain_output() const {
-    const bool plain = !shaking_hands_ && !socket_.encrypted();
-    return plain && server_.writing && !socket_.watches(EPOLLOUT) ? outbox_.waiting() : std::string_view();
-}
-
-void Connection::write() {
-    if (shaking_hands_) return close_now();  // nothing can be said to the client yet
-    if (!server_.writing) {
-        if (state_ == State::kClosing) (void)socket_.stream().finish_sending(), close_now();
-        return;
+void Connection::on_written(const Transfer& transfer) {
+    if (const auto bytes = transfer.written_bytes; bytes != 0) {
+        sending_.consume(bytes);
+        server_.queued_total -= bytes;
+        stalled_since_ = kNever;
+        sent_bytes_ += bytes;
+        if (awaits_sent_) await_sent();
+        if (state_ == State::kClosing) deadline_ = server_.after(server_.options.close_timeout);
     }
-    if (socket_.watches(EPOLLOUT)) return;
-    while (!outbox_.empty()) {
-        error_code error;
-        const auto size = socket_.stream().write_some(outbox_.waiting(), error);
-        if (error == asio::error::would_block) return watch(EPOLLOUT, true);
-        if (error) return close_now();
-        on_written(size);
+    blocked_ = transfer.write == Transfer::Outcome::kBlocked;
+    if (!blocked_) {
+        writable_ = true;
+        return_buffer();
+    } else if (has_stalled()) {
+        close_unread();
+    } else if (!socket_.watch(EPOLLOUT)) {
+        close_now();
     }
-    return_buffer();
-    if (state_ == State::kClosing) return linger();
-    wait_for_input();
-}
-
-void Connection::on_written(std::size_t bytes) {
-    outbox_.consume(bytes);
-    server_.queued_total -= bytes;
-    stalled_since_ = kNever;
-    sent_bytes_ += bytes;
-    if (awaits_sent_) await_sent();
-    if (state_ == State::kClosing) deadline_ = server_.after(server_.options.close_timeout);
 }
 
 void Connection::await_sent() {
@@ -257,27 +249,22 @@ void Connection::await_sent() {
 }
 
 void Connection::return_buffer() {
-    if (!outbox_.owns_buffer()) return;
-    auto buffer = outbox_.release();
-    if (buffer.capacity() <= kSpareBufferBytesMax && server_.spare_buffers.size() < kSpareBuffersMax)
+    const bool owned = sending_.owns_buffer();
+    auto buffer = sending_.release();
+    if (owned && buffer.capacity() <= kSpareBufferBytesMax && server_.spare_buffers.size() < kSpareBuffersMax)
         server_.spare_buffers.push_back(std::move(buffer));
 }
 
 void Connection::set_reading(bool reading) {
     paused_ = !reading;
-    wait_for_input();
-}
-
-void Connection::resume() {
-    if (!outbox_.empty() && state_ != State::kLingering) mark_dirty();
-    wait_for_input();
+    request_io();
 }
 
 void Connection::begin_close() {
     if (state_ != State::kOpen) return;
     state_ = State::kClosing;
     deadline_ = server_.after(server_.options.close_timeout);
-    mark_dirty();
+    request_io();
 }
 
 void Connection::close_soon() {
@@ -286,25 +273,30 @@ void Connection::close_soon() {
 }
 
 void Connection::linger() {
-    if (!socket_.stream().finish_sending() || peer_finished_) return close_now();
+    if (!socket_.stream().finish_sending() || peer_finished_ || !server_.writing) return close_now();
     state_ = State::kLingering;
     deadline_ = server_.after(server_.done ? std::chrono::milliseconds{0} : server_.options.linger_timeout);
     server_.lingering.insert(shared_from_this());
     server_.retire(id_);
-    wait_for_input();
+    request_io();
 }
 
 void Connection::close_now() {
     const auto self = shared_from_this();
     const auto before = std::exchange(state_, State::kClosed);
     if (before == State::kClosed) return;
-    socket_.close();
-    server_.queued_total -= outbox_.size();
+    server_.queued_total -= queued_bytes();
     outbox_ = {};
     end_handshake();
     return_frame_room();
     if (before != State::kLingering) server_.retire(id_);
-    server_.forget(self);
+    if (!in_transfer_) release_socket();
+}
+
+void Connection::release_socket() {
+    socket_.close();
+    sending_ = {};
+    server_.forget(shared_from_this());
 }
 
 void Connection::close_if_overdue() {
@@ -312,8 +304,10 @@ void Connection::close_if_overdue() {
     if (kept_waiting && awaits_room_ && !paused_) server_.events.on_unread(id_), server_.schedule_turn();
     if (kept_waiting && deadline_ != kNever) deadline_ = server_.after(server_.options.frame_timeout);
     if (state_ == State::kOpen && !had_frame_ && server_.now > deadline_) ++server_.counts.expired;
-    if (has_stalled() || (server_.now > deadline_ && !outbox_.empty() && state_ == State::kClosing))
-        return close_unread();
+    // The kernel reports a socket as writable only when much of its buffer is free. So a slow reader would look like
+    // one that does not read, unless we try. The outcome of that write decides whether it has stalled.
+    if (blocked_) on_ready(EPOLLOUT);
+    if (state_ == State::kClosing) return;
     if (state_ == State::kOpen && room_bytes_ != 0 && !kept_waiting && server_.frame_room.is_wanted())
         deadline_ = std::min(deadline_, server_.after(server_.options.write_grace / 5));
     if (server_.now <= deadline_) return;
@@ -323,19 +317,15 @@ void Connection::close_if_overdue() {
     close_now();
 }
 
-/// The kernel reports a socket as writable only when much of its buffer is free. So a slow reader would look like one
-/// that does not read, unless we try.
 bool Connection::has_stalled() {
-    if (state_ == State::kClosed || !socket_.watches(EPOLLOUT) || !server_.writing) return false;
-    watch(EPOLLOUT, false);
-    write();
-    if (outbox_.size() <= server_.options.write_bytes_high) return false;
+    if (state_ == State::kClosing && server_.now > deadline_) return true;
+    if (queued_bytes() <= server_.options.write_bytes_high) return false;
     stalled_since_ = std::min(stalled_since_, server_.now);
     return server_.now - stalled_since_ > server_.options.write_grace / (server_.buffers_full ? 5 : 1);
 }
 
 void Connection::close_unread() {
-    server_.unread.emplace_back(address_, outbox_.size());
+    server_.refused.push_back({Refusal::Reason::kNotReading, address_, queued_bytes()});
     close_now();
 }
 
@@ -353,6 +343,7 @@ bool Connection::is_plain_tcp() const {
 }
 
 std::optional<ConnectionImage> Connection::take_image() {
+    ZABD_ASSERT(!in_transfer_);
     if (state_ != State::kOpen || input_ == Input::kDone) return std::nullopt;
     if (shaking_hands_ || socket_.encrypted()) return std::nullopt;  // the keys stay in this process
     ConnectionImage image;
@@ -360,7 +351,7 @@ std::optional<ConnectionImage> Connection::take_image() {
     image.ipv6 = ipv6_;
     image.had_frame = had_frame_;
     image.received = input_ == Input::kStart ? std::string_view(start_) : splitter_.unfinished();
-    image.unsent = outbox_.waiting();
+    image.unsent.assign(sending_.waiting()).append(outbox_.waiting());
     return image;
 }
 
@@ -375,7 +366,7 @@ void Connection::go_on_with(const ConnectionImage& image) {
     // Only an incomplete frame can be left, so nothing is delivered here.
     if (!image.received.empty()) handle_input(image.received);
     if (!image.unsent.empty()) append(image.unsent);
-    wait_for_input();
+    start();
 }
 
 }  // namespace zabd::net

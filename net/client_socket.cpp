@@ -13,18 +13,19 @@ ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* 
     if (keep_alive) ::setsockopt(descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
-bool ClientSocket::watch(std::uint32_t event, bool on) {
-    const auto wanted = on ? events_ | event : events_ & ~event;
+bool ClientSocket::watch(std::uint32_t events) {
+    const auto wanted = events_ | events | EPOLLET;
     if (wanted == events_) return true;
     epoll_event entry{.events = wanted, .data{.ptr = owner_}};
-    const int operation = events_ == 0 ? EPOLL_CTL_ADD : wanted == 0 ? EPOLL_CTL_DEL : EPOLL_CTL_MOD;
+    const int operation = events_ == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
     if (::epoll_ctl(epoll_, operation, descriptor(), &entry) != 0) return false;
     events_ = wanted;
     return true;
 }
 
 Descriptor ClientSocket::release() {
-    (void)watch(events_, false);  // a handshake or a successor may keep the socket open, and so in the set
+    // A handshake or a successor may keep the socket open, and so in the set.
+    if (std::exchange(events_, 0) != 0) ::epoll_ctl(epoll_, EPOLL_CTL_DEL, descriptor(), nullptr);
     stream_.detach();
     return std::move(socket_);
 }

@@ -1,6 +1,6 @@
 // A client's non-blocking TCP socket. The owner waits until it is ready, and then reads or writes its stream.
 //
-// Waiting   The sockets of all clients are in one level-triggered epoll set, and Asio waits only for that set. Its own
+// Waiting   The sockets of all clients are in one edge-triggered epoll set, and Asio waits only for that set. Its own
 //           waits (net/stream_socket.hpp) cost a system call after every read.
 #pragma once
 
@@ -16,9 +16,8 @@ public:
     /// `owner` comes with its events from the set `epoll`, which must be open until close().
     ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner);
 
-    /// Begins or ends waiting for EPOLLIN or EPOLLOUT. False: the kernel has no room for it.
-    [[nodiscard]] bool watch(std::uint32_t event, bool on);
-    [[nodiscard]] bool watches(std::uint32_t event) const { return (events_ & event) != 0; }
+    /// From now on the set also reports `events`. False: the kernel has no room for it.
+    [[nodiscard]] bool watch(std::uint32_t events);
 
     [[nodiscard]] ByteStream& stream() { return stream_; }
     [[nodiscard]] bool encrypted() const { return stream_.tls() != nullptr; }
@@ -33,7 +32,7 @@ private:
     ByteStream stream_;
     void* owner_;
     int epoll_;
-    std::uint32_t events_ = 0;  // none: it is not in the set, which would report a hang-up all the same
+    std::uint32_t events_ = 0;  // none: it is not in the set
 };
 
 }  // namespace zabd::net

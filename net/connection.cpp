@@ -8,7 +8,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
+#include <array>
+#include <span>
 #include <utility>
 
 namespace zabd::net {
@@ -18,7 +19,7 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::milliseconds;
 
-constexpr int kSocketsPerTurnMax = 128;
+constexpr std::size_t kEventsPerPollMax = 1024;
 constexpr milliseconds kSweepMin{5};
 constexpr milliseconds kSweepMax{250};
 
@@ -29,9 +30,10 @@ std::size_t slot_of(ConnectionId id) { return static_cast<std::uint64_t>(id) & (
 ConnectionId id_of(std::uint64_t serial, std::size_t slot) { return ConnectionId{serial << kSlotBits | slot}; }
 
 Admission::Limits limits_of(const ServerOptions& options) {
+    const auto rings = options.io_uring ? IoScheduler::kBatchesPerThread * options.io_threads : 0;
     return {.per_address_max = options.connections_per_address_max,
             .total_max = options.connections_max == 0 ? kSlotsMax : std::min(options.connections_max, kSlotsMax),
-            .descriptors_max = options.descriptors_max};
+            .descriptors_max = options.descriptors_max - std::min(rings, options.descriptors_max / 2)};
 }
 
 milliseconds sweep_interval(const ServerOptions& options) {
@@ -49,7 +51,7 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
       events(server_events),
       admission(limits_of(server_options)),
       epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
-      batch(server_options.io_uring ? SocketBatch::Way::kIoUring : SocketBatch::Way::kSystemCalls),
+      scheduler(io_context, server_options, [this] { in_turn = true, poll_sockets(), end_turn(); }),
       sweep_timer(io_context),
       sweep_every(sweep_interval(server_options)) {}
 
@@ -62,13 +64,13 @@ void Connections::accept(const Accepted& accepted, bool secure) {
             events.on_refused({.reason = admission.full() ? kFull : kAddressFull, .address = accepted.address});
         return;
     }
-    const auto connection = add(accepted).shared_from_this();
+    const auto connection = add(accepted);
     events.on_open(connection->id(), accepted.address, accepted.port);
     if (secure) return connection->begin_tls();
-    connection->wait_for_input();
+    connection->start();
 }
 
-Connection& Connections::add(const Accepted& accepted) {
+std::shared_ptr<Connection> Connections::add(const Accepted& accepted) {
     if (!sweeping) now = ConnectionClock::now();
     if (slots_free.empty()) {
         slots_free.push_back(slots.size());
@@ -81,7 +83,7 @@ Connection& Connections::add(const Accepted& accepted) {
     ++open_count;
     schedule_turn();
     start_sweeping();
-    return *slots[slot];
+    return slots[slot];
 }
 
 Connection* Connections::find(ConnectionId id) const {
@@ -91,95 +93,77 @@ Connection* Connections::find(ConnectionId id) const {
 }
 
 void Connections::wait_for_sockets() {
+    if (std::exchange(awaits_sockets, true)) return;
     epoll.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](const error_code& error) {
-        if (!error && !self->abandoned) self->serve_sockets();
+        if (error || self->abandoned) return;
+        self->awaits_sockets = false;
+        self->in_turn = true;
+        self->poll_sockets();
+        self->turn();
     });
 }
 
-void Connections::serve_sockets() {
-    std::array<epoll_event, kSocketsPerTurnMax> found;
-    const int count = ::epoll_wait(epoll.native_handle(), found.data(), kSocketsPerTurnMax, 0);
-    // All are held first: what one client sends may close the connection of another.
-    for (const auto& one : std::span(found).first(std::max(count, 0)))
-        ready.emplace_back(static_cast<Connection*>(one.data.ptr)->shared_from_this(), std::uint32_t{one.events});
-    turn_scheduled = true;
-    Batched readable;
-    for (const auto& [connection, happened] : ready) {
-        if (connection->on_ready(happened)) readable.push_back(connection.get());
-        if (readable.size() == SocketBatch::kTransfersMax) read_together(std::exchange(readable, {}));
-    }
-    read_together(readable);
-    ready.clear();
-    turn();
-    if (!abandoned) wait_for_sockets();
+void Connections::poll_sockets() {
+    std::array<epoll_event, kEventsPerPollMax> events_found;
+    const auto count_max = std::min(Transfers::kMax * (1 + options.io_threads), events_found.size());
+    const int count = ::epoll_wait(epoll.native_handle(), events_found.data(), static_cast<int>(count_max), 0);
+    for (const auto& one : std::span(events_found).first(std::max(count, 0)))
+        static_cast<Connection*>(one.data.ptr)->on_ready(one.events);
 }
 
-void Connections::read_together(const Batched& connections) {
-    if (connections.empty()) return;
-    const auto share = std::min(kBytesPerReadMax, read_buffer.size() / std::bit_ceil(connections.size()));
-    std::array<SocketBatch::Read, SocketBatch::kTransfersMax> reads;
-    for (std::size_t i = 0; i < connections.size(); ++i)
-        reads[i] = {connections[i]->descriptor(),
-                    std::span(read_buffer).subspan(i * share, std::min(share, connections[i]->read_bytes_max()))};
-    batch.run(std::span(reads).first(connections.size()));
-    for (std::size_t i = 0; i < connections.size(); ++i) {
-        const auto result = reads[i].result;
-        error_code failure;
-        if (result < 0) failure.assign(static_cast<int>(-result), boost::system::system_category());
-        if (result == 0) failure = asio::error::eof;
-        connections[i]->on_read({reads[i].bytes.data(), failure ? 0 : static_cast<std::size_t>(result)}, failure);
-    }
+void Connections::enqueue(Direction direction, std::shared_ptr<Connection> connection) {
+    scheduler.enqueue(direction, std::move(connection));
+    if (!in_turn && !scheduler.has_batches_in_flight()) schedule_turn();
 }
 
 void Connections::schedule_turn() {
     if (std::exchange(turn_scheduled, true)) return;
-    asio::post(io, [self = shared_from_this()] { self->turn(); });
+    asio::post(io, [self = shared_from_this()] {
+        self->turn_scheduled = false;
+        if (!self->abandoned) self->turn();
+    });
 }
 
 void Connections::turn() {
-    if (abandoned) return;
-    turn_scheduled = false;
+    in_turn = true;
+    offload();
+    scheduler.read_inline();
+    end_turn();
+}
+
+void Connections::end_turn() {
     report_output();
     for (const auto id : std::exchange(retired, {})) events.on_closed(id);
     events.on_turn_end();
     grant_frame_room();
     flush();
+    in_turn = false;
+    if (scheduler.has_batches_in_flight()) return;  // each ends with a poll and a turn
+    if (scheduler.has_readers()) schedule_turn();
+    wait_for_sockets();
     if (done && open_count == 0 && lingering.empty() && retired.empty()) std::exchange(done, {})();
 }
 
+/// A server that pauses or stops gets all sockets back from the threads.
+void Connections::offload() {
+    if (accepting) scheduler.offload();
+}
+
 void Connections::flush() {
-    std::swap(flushing, dirty);
-    Batched writable;
-    for (const auto id : flushing) {
-        const auto connection = find(id);
-        if (connection == nullptr) continue;
-        connection->mark_clean();
-        connection->plain_output().empty() ? connection->write() : writable.push_back(connection);
-        if (writable.size() == SocketBatch::kTransfersMax) write_together(std::exchange(writable, {}));
-    }
-    write_together(writable);
-    flushing.clear();
+    offload();
+    scheduler.write_inline();
     close_largest_above_total();
     if (buffers_full != wants_buffers_full()) schedule_turn();
 }
 
-/// If a socket does not take all its bytes, write() tries again and handles the reason.
-void Connections::write_together(const Batched& connections) {
-    if (connections.empty()) return;
-    std::array<SocketBatch::Write, SocketBatch::kTransfersMax> writes;
-    for (std::size_t i = 0; i < connections.size(); ++i)
-        writes[i] = {connections[i]->descriptor(), connections[i]->plain_output()};
-    batch.run(std::span(writes).first(connections.size()));
-    for (std::size_t i = 0; i < connections.size(); ++i) {
-        if (writes[i].result > 0) connections[i]->on_written(static_cast<std::size_t>(writes[i].result));
-        connections[i]->write();
-    }
-}
-
 void Connections::close_largest_above_total() {
     while (queued_total > options.write_bytes_total_max) {
-        const auto largest = std::ranges::max(all(), {}, &Connection::queued_bytes);
-        if (queued_total - largest->queued_bytes() <= options.write_bytes_total_max / 2) break;
+        const auto connections = all();
+        std::size_t blocked = 0;
+        for (const auto& connection : connections) blocked += connection->blocked_bytes();
+        if (blocked <= options.write_bytes_total_max) break;
+        const auto largest = std::ranges::max(connections, {}, &Connection::blocked_bytes);
+        if (blocked - largest->blocked_bytes() <= options.write_bytes_total_max / 2) break;
         largest->close_unread();
     }
 }
@@ -194,8 +178,8 @@ void Connections::grant_frame_room() {
 }
 
 void Connections::report_output() {
-    for (const auto& [address, bytes] : std::exchange(unread, {}))
-        events.on_refused({.reason = Refusal::Reason::kNotReading, .address = address, .frame_bytes = bytes});
+    for (const auto& [reason, address, bytes] : std::exchange(refused, {}))
+        events.on_refused({.reason = reason, .address = address, .frame_bytes = bytes});
     for (const auto& [id, bytes] : std::exchange(sent, {})) events.on_sent(id, bytes);
     if (const bool full = wants_buffers_full(); std::exchange(buffers_full, full) != full) events.on_buffers_full(full);
 }
@@ -247,6 +231,7 @@ void Connections::shut_down(std::function<void()> when_done) {
 
 void Connections::abandon() {
     abandoned = true;
+    scheduler.stop();
     listener.reset();
     secure_listener.reset();
     sweep_timer.cancel();
@@ -353,6 +338,8 @@ ListeningSockets ClientServer::pause() {
     return listening;
 }
 
+bool ClientServer::has_io_in_flight() const { return connections_->scheduler.has_batches_in_flight(); }
+
 void ClientServer::hold() { connections_->accepting = connections_->writing = false; }
 
 void ClientServer::resume(ListeningSockets listening) {
@@ -360,7 +347,7 @@ void ClientServer::resume(ListeningSockets listening) {
     if (!listening.empty() && local_end_of(listening.front()).port != 0)
         connections_->listener =
             Listener::go_on(connections_->io, std::move(listening), connections_->options.backlog, on_accept(false));
-    for (const auto& connection : connections_->all()) connection->resume();
+    for (const auto& connection : connections_->all()) connection->request_io();
 }
 
 std::vector<ConnectionId> ClientServer::connections() const {
@@ -377,10 +364,10 @@ std::optional<ConnectionImage> ClientServer::take_image(ConnectionId id) {
 
 ConnectionId ClientServer::adopt(ConnectionImage image, const std::string& address) {
     connections_->admission.enter_again(address);
-    auto& connection =
+    const auto connection =
         connections_->add({.descriptor = image.socket.release(), .ipv6 = image.ipv6, .address = address, .port = 0});
-    connection.go_on_with(image);
-    return connection.id();
+    connection->go_on_with(image);
+    return connection->id();
 }
 
 bool ClientServer::accepts() const { return connections_->accepting; }
@@ -400,13 +387,15 @@ std::size_t ClientServer::queued_bytes(ConnectionId id) const {
 std::size_t ClientServer::queued_bytes_total() const { return connections_->queued_total; }
 std::size_t ClientServer::queued_bytes_max() const { return connections_->options.write_bytes_total_max; }
 
-bool ClientServer::uses_io_uring() const { return connections_->batch.way() == SocketBatch::Way::kIoUring; }
+bool ClientServer::uses_io_uring() const { return connections_->scheduler.way() == SocketBatch::Way::kIoUring; }
 
 std::size_t ClientServer::connection_count() const { return connections_->open_count; }
 
 ConnectionFigures ClientServer::figures() const {
     auto figures = connections_->counts;
     figures.handshakes = connections_->admission.handshakes();
+    figures.transfers_offloaded = connections_->scheduler.transfers_offloaded();
+    figures.io_threads = connections_->options.io_threads;
     figures.full = connections_->admission.full();
     return figures;
 }

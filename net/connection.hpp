@@ -1,10 +1,10 @@
 // Client connections: splits received bytes into frames and sends replies. Requests are not interpreted here.
 //
-// Loop      The server waits until a socket is readable, reads into one buffer per thread and delivers every complete
-//           frame, so an idle connection owns no buffer. Sent frames are collected and written once per turn of the
-//           event loop. A turn reads from 128 sockets at most. Those without TLS are read and written in batches
-//           (socket_batch.hpp).
-// Threads   Everything runs on the thread of the io_context.
+// Loop      The server waits until a socket is readable, reads into a shared buffer and delivers every complete frame,
+//           so an idle connection owns no buffer. Sent frames are collected and written once per turn of the event
+//           loop. A turn delivers the input of 128 sockets at most.
+// Threads   I/O threads may read, write, encrypt and decrypt (io_scheduler.hpp). Everything else runs on the thread of
+//           the io_context.
 // Ids       ascend in the order of connecting, and lead to their connection without a search.
 // Closing   First all queued bytes are sent, then FIN. What the peer still sends is read and discarded for
 //           linger_timeout: closing with unread input would cause a reset, and the peer could lose the last reply. A
@@ -121,7 +121,9 @@ struct ConnectionFigures {
     std::uint64_t expired = 0;          // closed because the first frame did not come in time
     std::uint64_t plaintext_local = 0;  // from loopback: sent something without TLS, or were taken over
     std::uint64_t plaintext_remote = 0;
+    std::uint64_t transfers_offloaded = 0;  // to I/O threads
     // Now.
+    std::size_t io_threads = 0;
     std::size_t handshakes = 0;
     bool full = false;  // a connection from any address would be refused
 };
@@ -142,9 +144,11 @@ struct ServerOptions {
     int backlog = -1;                                 // of the listening socket; below 0: the system's maximum
     bool keep_alive = false;                          // TCP keep-alive probes on idle connections
     bool io_uring = true;                             // where the kernel allows it
-    bool waits_for_name = false;                      // see Listener::open_patiently
-    tls::Endpoint* tls = nullptr;                     // must outlive the server; needed for what follows
-    bool tls_on_plain_port = false;                   // the client's first byte decides
+    std::size_t io_threads = 0;
+    std::size_t io_batch_min = 8;    // fewer ready sockets are served inline; 1 to 128
+    bool waits_for_name = false;     // see Listener::open_patiently
+    tls::Endpoint* tls = nullptr;    // must outlive the server; needed for what follows
+    bool tls_on_plain_port = false;  // the client's first byte decides
 };
 
 /// A listening port and the connections that it accepted.
@@ -187,8 +191,8 @@ public:
     };
     void limit_buffers(const BufferLimits& limits);
 
-    /// Writes queued bytes now instead of at the end of the turn. Must not be called from within on_open, on_frame or
-    /// on_word.
+    /// Begins to write queued bytes now instead of at the end of the turn. Must not be called from within on_open,
+    /// on_frame or on_word.
     void flush();
 
     /// Accepts no more connections, and reads no more input from the existing ones.
@@ -197,13 +201,17 @@ public:
     /// secure port is closed: the keys of its connections stay in this process. Empty: no descriptor is left, and
     /// nothing has changed. Without a plain port it returns no_port().
     [[nodiscard]] ListeningSockets pause();
+    /// I/O threads have sockets, so frames may still come after stop_accepting() or pause(). They get no more then, and
+    /// on_turn_end follows their last batch.
+    [[nodiscard]] bool has_io_in_flight() const;
     /// Until resume(), neither reads nor writes: another process may still go on with the same connections. A
     /// connection that is closed meanwhile loses its queued bytes.
     void hold();
     void resume(ListeningSockets listening);
     [[nodiscard]] std::vector<ConnectionId> connections() const;
-    /// While paused. nullopt: it speaks TLS, is being closed, or is answered a four-letter word. The image gets the
-    /// socket itself, so no further descriptor is needed. After this, the object must only be destroyed.
+    /// While paused, with no I/O in flight. nullopt: it speaks TLS, is being closed, or is answered a four-letter word.
+    /// The image gets the socket itself, so no further descriptor is needed. After this, the object must only be
+    /// destroyed.
     [[nodiscard]] std::optional<ConnectionImage> take_image(ConnectionId connection);
     /// Goes on with a connection. There is no on_open for it.
     ConnectionId adopt(ConnectionImage image, const std::string& address);

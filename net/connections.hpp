@@ -1,22 +1,20 @@
-// The connections of a ClientServer (net/connection.hpp), and one of them. For these two files only.
+// The connections of a ClientServer (net/connection.hpp), and one of them. Private to this folder.
 #pragma once
 
 #include "net/admission.hpp"
 #include "net/client_socket.hpp"
 #include "net/connection.hpp"
 #include "net/frame_room.hpp"
+#include "net/io_scheduler.hpp"
 #include "net/listener.hpp"
 #include "net/outbox.hpp"
-#include "net/socket_batch.hpp"
 #include "tls/endpoint.hpp"
 #include "wire/frame.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/container/static_vector.hpp>
 
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -34,27 +32,30 @@ using ConnectionClock = std::chrono::steady_clock;
 inline constexpr ConnectionClock::time_point kNever = ConnectionClock::time_point::max();
 inline constexpr std::size_t kBytesPerReadMax = 128 << 10;
 
-class Connection;
-
 /// All connections of a ClientServer, with their shared state.
 class Connections : public std::enable_shared_from_this<Connections> {
 public:
-    using Batched = boost::container::static_vector<Connection*, SocketBatch::kTransfersMax>;
+    struct Refused {
+        Refusal::Reason reason;
+        std::string address;
+        std::size_t bytes = 0;
+    };
 
     Connections(boost::asio::io_context& io_context, const ServerOptions& server_options,
                 ConnectionEvents& server_events);
 
     /// `secure`: on the port that speaks nothing but TLS.
     void accept(const Accepted& accepted, bool secure);
-    Connection& add(const Accepted& accepted);
+    std::shared_ptr<Connection> add(const Accepted& accepted);
     [[nodiscard]] Connection* find(ConnectionId id) const;
     void wait_for_sockets();
-    void serve_sockets();
-    void read_together(const Batched& connections);
+    void poll_sockets();
+    void enqueue(Direction direction, std::shared_ptr<Connection> connection);
     void schedule_turn();
     void turn();
+    void end_turn();
+    void offload();
     void flush();
-    void write_together(const Batched& connections);
     void close_largest_above_total();
     void report_output();
     void grant_frame_room();
@@ -78,9 +79,8 @@ public:
     ServerOptions options;
     ConnectionEvents& events;
     Admission admission;
-    boost::asio::posix::stream_descriptor epoll;                               // of all their sockets
-    std::vector<std::pair<std::shared_ptr<Connection>, std::uint32_t>> ready;  // with their events, while served
-    SocketBatch batch;
+    boost::asio::posix::stream_descriptor epoll;  // of all their sockets
+    IoScheduler scheduler;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
 
@@ -90,12 +90,9 @@ public:
     std::unordered_set<std::shared_ptr<Connection>> lingering;  // retired, but the socket is still open
     std::vector<ConnectionId> retired;                          // on_closed is still to be called
     std::vector<std::pair<ConnectionId, std::size_t>> sent;     // on_sent is still to be called
-    std::vector<std::pair<std::string, std::size_t>> unread;    // on_refused is still to be called: address and bytes
-    std::vector<ConnectionId> dirty;                            // connections with queued bytes, or to be closed
-    std::vector<ConnectionId> flushing;                         // `dirty` during a flush
+    std::vector<Refused> refused;                               // on_refused is still to be called
     std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
-    std::array<char, SocketBatch::kTransfersMax * (32 << 10)> read_buffer;  // the reads of a batch share it
-    std::size_t read_bytes_each = kBytesPerReadMax;                         // frames up to half of it need no room
+    std::size_t read_bytes_each = kBytesPerReadMax;             // frames up to half of it need no room
     FrameRoom frame_room{options.read_bytes_total_max};
     std::size_t queued_total = 0;
     bool buffers_full = false;  // as the owner was last told
@@ -103,7 +100,9 @@ public:
     ConnectionFigures counts;
     bool accepting = true;  // connections and input
     bool writing = true;
+    bool awaits_sockets = false;
     bool turn_scheduled = false;
+    bool in_turn = false;
     bool abandoned = false;
     std::function<void()> done;  // set while shutting down
 
@@ -116,6 +115,9 @@ public:
 
 /// A client's socket. States: open; closing (queued bytes are being sent); lingering (retired: FIN is sent, the id is
 /// free, the peer's FIN is awaited); closed.
+///
+/// From begin_transfer() to end_transfer() another thread may use the socket's stream and the bytes of `sending_`.
+/// Nothing else touches them meanwhile, and the descriptor stays open even if the connection is closed.
 class Connection : public std::enable_shared_from_this<Connection> {
 public:
     Connection(Connections& server, ConnectionId id, const Accepted& accepted)
@@ -127,26 +129,21 @@ public:
           splitter_(server.options.frame_bytes_max),
           deadline_(server.after(server.options.first_frame_timeout)) {}
 
-    void wait_for_input();
-    /// `events` are those of epoll. True: the caller reads from descriptor(), and calls on_read().
-    [[nodiscard]] bool on_ready(std::uint32_t events);
-    void on_read(std::string_view bytes, const boost::system::error_code& failure);
-    /// What the caller may write to descriptor() before it calls write(). It reports the bytes to on_written().
-    [[nodiscard]] std::string_view plain_output() const;
-    void on_written(std::size_t bytes);
+    /// Begins to read and write.
+    void start();
+    /// `events` are those of epoll.
+    void on_ready(std::uint32_t events);
+    /// Joins the scheduler's queues for what it can do now. Call it whenever that may have become more.
+    void request_io();
+    /// It has left the scheduler's queue for `direction`. nullopt: there is nothing to read or write.
+    [[nodiscard]] std::optional<Transfer> begin_transfer(Direction direction, bool may_read);
+    void end_transfer(const Transfer& transfer);
     /// Does the server's part of a TLS handshake before anything else.
     void begin_tls();
     void append(std::string_view bytes);
-    /// Its id has left Connections::dirty.
-    void mark_clean() { dirty_ = false; }
-    void write();
     void await_sent();
-    /// How much the next read may take.
-    [[nodiscard]] std::size_t read_bytes_max() const;
     void take_frame_room(std::size_t bytes);
     void set_reading(bool reading);
-    /// The server reads and writes again.
-    void resume();
     void begin_close();
     /// Closes after the queued bytes are sent, without waiting for the peer's FIN.
     void close_soon();
@@ -164,19 +161,32 @@ public:
     [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
-    [[nodiscard]] std::size_t queued_bytes() const { return outbox_.size(); }
+    [[nodiscard]] std::size_t queued_bytes() const { return sending_.size() + outbox_.size(); }
+    /// 0 if the queued bytes only wait for an I/O thread, which is not the peer's fault.
+    [[nodiscard]] std::size_t blocked_bytes() const { return blocked_ ? queued_bytes() : 0; }
 
 private:
-    enum class State { kOpen, kClosing, kLingering, kClosed };
-    enum class Input { kStart, kFrames, kDone };  // kStart: the first four bytes, or a word's argument, are incomplete
+    enum class State : std::uint8_t { kOpen, kClosing, kLingering, kClosed };
+    /// kStart: the first four bytes, or a word's argument, are incomplete.
+    enum class Input : std::uint8_t { kStart, kFrames, kDone };
 
     [[nodiscard]] bool wants_input() const {
         return state_ == State::kLingering || (state_ == State::kOpen && input_ != Input::kDone && !shaking_hands_ &&
                                                !paused_ && !awaits_room_ && server_.accepting);
     }
-    void watch(std::uint32_t event, bool on);
-    [[nodiscard]] bool on_readable();
-    [[nodiscard]] bool begins_with_tls();
+    [[nodiscard]] bool can_read() const { return readable_ && wants_input(); }
+    [[nodiscard]] bool can_write() const { return writable_ && server_.writing && queued_bytes() != 0; }
+    /// It is closing, and nothing more will be written.
+    [[nodiscard]] bool can_finish() const {
+        return state_ == State::kClosing && (queued_bytes() == 0 || !server_.writing);
+    }
+    /// No read will find the reset.
+    [[nodiscard]] bool is_reset_unread() const { return reset_ && state_ == State::kOpen && (paused_ || awaits_room_); }
+    /// How much the next read may take.
+    [[nodiscard]] std::size_t read_bytes_max() const;
+    void on_read(const Transfer& transfer);
+    void on_written(const Transfer& transfer);
+    void detect_tls();
     void on_handshake(tls::Handshake handshake);
     void handle_input(std::string_view bytes);
     void handle_start(std::string_view bytes);
@@ -187,9 +197,9 @@ private:
     [[nodiscard]] bool has_frame_room();
     void return_frame_room();
     [[nodiscard]] bool has_stalled();
-    void mark_dirty();
     void return_buffer();
     void linger();
+    void release_socket();
 
     Connections& server_;  // must not be used after the connection is closed
     const ConnectionId id_;
@@ -203,13 +213,20 @@ private:
     bool peer_finished_ = false;
     bool awaits_sent_ = false;
     bool awaits_room_ = false;
-    bool read_posted_ = false;  // for what TLS has taken from the socket already
-    bool dirty_ = false;        // its id is in Connections::dirty. It must not be there twice: a batch would send twice
-    bool adopted_ = false;      // no listener of ours has accepted it
-    bool had_frame_ = false;    // the first frame was complete
-    std::string start_;         // received part of the first four bytes, or of a word and its argument
+    bool readable_ = false;  // epoll has said so, and no transfer has found otherwise since
+    bool writable_ = true;   // likewise
+    bool hung_up_ = false;   // the end of the input or an error is waiting, which epoll reports only once
+    bool reset_ = false;
+    bool blocked_ = false;  // the last write has filled the socket
+    bool in_transfer_ = false;
+    bool in_read_queue_ = false;
+    bool in_write_queue_ = false;
+    bool adopted_ = false;    // no listener of ours has accepted it
+    bool had_frame_ = false;  // the first frame was complete
+    std::string start_;       // received part of the first four bytes, or of a word and its argument
     wire::FrameSplitter splitter_;
-    Outbox outbox_;
+    Outbox sending_;
+    Outbox outbox_;  // follows sending_
     /// Open: for the current frame. Closing: for the next byte sent. Lingering: for the peer's FIN.
     ConnectionClock::time_point deadline_;
     ConnectionClock::time_point stalled_since_ = kNever;  // the socket has taken no byte since that sweep

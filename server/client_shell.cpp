@@ -56,6 +56,8 @@ void ClientShell::add_figures(ServerFigures& figures) const {
     figures.tls_handshakes = counts.handshakes;
     figures.plaintext_local = counts.plaintext_local;
     figures.plaintext_remote = counts.plaintext_remote;
+    figures.io_threads = counts.io_threads;
+    figures.transfers_offloaded = counts.transfers_offloaded;
     figures.io_uring = server_->uses_io_uring();
 }
 

@@ -1,6 +1,7 @@
 #include "server/process.hpp"
 
 #include <pwd.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
@@ -12,6 +13,7 @@
 #include <fstream>
 #include <limits>
 #include <string>
+#include <string_view>
 
 namespace zabd::server {
 namespace {
@@ -38,13 +40,26 @@ std::uint64_t soft_limit(int resource) {
     return ::getrlimit(resource, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY ? kNoLimit : limit.rlim_cur;
 }
 
-/// Of the cgroup and all above it. A container sees its own at the top, whatever the path says.
-std::uint64_t lowest_in(const std::filesystem::path& top, std::filesystem::path group, const char* file) {
-    for (auto lowest = kNoLimit;; group = group.parent_path()) {
-        if (std::uint64_t bytes = 0; std::ifstream(top / group.relative_path() / file) >> bytes)  // or "max"
-            lowest = std::min(lowest, bytes);
-        if (!group.has_relative_path()) return lowest;
+/// kNoLimit if there is no such file, or if it says "max" or -1.
+std::uint64_t limit_in(const std::filesystem::path& file) {
+    std::int64_t limit = 0;
+    return std::ifstream(file) >> limit && limit >= 0 ? limit : kNoLimit;
+}
+
+/// The lowest `limit_of(directory)` of the process's cgroups with that controller, and of all above them. A container
+/// sees its own at the top, whatever the path says.
+std::uint64_t lowest_limit(const std::filesystem::path& root, std::string_view controller, const auto& limit_of) {
+    auto lowest = kNoLimit;
+    std::ifstream groups(root / "proc/self/cgroup");
+    for (std::string id, controllers, path;
+         std::getline(groups, id, ':') && std::getline(groups, controllers, ':') && std::getline(groups, path);) {
+        if (!controllers.empty() && !controllers.contains(controller)) continue;
+        for (std::filesystem::path group = path;; group = group.parent_path()) {
+            lowest = std::min(lowest, limit_of(root / "sys/fs/cgroup" / controllers / group.relative_path()));
+            if (!group.has_relative_path()) break;
+        }
     }
+    return lowest;
 }
 
 /// Version 1 also shows the limits of ancestors that a container cannot see.
@@ -59,19 +74,29 @@ std::uint64_t inherited_limit(const std::filesystem::path& group) {
 }  // namespace
 
 std::uint64_t cgroup_memory_limit(const std::filesystem::path& root) {
-    const auto top = root / "sys/fs/cgroup";
-    auto lowest = kNoLimit;
-    std::ifstream groups(root / "proc/self/cgroup");
-    for (std::string id, controllers, group;
-         std::getline(groups, id, ':') && std::getline(groups, controllers, ':') && std::getline(groups, group);) {
-        if (controllers.empty()) {
-            lowest = std::min({lowest, lowest_in(top, group, "memory.max"), lowest_in(top, group, "memory.high")});
-        } else if (controllers.contains("memory")) {
-            lowest = std::min({lowest, lowest_in(top / controllers, group, "memory.limit_in_bytes"),
-                               inherited_limit(top / controllers)});
+    return lowest_limit(root, "memory", [](const std::filesystem::path& group) {
+        return std::min({limit_in(group / "memory.max"), limit_in(group / "memory.high"),
+                         limit_in(group / "memory.limit_in_bytes"), inherited_limit(group)});
+    });
+}
+
+std::uint64_t cgroup_processor_limit(const std::filesystem::path& root) {
+    return lowest_limit(root, "cpu", [](const std::filesystem::path& group) {
+        std::uint64_t quota = 0;
+        std::uint64_t period = 0;
+        if (!(std::ifstream(group / "cpu.max") >> quota >> period)) {
+            quota = limit_in(group / "cpu.cfs_quota_us");
+            period = limit_in(group / "cpu.cfs_period_us");
         }
-    }
-    return lowest;
+        return quota == kNoLimit || period == 0 ? kNoLimit : (quota - 1) / period + 1;
+    });
+}
+
+unsigned processor_limit() {
+    cpu_set_t allowed;
+    const bool known = ::sched_getaffinity(0, sizeof allowed, &allowed) == 0;
+    const std::uint64_t processors = known ? CPU_COUNT(&allowed) : ::get_nprocs();
+    return static_cast<unsigned>(std::min(processors, cgroup_processor_limit("/")));
 }
 
 std::uint64_t resident_bytes() { return resident().all; }

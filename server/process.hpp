@@ -18,6 +18,10 @@ void raise_descriptor_limit();
 [[nodiscard]] std::uint64_t cgroup_memory_limit(const std::filesystem::path& root);
 /// The lowest of the machine's memory, the limits of the process's cgroups, and what ulimit -d and -v leave for use.
 [[nodiscard]] MemoryLimit memory_limit();
+/// The lowest CPU quota of these cgroups, in processors and rounded up.
+[[nodiscard]] std::uint64_t cgroup_processor_limit(const std::filesystem::path& root);
+/// How many processors the affinity mask and the cgroups allow; at least 1.
+[[nodiscard]] unsigned processor_limit();
 /// Memory of this process that is in RAM. 0: unknown.
 [[nodiscard]] std::uint64_t resident_bytes();
 /// The same without pages of files, which the kernel takes back when it needs them.

@@ -213,6 +213,7 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
             descriptor_limit());
     dns::limit_queries(std::max<std::size_t>(descriptors.lookups, 1));
     auto options = net_options(config_);
+    options.io_threads = io_threads(config_, processor_limit());
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
     clients_.open(options);
@@ -540,7 +541,8 @@ void Runtime::Impl::drain() {
 
 void Runtime::Impl::close_once_drained() {
     if (!shutdown_.draining()) return;
-    const bool in_flight = core_->status().serving && core_->unfinished() == core::Unfinished::kRequests;
+    const bool in_flight = clients_.server().has_io_in_flight() ||
+                           (core_->status().serving && core_->unfinished() == core::Unfinished::kRequests);
     if (!shutdown_.end_drain(in_flight && !storage_.watch().alarmed(), steady_clock::now())) return;
     if (peers_) peers_->stop();  // the other members notice it at once, and elect a leader
     clients_.server().shut_down([this] { upkeep_->finish_archive(core_->zxid_applied(), [this] { io_.stop(); }); });

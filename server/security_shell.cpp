@@ -30,8 +30,10 @@ SecurityShell::SecurityShell(boost::asio::io_context& io, const Config& config, 
 
 Result<void> SecurityShell::open() {
     const auto budget = descriptor_budget(config_, descriptor_limit());
-    if (config_.serves_tls())
-        if (auto opened = open_endpoint(client_tls_, client_tls_options(config_, budget)); !opened) return opened;
+    if (config_.serves_tls()) {
+        auto options = client_tls_options(config_, budget, processor_limit());
+        if (auto opened = open_endpoint(client_tls_, std::move(options)); !opened) return opened;
+    }
     if (config_.has_quorum_tls())
         if (auto opened = open_endpoint(quorum_tls_, endpoint_options(config_.quorum_tls)); !opened) return opened;
     return check_sasl(config_.sasl);

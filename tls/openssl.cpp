@@ -6,6 +6,8 @@
 namespace zabd::tls {
 namespace {
 
+constexpr int kDrainedFlag = 1 << 24;  // of a BIO, above those of OpenSSL
+
 int send_without_signal(BIO* bio, const char* bytes, int size) {
     const auto socket = static_cast<int>(BIO_get_fd(bio, nullptr));
     const auto sent = static_cast<int>(::send(socket, bytes, static_cast<std::size_t>(size), MSG_NOSIGNAL));
@@ -18,6 +20,7 @@ int read_from_next(BIO* bio, char* bytes, int size) {
     const int read = ::BIO_read(::BIO_next(bio), bytes, size);
     BIO_clear_retry_flags(bio);
     ::BIO_copy_next_retry(bio);
+    (read < size ? ::BIO_set_flags : ::BIO_clear_flags)(bio, kDrainedFlag);
     return read;
 }
 
@@ -45,6 +48,12 @@ std::string content_of(BIO* bio) {
 Bio socket_bio(int socket) {
     static const auto* const kMethod = make_sending_method();
     return Bio(::BIO_push(::BIO_new(kMethod), ::BIO_new_socket(socket, BIO_NOCLOSE)));
+}
+
+bool take_drained(BIO* socket) {
+    const bool drained = ::BIO_test_flags(socket, kDrainedFlag) != 0;
+    ::BIO_clear_flags(socket, kDrainedFlag);
+    return drained;
 }
 
 std::string openssl_error() {

@@ -28,6 +28,11 @@ std::string protocol_failure() {
     return openssl_error();
 }
 
+/// To look is much faster than to clear.
+void clear_errors() {
+    if (::ERR_peek_error() != 0) ::ERR_clear_error();
+}
+
 }  // namespace
 
 void Stream::Free::operator()(ssl_st* connection) const { ::SSL_free(connection); }
@@ -93,14 +98,18 @@ boost::system::error_code Stream::last_error() {
 std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code& error) {
     std::size_t total = 0;
     error.clear();
-    while (total < buffer.size()) {
+    clear_errors();
+    auto* socket = ::SSL_get_rbio(connection_.get());
+    take_drained(socket);
+    while (total < buffer.size() && !error) {
         std::size_t size = 0;
-        ::ERR_clear_error();
         if (::SSL_read_ex(connection_.get(), buffer.data() + total, buffer.size() - total, &size) != 1) {
             error = last_error();
             break;
         }
         total += size;
+        // Saves the system call that would only say so.
+        if (::SSL_has_pending(connection_.get()) == 0 && take_drained(socket)) error = boost::asio::error::would_block;
     }
     more_ = total != 0 && error != boost::asio::error::would_block;
     if (total != 0) error.clear();  // the next call returns it again
@@ -110,7 +119,7 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
 std::size_t Stream::write_some(std::string_view bytes, boost::system::error_code& error) {
     std::size_t size = 0;
     error.clear();
-    ::ERR_clear_error();
+    clear_errors();
     if (::SSL_write_ex(connection_.get(), bytes.data(), bytes.size(), &size) != 1) error = last_error();
     return size;
 }

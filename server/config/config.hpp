@@ -134,6 +134,8 @@ struct Config {
     std::size_t txn_bytes_extra = 1048575;         // bytes by which a transaction may exceed a request
     milliseconds first_frame_timeout{10'000};      // for the first request of a new connection
     bool io_uring = true;
+    std::optional<std::size_t> io_threads;  // none: by the processors
+    std::size_t io_batch_min = 8;
     bool keep_alive = false;              // TCP keep-alive probes on client connections
     std::set<std::string> words{"srvr"};  // allowed four-letter words
 

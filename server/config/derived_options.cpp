@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <string>
-#include <thread>
 
 namespace zabd::server {
 namespace {
@@ -88,6 +87,12 @@ void share_memory(const MemoryBudget& budget, core::Options& options) {
     options.two_states_bytes_max = budget.state;
 }
 
+/// One processor is for the core, and one for the log, the checkpoint and the kernel's network stack. Six threads bring
+/// in about as much as the core can serve.
+std::size_t io_threads(const Config& config, unsigned processors) {
+    return config.io_threads.value_or(std::clamp(processors, 2U, 8U) - 2);
+}
+
 net::ServerOptions net_options(const Config& config) {
     net::ServerOptions options;
     options.frame_bytes_max = config.frame_bytes_max;
@@ -97,6 +102,7 @@ net::ServerOptions net_options(const Config& config) {
     options.backlog = config.client_backlog;
     options.keep_alive = config.keep_alive;
     options.io_uring = config.io_uring;
+    options.io_batch_min = config.io_batch_min;
     options.waits_for_name = config.ensemble.has_value();
     options.tls_on_plain_port = config.client_port_unified;
     return options;
@@ -110,9 +116,8 @@ void log_warning(const std::string& text) { spdlog::warn("{}", text); }
 
 tls::EndpointOptions endpoint_options(const tls::Options& tls) { return {.tls = tls, .on_warning = log_warning}; }
 
-tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget) {
+tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget, unsigned processors) {
     constexpr int kNiceness = 5;  // clients that are connected go before those that reconnect in crowds
-    const auto processors = std::max(std::thread::hardware_concurrency(), 1U);
     return {.tls = config.client_tls,
             .threads = std::min((processors + 1) / 2, budget.handshake_threads),
             .niceness = kNiceness,

@@ -12,8 +12,10 @@ namespace zabd::server {
 /// `start`: wall-clock time at which the server started.
 [[nodiscard]] core::Options core_options(const Config& config, WallTime start);
 void share_memory(const MemoryBudget& budget, core::Options& options);
+[[nodiscard]] std::size_t io_threads(const Config& config, unsigned processors);
 [[nodiscard]] net::ServerOptions net_options(const Config& config);
-[[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget);
+[[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget,
+                                                      unsigned processors);
 [[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls);
 
 }  // namespace zabd::server

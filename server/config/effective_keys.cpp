@@ -65,6 +65,8 @@ constexpr Row kRows[] = {
     {"jute.maxbuffer.extrasize", show<&Config::txn_bytes_extra>, true},
     {"nio.sessionlessCnxnTimeout", show<&Config::first_frame_timeout>},
     {"clientTcpKeepAlive", show<&Config::keep_alive>},
+    {"zabd.ioThreads", [](const Config& config) { return config.io_threads ? text(*config.io_threads) : "auto"; }},
+    {"zabd.ioBatchMin", show<&Config::io_batch_min>},
     {"zabd.ioUring", show<&Config::io_uring>},
     {"4lw.commands.whitelist", show<&Config::words>},
     {"readonlymode.enabled", show<&Config::read_only_enabled>},

@@ -126,6 +126,8 @@ constexpr ConfigKey kKeys[] = {
     {"zabd.checkpoint.ageMs", set_checkpoint_time<&storage::CheckpointTriggers::age>},
     {"zabd.checkpoint.quietMs", set_checkpoint_time<&storage::CheckpointTriggers::quiet>},
     {"preAllocSize", set_segment_bytes},
+    {"zabd.ioThreads", set_io_threads},
+    {"zabd.ioBatchMin", set_io_batch_min},
     {"zabd.ioUring", set_own_flag<&Config::io_uring>},
     {"zabd.log.pacing", set_own_flag<&Config::log_pacing>},
     {"fsync.warningthresholdms", set_milliseconds<&Config::slow_sync>},

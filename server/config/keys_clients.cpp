@@ -46,6 +46,16 @@ KeyOutcome set_backlog(ConfigDraft& draft, std::string_view value) {
     return with_number(value, kAnyInt, [&](std::int64_t n) { draft.config.client_backlog = static_cast<int>(n); });
 }
 
+KeyOutcome set_io_threads(ConfigDraft& draft, std::string_view value) {
+    draft.config.io_threads.reset();
+    if (value == "auto") return accepted();
+    return with_number(value, {.max = 64}, [&](std::int64_t threads) { draft.config.io_threads = threads; });
+}
+
+KeyOutcome set_io_batch_min(ConfigDraft& draft, std::string_view value) {
+    return with_number(value, {.min = 1, .max = 128}, [&](std::int64_t n) { draft.config.io_batch_min = n; });
+}
+
 KeyOutcome set_words(ConfigDraft& draft, std::string_view value) {
     std::string unknown;
     for (auto& word : comma_list(value)) {

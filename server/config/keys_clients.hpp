@@ -10,6 +10,8 @@ namespace zabd::server {
 KeyOutcome set_client_port(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_client_address(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_backlog(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_io_threads(ConfigDraft& draft, std::string_view value);
+KeyOutcome set_io_batch_min(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_words(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_read_only_mode(ConfigDraft& draft, std::string_view value);
 KeyOutcome set_frame_bytes(ConfigDraft& draft, std::string_view value);

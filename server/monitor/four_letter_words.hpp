@@ -79,6 +79,8 @@ struct ServerFigures {
     std::uint64_t tls_handshakes = 0;        // in progress
     std::uint64_t plaintext_local = 0;       // connections from loopback, since start
     std::uint64_t plaintext_remote = 0;
+    std::size_t io_threads = 0;
+    std::uint64_t transfers_offloaded = 0;
     bool io_uring = false;  // is in use for client sockets
     std::uint64_t checkpoint_bytes = 0;
     Summary checkpoint_write_ms{};  // per batch

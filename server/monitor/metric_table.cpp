@@ -269,6 +269,9 @@ void service(Metrics& out, const Status& status, const ServerFigures& figures) {
                 kThousand)
         .only_prometheus();
     out.counter("zabd_writes_refused_total", status.writes_refused, "Writes refused because the disk was full");
+    out.gauge("zabd_io_threads", figures.io_threads, "Threads that read and write the sockets of clients");
+    out.counter("zabd_io_thread_transfers_total", figures.transfers_offloaded,
+                "Times that an I/O thread has read or written a socket");
     out.gauge("zabd_io_uring", figures.io_uring, "1 if io_uring serves the sockets of clients");
     out.counter("zabd_server_log_lines_dropped_total", figures.server_log_lines_dropped,
                 "Lines of the server's own log that were dropped because nobody read standard error");

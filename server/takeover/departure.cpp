@@ -35,7 +35,7 @@ Departure::State Departure::advance(Zxid checkpointed, const std::string& object
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsPatience;
     }
-    const auto unfinished = core_.unfinished();
+    const auto unfinished = server_.has_io_in_flight() ? core::Unfinished::kRequests : core_.unfinished();
     if (unfinished == core::Unfinished::kNothing) return State::kQuiet;
     if (unfinished == core::Unfinished::kSlowClients && steady_clock::now() >= slow_clients_until_)
         return State::kQuiet;

@@ -11,11 +11,11 @@ endfunction()
 
 if(ZABD_SANITIZE)       # the client, the recipes, zabctl and the take-over, which show little without processes
     list(APPEND zabd_pytest_environment ${zabd_sanitizer_environment})
-    set(names client)
+    set(names client io_threads)
     if(zabd_sanitizes_briefly)      # the same cases run on an ensemble
         zabd_e2e_test(recipes test_recipes.py e2e 900 -m "not full" -k "not test_recipes[zabd]")
     else()
-        list(APPEND names recipes zabctl zabctl_top take_over)
+        list(APPEND names recipes zabctl zabctl_top take_over tls)
     endif()
     foreach(name ${names})
         zabd_e2e_test(${name} test_${name}.py e2e 900 -m "not full")

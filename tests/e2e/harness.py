@@ -44,6 +44,10 @@ NEWER_JARS = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() /
                           "zabd/zookeeper-3.9/usr/share/java")
 zookeeper_version = "3.8"       # of the servers that zookeeper() makes; the option --zookeeper
 
+# With ZABD_TEST_IO_THREADS, every zabd has that many I/O threads, and gives them even single requests.
+_IO_THREADS = os.environ.get("ZABD_TEST_IO_THREADS")
+_IO_SETTINGS = {"zabd.ioThreads": _IO_THREADS, "zabd.ioBatchMin": 1} if _IO_THREADS else {}
+
 _running = weakref.WeakSet()
 
 
@@ -304,7 +308,7 @@ def zabd_binary():
 
 def zabd(directory, config=None, environment=None, **cfg):
     """A zabd with its files in `directory`; keys of zoo.cfg as `cfg`, those with dots in `config`."""
-    return Server(directory, [zabd_binary()], _merged(cfg, config), environment)
+    return Server(directory, [zabd_binary()], {**_IO_SETTINGS, **_merged(cfg, config)}, environment)
 
 
 def zookeeper(directory, config=None, heap="256m", **cfg):

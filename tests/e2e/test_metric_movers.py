@@ -270,6 +270,14 @@ def test_other_settings(start, meter, certificates: Certificates):
     meter.await_moved(server)
 
 
+@moves("zabd_io_threads zabd_io_thread_transfers_total")
+def test_io_threads_are_turned_on(start, meter):
+    server = start({"zabd.ioThreads": 0})
+    server.write_config(**{"zabd.ioThreads": 2, "zabd.ioBatchMin": 1})
+    server.restart()
+    meter.await_moved(server)
+
+
 @moves(zabd_io_uring=-1)
 def test_io_uring_is_turned_off(start, meter):
     if not kernel_allows_io_uring():

@@ -57,7 +57,7 @@ TEST_CASE("what is sent in a turn leaves in order", "[net]") {
 }
 
 TEST_CASE("a turn ends once for all the input that was there", "[net]") {
-    Loopback loop;
+    Loopback loop({}, 0);
     auto one = loop.open();
     auto two = loop.open();
     REQUIRE(loop.until([&] { return loop.io.poll() == 0; }));
@@ -103,7 +103,7 @@ TEST_CASE("long replies to several peers at once arrive whole", "[net]") {
 }
 
 TEST_CASE("a slow peer that catches up in the middle of a turn gets each reply once", "[net]") {
-    Loopback loop;
+    Loopback loop({}, 0);
     std::vector<tcp::socket> others;
     while (others.size() < SocketBatch::kTransfersMax) others.push_back(loop.open());
     auto slow = loop.open();

@@ -98,9 +98,20 @@ inline ServerOptions patient(const ServerOptions& options) {
                                     &ServerOptions::linger_timeout);
 }
 
+/// The threads get every transfer.
+inline ServerOptions with_threads(ServerOptions options, std::size_t threads) {
+    options.io_threads = threads;
+    options.io_batch_min = 1;
+    return options;
+}
+
+inline std::size_t without_and_with_threads() { return GENERATE(0, 4); }
+
+/// A test that names no number of I/O threads runs twice.
 class Loopback {
 public:
-    explicit Loopback(const ServerOptions& options = {}) : server(io, patient(options), recorder) {
+    explicit Loopback(const ServerOptions& options = {}, std::size_t threads = without_and_with_threads())
+        : server(io, with_threads(patient(options), threads), recorder) {
         REQUIRE(server.listen("127.0.0.1", 0));
         port = server.port();
     }

@@ -1,5 +1,6 @@
 #include "server/config/budgets.hpp"
 
+#include "server/config/derived_options.hpp"
 #include "server/memory_account.hpp"
 #include "server/process.hpp"
 #include "tests/catch.hpp"
@@ -76,6 +77,32 @@ TEST_CASE("every limit of a cgroup and its ancestors counts", "[server][budgets]
         std::ofstream(root.path() / name) << content << '\n';
     }
     CHECK(cgroup_memory_limit(root.path()) == 4096);
+}
+
+TEST_CASE("a CPU quota is found in both versions of cgroups, and rounded up", "[server][budgets]") {
+    const auto [groups, processors] = GENERATE(table<std::string, std::uint64_t>(
+        {{"0::/a/b", 3}, {"0::/", UINT64_MAX}, {"3:cpu,cpuacct:/a", 1}, {"3:cpu,cpuacct:/", UINT64_MAX}}));
+    const storage::TemporaryDirectory root;
+    for (const auto& [name, content] :
+         std::map<std::string, std::string>{{"proc/self/cgroup", groups},
+                                            {"sys/fs/cgroup/a/cpu.max", "250000 100000"},
+                                            {"sys/fs/cgroup/a/b/cpu.max", "max 100000"},
+                                            {"sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "-1"},
+                                            {"sys/fs/cgroup/cpu,cpuacct/cpu.cfs_period_us", "100000"},
+                                            {"sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_quota_us", "100000"},
+                                            {"sys/fs/cgroup/cpu,cpuacct/a/cpu.cfs_period_us", "100000"}}) {
+        std::filesystem::create_directories((root.path() / name).parent_path());
+        std::ofstream(root.path() / name) << content << '\n';
+    }
+    CHECK(cgroup_processor_limit(root.path()) == processors);
+}
+
+TEST_CASE("I/O threads follow the processors, unless the operator sets them", "[server][budgets]") {
+    const auto [processors, threads] = GENERATE(table<unsigned, std::size_t>({{1, 0}, {2, 0}, {4, 2}, {64, 6}}));
+    Config config;
+    CHECK(io_threads(config, processors) == threads);
+    config.io_threads = 3;
+    CHECK(io_threads(config, processors) == 3);
 }
 
 TEST_CASE("what the operator has set wins over what was found", "[server][budgets]") {

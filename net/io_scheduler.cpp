@@ -1,0 +1,110 @@
+#include "net/io_scheduler.hpp"
+
+#include "base/assert.hpp"
+#include "net/connections.hpp"
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <pthread.h>
+
+#include <algorithm>
+#include <stop_token>
+#include <utility>
+
+namespace zabd::net {
+
+IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& options, std::function<void()> on_returned)
+    : io_(io),
+      batch_min_(options.io_batch_min),
+      on_returned_(std::make_shared<std::function<void()>>(std::move(on_returned))),
+      inline_(options.io_uring ? SocketBatch::Way::kIoUring : SocketBatch::Way::kSystemCalls) {
+    ZABD_ASSERT(batch_min_ >= 1 && batch_min_ <= Transfers::kMax);
+    while (batches_.size() < kBatchesPerThread * options.io_threads) idle_.push_back(&batches_.emplace_back(way()));
+    while (threads_.size() < options.io_threads) {
+        threads_.emplace_back([this](const std::stop_token& token) {
+            const auto work = boost::asio::make_work_guard(jobs_);
+            const std::stop_callback on_stop(token, [this] { jobs_.stop(); });
+            jobs_.run();
+        });
+        ::pthread_setname_np(threads_.back().native_handle(), "zabd-io");
+    }
+}
+
+void IoScheduler::stop() {
+    threads_.clear();
+    on_returned_.reset();
+    for (auto& batch : batches_)
+        for (const auto& connection : batch.connections) connection->abandon();
+}
+
+void IoScheduler::enqueue(Direction direction, std::shared_ptr<Connection> connection) {
+    (direction == Direction::kRead ? readers_ : writers_).push_back(std::move(connection));
+}
+
+void IoScheduler::offload() {
+    const auto waiting = [this] { return readers_.size() + writers_.size(); };
+    if (idle_.empty()) return;
+    const auto full = std::min(4 * batch_min_, Transfers::kMax);
+    const auto size = std::clamp(waiting() / threads_.size(), full, Transfers::kMax);
+    while (!idle_.empty() && waiting() >= (has_batches_in_flight() ? full : batch_min_)) {
+        auto& batch = *idle_.back();
+        // Neither queue can starve the other. A writer is also read, because it may never be free in its other turn.
+        fill(batch, Direction::kWrite, size - std::min(readers_.size(), size / 2), true);
+        fill(batch, Direction::kRead, size, true);
+        if (batch.connections.empty()) continue;
+        idle_.pop_back();
+        submit(batch);
+    }
+}
+
+void IoScheduler::submit(Batch& batch) {
+    offloaded_ += batch.connections.size();
+    auto on_done = [this, &batch, owner = std::weak_ptr(on_returned_)] {
+        const auto on_returned = owner.lock();
+        if (!on_returned) return;
+        finish(batch);
+        idle_.push_back(&batch);
+        (*on_returned)();
+    };
+    boost::asio::post(jobs_, [&io = io_, &batch, on_done = std::move(on_done)]() mutable {
+        batch.transfers.run();
+        boost::asio::post(io, std::move(on_done));
+    });
+}
+
+void IoScheduler::read_inline() {
+    if (!has_batches_in_flight() && !readers_.empty()) run_inline(Direction::kRead);
+}
+
+void IoScheduler::write_inline() {
+    while (!has_batches_in_flight() && !writers_.empty()) run_inline(Direction::kWrite);
+}
+
+void IoScheduler::run_inline(Direction direction) {
+    ZABD_ASSERT(inline_.connections.empty());
+    fill(inline_, direction, Transfers::kMax, direction == Direction::kRead);
+    inline_.transfers.run();
+    finish(inline_);
+}
+
+void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool may_read) {
+    auto& queue = direction == Direction::kRead ? readers_ : writers_;
+    while (!queue.empty() && batch.connections.size() < size) {
+        auto connection = std::move(queue.front());
+        queue.pop_front();
+        const auto transfer = connection->begin_transfer(direction, may_read);
+        if (!transfer) continue;
+        batch.transfers.add(*transfer);
+        batch.connections.push_back(std::move(connection));
+    }
+}
+
+void IoScheduler::finish(Batch& batch) {
+    const auto transfers = batch.transfers.all();
+    for (const auto& transfer : transfers) __builtin_prefetch(transfer.input.data());
+    for (std::size_t i = 0; i < transfers.size(); ++i) batch.connections[i]->end_transfer(transfers[i]);
+    batch.transfers.clear();
+    batch.connections.clear();
+}
+
+}  // namespace zabd::net
