@@ -276,7 +276,6 @@ void Connection::linger() {
     if (!socket_.stream().finish_sending() || peer_finished_ || !server_.writing) return close_now();
     state_ = State::kLingering;
     deadline_ = server_.after(server_.done ? std::chrono::milliseconds{0} : server_.options.linger_timeout);
-    server_.lingering.insert(shared_from_this());
     server_.retire(id_);
     request_io();
 }
@@ -296,7 +295,7 @@ void Connection::close_now() {
 void Connection::release_socket() {
     socket_.close();
     sending_ = {};
-    server_.forget(shared_from_this());
+    server_.forget(*this);
 }
 
 void Connection::close_if_overdue() {

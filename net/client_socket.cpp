@@ -3,12 +3,17 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace zabd::net {
 
-ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner)
-    : socket_(std::move(socket)), stream_(descriptor()), owner_(owner), epoll_(epoll) {
+void SocketEvents::fetch(int epoll) {
+    count_ = std::max(::epoll_wait(epoll, events_.data(), static_cast<int>(events_.size()), 0), 0);
+}
+
+ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, ConnectionId id)
+    : socket_(std::move(socket)), stream_(descriptor()), id_(id), epoll_(epoll) {
     const int on = 1;
     if (keep_alive) ::setsockopt(descriptor(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
@@ -16,7 +21,7 @@ ClientSocket::ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* 
 bool ClientSocket::watch(std::uint32_t events) {
     const auto wanted = events_ | events | EPOLLET;
     if (wanted == events_) return true;
-    epoll_event entry{.events = wanted, .data{.ptr = owner_}};
+    epoll_event entry{.events = wanted, .data{.u64 = std::to_underlying(id_)}};
     const int operation = events_ == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
     if (::epoll_ctl(epoll_, operation, descriptor(), &entry) != 0) return false;
     events_ = wanted;

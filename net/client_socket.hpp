@@ -4,17 +4,36 @@
 //           waits (net/stream_socket.hpp) cost a system call after every read.
 #pragma once
 
+#include "base/ids.hpp"
 #include "net/byte_stream.hpp"
 #include "net/descriptor.hpp"
 
+#include <sys/epoll.h>
+
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <span>
 
 namespace zabd::net {
 
+/// Events of the set. Any thread may fetch them, so a connection may be gone by the time that they are looked at.
+class SocketEvents {
+public:
+    /// Does not wait.
+    void fetch(int epoll);
+    /// `data.u64` is the id of the connection.
+    [[nodiscard]] std::span<const epoll_event> all() const { return {events_.data(), count_}; }
+
+private:
+    std::array<epoll_event, 256> events_{};
+    std::size_t count_ = 0;
+};
+
 class ClientSocket {
 public:
-    /// `owner` comes with its events from the set `epoll`, which must be open until close().
-    ClientSocket(Descriptor socket, bool keep_alive, int epoll, void* owner);
+    /// `id` comes with its events from the set `epoll`, which must be open until close().
+    ClientSocket(Descriptor socket, bool keep_alive, int epoll, ConnectionId id);
 
     /// From now on the set also reports `events`. False: the kernel has no room for it.
     [[nodiscard]] bool watch(std::uint32_t events);
@@ -30,7 +49,7 @@ public:
 private:
     Descriptor socket_;
     ByteStream stream_;
-    void* owner_;
+    ConnectionId id_;
     int epoll_;
     std::uint32_t events_ = 0;  // none: it is not in the set
 };

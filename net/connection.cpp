@@ -8,8 +8,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 namespace zabd::net {
@@ -19,7 +17,6 @@ namespace asio = boost::asio;
 using boost::system::error_code;
 using std::chrono::milliseconds;
 
-constexpr std::size_t kEventsPerPollMax = 1024;
 constexpr milliseconds kSweepMin{5};
 constexpr milliseconds kSweepMax{250};
 
@@ -51,7 +48,8 @@ Connections::Connections(asio::io_context& io_context, const ServerOptions& serv
       events(server_events),
       admission(limits_of(server_options)),
       epoll(io_context, ::epoll_create1(EPOLL_CLOEXEC)),
-      scheduler(io_context, server_options, [this] { in_turn = true, poll_sockets(), end_turn(); }),
+      scheduler(io_context, server_options, epoll.native_handle(),
+                [this](const SocketEvents& found) { on_events(found), end_turn(); }),
       sweep_timer(io_context),
       sweep_every(sweep_interval(server_options)) {}
 
@@ -88,7 +86,7 @@ std::shared_ptr<Connection> Connections::add(const Accepted& accepted) {
 
 Connection* Connections::find(ConnectionId id) const {
     const auto slot = slot_of(id);
-    if (slot >= slots.size() || !slots[slot] || slots[slot]->id() != id) return nullptr;
+    if (slot >= slots.size() || !slots[slot] || slots[slot]->id() != id || slots[slot]->is_retired()) return nullptr;
     return slots[slot].get();
 }
 
@@ -97,18 +95,21 @@ void Connections::wait_for_sockets() {
     epoll.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](const error_code& error) {
         if (error || self->abandoned) return;
         self->awaits_sockets = false;
-        self->in_turn = true;
-        self->poll_sockets();
+        self->polled.fetch(self->epoll.native_handle());
+        self->on_events(self->polled);
         self->turn();
     });
 }
 
-void Connections::poll_sockets() {
-    std::array<epoll_event, kEventsPerPollMax> events_found;
-    const auto count_max = std::min(Transfers::kMax * (1 + options.io_threads), events_found.size());
-    const int count = ::epoll_wait(epoll.native_handle(), events_found.data(), static_cast<int>(count_max), 0);
-    for (const auto& one : std::span(events_found).first(std::max(count, 0)))
-        static_cast<Connection*>(one.data.ptr)->on_ready(one.events);
+void Connections::on_events(const SocketEvents& found) {
+    in_turn = true;
+    for (const auto& event : found.all())
+        if (const auto& connection = slots[slot_of(ConnectionId{event.data.u64})]) connection->prefetch();
+    for (const auto& event : found.all()) {
+        const ConnectionId id{event.data.u64};
+        if (const auto& connection = slots[slot_of(id)]; connection && connection->id() == id)
+            connection->on_ready(event.events);
+    }
 }
 
 void Connections::enqueue(Direction direction, std::shared_ptr<Connection> connection) {
@@ -138,10 +139,10 @@ void Connections::end_turn() {
     grant_frame_room();
     flush();
     in_turn = false;
-    if (scheduler.has_batches_in_flight()) return;  // each ends with a poll and a turn
+    if (scheduler.has_batches_in_flight()) return;  // each returns with new events
     if (scheduler.has_readers()) schedule_turn();
     wait_for_sockets();
-    if (done && open_count == 0 && lingering.empty() && retired.empty()) std::exchange(done, {})();
+    if (done && admission.total() == 0 && retired.empty()) std::exchange(done, {})();
 }
 
 /// A server that pauses or stops gets all sockets back from the threads.
@@ -185,16 +186,14 @@ void Connections::report_output() {
 }
 
 void Connections::retire(ConnectionId id) {
-    slots[slot_of(id)].reset();
-    slots_free.push_back(slot_of(id));
     --open_count;
     retired.push_back(id);
     schedule_turn();
 }
 
-void Connections::forget(const std::shared_ptr<Connection>& connection) {
-    lingering.erase(connection);
-    admission.leave(connection->address());
+void Connections::forget(const Connection& connection) {
+    admission.leave(connection.address());
+    slots[slots_free.emplace_back(slot_of(connection.id()))].reset();
     if (done) schedule_turn();
 }
 
@@ -212,11 +211,11 @@ void Connections::sweep() {
     now = ConnectionClock::now();
     for (const auto& connection : all()) connection->close_if_overdue();
     grant_frame_room();
-    if (open_count != 0 || !lingering.empty()) start_sweeping();
+    if (admission.total() != 0) start_sweeping();
 }
 
 std::vector<std::shared_ptr<Connection>> Connections::all() const {
-    std::vector<std::shared_ptr<Connection>> connections(lingering.begin(), lingering.end());
+    std::vector<std::shared_ptr<Connection>> connections;
     std::copy_if(slots.begin(), slots.end(), std::back_inserter(connections), [](auto& slot) { return !!slot; });
     return connections;
 }
@@ -353,7 +352,7 @@ void ClientServer::resume(ListeningSockets listening) {
 std::vector<ConnectionId> ClientServer::connections() const {
     std::vector<ConnectionId> ids;
     for (const auto& connection : connections_->slots)
-        if (connection) ids.push_back(connection->id());
+        if (connection && !connection->is_retired()) ids.push_back(connection->id());
     return ids;
 }
 

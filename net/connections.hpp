@@ -23,7 +23,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_set>
 #include <vector>
 
 namespace zabd::net {
@@ -49,7 +48,7 @@ public:
     std::shared_ptr<Connection> add(const Accepted& accepted);
     [[nodiscard]] Connection* find(ConnectionId id) const;
     void wait_for_sockets();
-    void poll_sockets();
+    void on_events(const SocketEvents& found);
     void enqueue(Direction direction, std::shared_ptr<Connection> connection);
     void schedule_turn();
     void turn();
@@ -65,7 +64,8 @@ public:
     }
     /// The connection's id is invalid from now on; on_closed follows in the next turn.
     void retire(ConnectionId id);
-    void forget(const std::shared_ptr<Connection>& connection);
+    /// Its socket is closed.
+    void forget(const Connection& connection);
     void start_sweeping();
     void sweep();
     void shut_down(std::function<void()> when_done);
@@ -80,19 +80,19 @@ public:
     ConnectionEvents& events;
     Admission admission;
     boost::asio::posix::stream_descriptor epoll;  // of all their sockets
+    SocketEvents polled;
     IoScheduler scheduler;
     std::unique_ptr<Listener> listener;
     std::unique_ptr<Listener> secure_listener;
 
-    std::vector<std::shared_ptr<Connection>> slots;  // null where free
+    std::vector<std::shared_ptr<Connection>> slots;  // null where free. Taken until the socket is closed
     std::vector<std::size_t> slots_free;
     std::uint64_t serial_last = 0;
-    std::unordered_set<std::shared_ptr<Connection>> lingering;  // retired, but the socket is still open
-    std::vector<ConnectionId> retired;                          // on_closed is still to be called
-    std::vector<std::pair<ConnectionId, std::size_t>> sent;     // on_sent is still to be called
-    std::vector<Refused> refused;                               // on_refused is still to be called
-    std::vector<std::string> spare_buffers;                     // buffers for reuse, from outboxes that became empty
-    std::size_t read_bytes_each = kBytesPerReadMax;             // frames up to half of it need no room
+    std::vector<ConnectionId> retired;                       // on_closed is still to be called
+    std::vector<std::pair<ConnectionId, std::size_t>> sent;  // on_sent is still to be called
+    std::vector<Refused> refused;                            // on_refused is still to be called
+    std::vector<std::string> spare_buffers;                  // buffers for reuse, from outboxes that became empty
+    std::size_t read_bytes_each = kBytesPerReadMax;          // frames up to half of it need no room
     FrameRoom frame_room{options.read_bytes_total_max};
     std::size_t queued_total = 0;
     bool buffers_full = false;  // as the owner was last told
@@ -114,7 +114,7 @@ public:
 };
 
 /// A client's socket. States: open; closing (queued bytes are being sent); lingering (retired: FIN is sent, the id is
-/// free, the peer's FIN is awaited); closed.
+/// invalid, the peer's FIN is awaited); closed.
 ///
 /// From begin_transfer() to end_transfer() another thread may use the socket's stream and the bytes of `sending_`.
 /// Nothing else touches them meanwhile, and the descriptor stays open even if the connection is closed.
@@ -123,7 +123,7 @@ public:
     Connection(Connections& server, ConnectionId id, const Accepted& accepted)
         : server_(server),
           id_(id),
-          socket_(Descriptor(accepted.descriptor), server.options.keep_alive, server.epoll.native_handle(), this),
+          socket_(Descriptor(accepted.descriptor), server.options.keep_alive, server.epoll.native_handle(), id),
           address_(accepted.address),
           ipv6_(accepted.ipv6),
           splitter_(server.options.frame_bytes_max),
@@ -161,9 +161,15 @@ public:
     [[nodiscard]] int descriptor() const { return socket_.descriptor(); }
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
+    [[nodiscard]] bool is_retired() const { return state_ == State::kLingering || state_ == State::kClosed; }
+    /// With thousands of clients, none is in the cache when its next request comes.
+    void prefetch() const {
+        for (std::size_t offset = 0; offset < sizeof *this + 64; offset += 64)
+            __builtin_prefetch(reinterpret_cast<const char*>(this) + offset - 16);  // the reference count is in front
+    }
     [[nodiscard]] std::size_t queued_bytes() const { return sending_.size() + outbox_.size(); }
     /// 0 if the queued bytes only wait for an I/O thread, which is not the peer's fault.
-    [[nodiscard]] std::size_t blocked_bytes() const { return blocked_ ? queued_bytes() : 0; }
+    [[nodiscard]] std::size_t blocked_bytes() const { return blocked_ && !is_retired() ? queued_bytes() : 0; }
 
 private:
     enum class State : std::uint8_t { kOpen, kClosing, kLingering, kClosed };

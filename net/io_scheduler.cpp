@@ -12,11 +12,17 @@
 #include <utility>
 
 namespace zabd::net {
+namespace {
 
-IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& options, std::function<void()> on_returned)
+constexpr std::size_t kPrefetchDistance = 4;
+
+}  // namespace
+
+IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& options, int epoll, OnReturned on_returned)
     : io_(io),
+      epoll_(epoll),
       batch_min_(options.io_batch_min),
-      on_returned_(std::make_shared<std::function<void()>>(std::move(on_returned))),
+      on_returned_(std::make_shared<OnReturned>(std::move(on_returned))),
       inline_(options.io_uring ? SocketBatch::Way::kIoUring : SocketBatch::Way::kSystemCalls) {
     ZABD_ASSERT(batch_min_ >= 1 && batch_min_ <= Transfers::kMax);
     while (batches_.size() < kBatchesPerThread * options.io_threads) idle_.push_back(&batches_.emplace_back(way()));
@@ -33,8 +39,6 @@ IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& optio
 void IoScheduler::stop() {
     threads_.clear();
     on_returned_.reset();
-    for (auto& batch : batches_)
-        for (const auto& connection : batch.connections) connection->abandon();
 }
 
 void IoScheduler::enqueue(Direction direction, std::shared_ptr<Connection> connection) {
@@ -43,10 +47,8 @@ void IoScheduler::enqueue(Direction direction, std::shared_ptr<Connection> conne
 
 void IoScheduler::offload() {
     const auto waiting = [this] { return readers_.size() + writers_.size(); };
-    if (idle_.empty()) return;
-    const auto full = std::min(4 * batch_min_, Transfers::kMax);
-    const auto size = std::clamp(waiting() / threads_.size(), full, Transfers::kMax);
-    while (!idle_.empty() && waiting() >= (has_batches_in_flight() ? full : batch_min_)) {
+    while (!idle_.empty() && waiting() >= batch_min_) {
+        const auto size = std::min(waiting() / std::min(idle_.size(), waiting() / batch_min_), Transfers::kMax);
         auto& batch = *idle_.back();
         // Neither queue can starve the other. A writer is also read, because it may never be free in its other turn.
         fill(batch, Direction::kWrite, size - std::min(readers_.size(), size / 2), true);
@@ -64,11 +66,12 @@ void IoScheduler::submit(Batch& batch) {
         if (!on_returned) return;
         finish(batch);
         idle_.push_back(&batch);
-        (*on_returned)();
+        (*on_returned)(batch.events);
     };
-    boost::asio::post(jobs_, [&io = io_, &batch, on_done = std::move(on_done)]() mutable {
+    boost::asio::post(jobs_, [this, &batch, on_done = std::move(on_done)]() mutable {
         batch.transfers.run();
-        boost::asio::post(io, std::move(on_done));
+        batch.events.fetch(epoll_);
+        boost::asio::post(io_, std::move(on_done));
     });
 }
 
@@ -90,6 +93,7 @@ void IoScheduler::run_inline(Direction direction) {
 void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool may_read) {
     auto& queue = direction == Direction::kRead ? readers_ : writers_;
     while (!queue.empty() && batch.connections.size() < size) {
+        if (queue.size() > kPrefetchDistance) queue[kPrefetchDistance]->prefetch();
         auto connection = std::move(queue.front());
         queue.pop_front();
         const auto transfer = connection->begin_transfer(direction, may_read);
@@ -101,8 +105,13 @@ void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool
 
 void IoScheduler::finish(Batch& batch) {
     const auto transfers = batch.transfers.all();
-    for (const auto& transfer : transfers) __builtin_prefetch(transfer.input.data());
-    for (std::size_t i = 0; i < transfers.size(); ++i) batch.connections[i]->end_transfer(transfers[i]);
+    for (std::size_t i = 0; i < transfers.size(); ++i) {
+        if (const auto ahead = i + kPrefetchDistance; ahead < transfers.size()) {
+            __builtin_prefetch(transfers[ahead].input.data());
+            batch.connections[ahead]->prefetch();
+        }
+        batch.connections[i]->end_transfer(transfers[i]);
+    }
     batch.transfers.clear();
     batch.connections.clear();
 }

@@ -10,6 +10,7 @@
 // Bounds    Two batches for each thread, with 1 MiB of input each.
 #pragma once
 
+#include "net/client_socket.hpp"
 #include "net/transfers.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -33,8 +34,11 @@ class IoScheduler {
 public:
     static constexpr std::size_t kBatchesPerThread = 2;
 
-    /// `on_returned` is called by `io` after a batch from a thread has passed its outcomes to its connections.
-    IoScheduler(boost::asio::io_context& io, const ServerOptions& options, std::function<void()> on_returned);
+    using OnReturned = std::function<void(const SocketEvents&)>;
+
+    /// A thread ends each batch by fetching the events of `epoll`. `io` passes the batch's outcomes to its connections,
+    /// and then the events to `on_returned`.
+    IoScheduler(boost::asio::io_context& io, const ServerOptions& options, int epoll, OnReturned on_returned);
 
     void enqueue(Direction direction, std::shared_ptr<Connection> connection);
     /// Gives the threads what they can take.
@@ -43,7 +47,7 @@ public:
     void read_inline();
     /// All that waits, unless batches are in flight. Delivers no input.
     void write_inline();
-    /// Joins the threads, and closes the sockets that they had. No call follows, in either direction.
+    /// Joins the threads. No call follows, in either direction.
     void stop();
 
     [[nodiscard]] bool has_readers() const { return !readers_.empty(); }
@@ -56,6 +60,7 @@ private:
         explicit Batch(SocketBatch::Way way) : transfers(way) {}
 
         Transfers transfers;
+        SocketEvents events;
         std::vector<std::shared_ptr<Connection>> connections;  // one for each transfer
     };
 
@@ -66,8 +71,9 @@ private:
     static void finish(Batch& batch);
 
     boost::asio::io_context& io_;
+    const int epoll_;
     const std::size_t batch_min_;
-    std::shared_ptr<std::function<void()>> on_returned_;  // null after stop(), which handlers outlive
+    std::shared_ptr<OnReturned> on_returned_;  // null after stop(), which handlers outlive
     std::deque<std::shared_ptr<Connection>> readers_;
     std::deque<std::shared_ptr<Connection>> writers_;
     Batch inline_;
