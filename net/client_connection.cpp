@@ -17,7 +17,6 @@ namespace asio = boost::asio;
 
 constexpr std::size_t kSpareBufferBytesMax = 64 << 10;  // larger buffers are freed instead of reused
 constexpr std::size_t kSpareBuffersMax = 256;
-constexpr std::size_t kFramesPerHint = 32;
 constexpr std::size_t kWordBytes = 4;
 
 /// `frame_bytes` is the frame length that the client sent; if `first`, it was the first four bytes of the connection.

@@ -30,6 +30,7 @@ namespace zabd::net {
 using ConnectionClock = std::chrono::steady_clock;
 inline constexpr ConnectionClock::time_point kNever = ConnectionClock::time_point::max();
 inline constexpr std::size_t kBytesPerReadMax = 128 << 10;
+inline constexpr std::size_t kFramesPerHint = 32;
 
 /// All connections of a ClientServer, with their shared state.
 class Connections : public std::enable_shared_from_this<Connections> {
@@ -164,8 +165,8 @@ public:
     [[nodiscard]] bool is_retired() const { return state_ == State::kLingering || state_ == State::kClosed; }
     /// With thousands of clients, none is in the cache when its next request comes.
     void prefetch() const {
-        for (std::size_t offset = 0; offset < sizeof *this + 64; offset += 64)
-            __builtin_prefetch(reinterpret_cast<const char*>(this) + offset - 16);  // the reference count is in front
+        for (std::size_t offset = 0; offset < sizeof *this; offset += kCacheLineBytes)
+            __builtin_prefetch(reinterpret_cast<const char*>(this) + offset);
     }
     [[nodiscard]] std::size_t queued_bytes() const { return sending_.size() + outbox_.size(); }
     /// 0 if the queued bytes only wait for an I/O thread, which is not the peer's fault.

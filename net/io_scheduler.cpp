@@ -18,8 +18,10 @@ constexpr std::size_t kPrefetchDistance = 4;
 
 }  // namespace
 
-IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& options, int epoll, OnReturned on_returned)
+IoScheduler::IoScheduler(boost::asio::io_context& io, const ServerOptions& options, ConnectionEvents& events, int epoll,
+                         OnReturned on_returned)
     : io_(io),
+      events_(events),
       epoll_(epoll),
       batch_min_(options.io_batch_min),
       on_returned_(std::make_shared<OnReturned>(std::move(on_returned))),
@@ -106,9 +108,9 @@ void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool
 void IoScheduler::finish(Batch& batch) {
     const auto transfers = batch.transfers.all();
     for (std::size_t i = 0; i < transfers.size(); ++i) {
-        if (const auto ahead = i + kPrefetchDistance; ahead < transfers.size()) {
-            __builtin_prefetch(transfers[ahead].input.data());
-            batch.connections[ahead]->prefetch();
+        if (i + kPrefetchDistance < transfers.size()) {
+            batch.connections[i + kPrefetchDistance]->prefetch();
+            if (i % kFramesPerHint == 0) events_.on_frames_ahead(batch.transfers.input_from(i));
         }
         batch.connections[i]->end_transfer(transfers[i]);
     }

@@ -26,6 +26,7 @@
 namespace zabd::net {
 
 class Connection;
+class ConnectionEvents;
 struct ServerOptions;
 
 enum class Direction : std::uint8_t { kRead, kWrite };
@@ -38,7 +39,8 @@ public:
 
     /// A thread ends each batch by fetching the events of `epoll`. `io` passes the batch's outcomes to its connections,
     /// and then the events to `on_returned`.
-    IoScheduler(boost::asio::io_context& io, const ServerOptions& options, int epoll, OnReturned on_returned);
+    IoScheduler(boost::asio::io_context& io, const ServerOptions& options, ConnectionEvents& events, int epoll,
+                OnReturned on_returned);
 
     void enqueue(Direction direction, std::shared_ptr<Connection> connection);
     /// Gives the threads what they can take.
@@ -68,9 +70,10 @@ private:
     void fill(Batch& batch, Direction direction, std::size_t size, bool may_read);
     void run_inline(Direction direction);
     void submit(Batch& batch);
-    static void finish(Batch& batch);
+    void finish(Batch& batch);
 
     boost::asio::io_context& io_;
+    ConnectionEvents& events_;
     const int epoll_;
     const std::size_t batch_min_;
     std::shared_ptr<OnReturned> on_returned_;  // null after stop(), which handlers outlive

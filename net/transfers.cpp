@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <bit>
 #include <cerrno>
+#include <cstring>
 
 namespace zabd::net {
 namespace {
@@ -35,10 +36,13 @@ void read_encrypted(Transfer& transfer, std::span<char>& buffer, std::size_t byt
     }
 }
 
-void note_plain_read(Transfer& transfer, const SocketBatch::Read& read) {
+/// Moves the input to the front of `buffer`.
+void note_plain_read(Transfer& transfer, const SocketBatch::Read& read, std::span<char>& buffer) {
     using enum Transfer::Outcome;
     if (read.result > 0) {
-        transfer.input = {read.bytes.data(), static_cast<std::size_t>(read.result)};
+        transfer.input = {buffer.data(), static_cast<std::size_t>(read.result)};
+        std::memmove(buffer.data(), read.bytes.data(), transfer.input.size());
+        buffer = buffer.subspan(transfer.input.size());
         transfer.read = transfer.input.size() == read.bytes.size() ? kReady : kBlocked;
     } else {
         transfer.read = read.result == 0 ? kEnd : read.result == -EAGAIN ? kBlocked : kBroken;
@@ -53,8 +57,8 @@ void Transfers::add(const Transfer& transfer) {
 }
 
 void Transfers::run() {
-    constexpr std::size_t kCacheLineBytes = 64;  // so that the reads do not all begin in the same cache set
     const std::size_t reads = std::ranges::count_if(transfers_, &Transfer::read_bytes_max);
+    // No power of two, or all reads would begin in the same cache set.
     const auto share = buffer_->size() / std::bit_ceil(reads) - kCacheLineBytes;
     std::span<char> buffer = *buffer_;
     for (std::span rest = transfers_; !rest.empty();) {
@@ -81,20 +85,23 @@ void Transfers::write(std::span<Transfer> group) {
 
 void Transfers::read(std::span<Transfer> group, std::size_t share, std::span<char>& buffer) {
     SocketGroup<SocketBatch::Read> reads;
-    SocketGroup<Transfer*> plain;
-    for (auto& transfer : group) {
-        const auto bytes_max = std::min(share, transfer.read_bytes_max);
-        if (bytes_max == 0) continue;
-        if (transfer.plain_descriptor < 0) {
-            read_encrypted(transfer, buffer, bytes_max);
-        } else {
-            plain.push_back(&transfer);
-            reads.push_back({transfer.plain_descriptor, buffer.first(bytes_max)});
-            buffer = buffer.subspan(bytes_max);
-        }
+    const auto bytes_max = [share](const Transfer& transfer) { return std::min(share, transfer.read_bytes_max); };
+    for (auto rest = buffer; const auto& transfer : group) {
+        if (transfer.read_bytes_max != 0 && transfer.plain_descriptor >= 0)
+            reads.push_back({transfer.plain_descriptor, rest.first(bytes_max(transfer))});
+        rest = rest.subspan(bytes_max(transfer));
     }
     sockets_.run(std::span(reads.data(), reads.size()));
-    for (std::size_t i = 0; i < reads.size(); ++i) note_plain_read(*plain[i], reads[i]);
+    const auto* done = reads.data();
+    for (auto& transfer : group) {
+        transfer.input = {buffer.data(), 0};
+        if (transfer.read_bytes_max == 0) continue;
+        if (transfer.plain_descriptor >= 0) {
+            note_plain_read(transfer, *done++, buffer);
+        } else {
+            read_encrypted(transfer, buffer, bytes_max(transfer));
+        }
+    }
 }
 
 }  // namespace zabd::net

@@ -17,6 +17,8 @@
 
 namespace zabd::net {
 
+inline constexpr std::size_t kCacheLineBytes = 64;
+
 /// A write to a socket, a read from it, or both.
 struct Transfer {
     enum class Outcome : std::uint8_t {
@@ -49,6 +51,10 @@ public:
     /// Sets their outcomes. The reads share 1 MiB, so each may take less than it is allowed to.
     void run();
     [[nodiscard]] std::span<const Transfer> all() const { return transfers_; }
+    /// The inputs lie next to each other. These are all from that of one transfer on.
+    [[nodiscard]] std::string_view input_from(std::size_t index) const {
+        return {transfers_[index].input.begin(), transfers_.back().input.end()};
+    }
     void clear() { transfers_.clear(); }
     [[nodiscard]] SocketBatch::Way way() const { return sockets_.way(); }
 
