@@ -56,7 +56,7 @@ http::Options admin_options(const server::Config& config) {
     const auto& admin = config.admin;
     http::Options options;
     fit_into(server::descriptor_budget(config, server::descriptor_limit()).admin_port, options);
-    if (admin.tls) options.tls = server::endpoint_options(*admin.tls);
+    if (admin.tls) options.tls = server::endpoint_options(*admin.tls, config.tls_ticket_seconds);
     options.plain_too = admin.plain_too;
     options.on_failure = log_failure;
     return options;
@@ -155,7 +155,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         const auto listener = listener_to_open(config, kind);
         if (!listener) return {};
         auto options = metrics_options(config);
-        if (listener->tls) options.tls = server::endpoint_options(*listener->tls);
+        if (listener->tls) options.tls = server::endpoint_options(*listener->tls, config.tls_ticket_seconds);
         port.emplace(io, options, [this](http::Request request) { return answer_metrics(std::move(request)); });
         const auto listening = port->listen(listener->address, listener->port);
         if (!listening) return failure(listening.error().code, std::string(listener->prefix) + listening.error().where);

@@ -74,7 +74,7 @@ Result<void> Channel::load(const Tls& options) {
         wanted.trusts_system = options.ca.empty();
         wanted.checks_server_host = options.check_server_name;
         if (auto state = tls::state_of_files(wanted); !context_ || state != files_state_) {
-            auto opened = tls::Context::open(wanted);
+            auto opened = tls::Context::open(wanted, {.as_client = true});
             if (!opened) return std::unexpected(opened.error());
             context_ = std::move(*opened);
             files_state_ = std::move(state);

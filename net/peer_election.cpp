@@ -7,6 +7,7 @@
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
 #include "net/peer_timer.hpp"
+#include "tls/stream.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/frame.hpp"
 #include "wire/jute.hpp"
@@ -45,6 +46,8 @@ std::vector<wire::Endpoint> endpoints_in(const wire::Hello& hello, const std::st
     return endpoints;
 }
 
+bool has_certificate(const Accepted& accepted) { return accepted.tls && !accepted.tls->peer_subject().empty(); }
+
 }  // namespace
 
 struct PeerElection::Impl {
@@ -76,8 +79,8 @@ struct PeerElection::Impl {
     std::list<Incoming> incoming;                         // oldest first
 };
 
-/// Asks a server with a larger id to dial back. With TLS the connection must stay until that has happened: there is
-/// always unread input then, so that closing could cost the other server our hello.
+/// Asks a server with a larger id to dial back. With TLS the connection must stay until that has happened: there may
+/// be unread input then, so that closing could cost the other server our hello.
 class PeerElection::Impl::Asking final : public PeerSocketEvents {
 public:
     Asking(const Impl& mesh, const Accepted& accepted) : socket_(mesh.io, accepted, *this) {
@@ -115,7 +118,7 @@ public:
         link_->flush();
     }
     bool post(std::string_view payload);
-    void adopt(std::unique_ptr<PeerSocket> link, std::string_view bytes_after_hello);
+    void adopt(std::unique_ptr<PeerSocket> link, bool verified, std::string_view bytes_after_hello);
     void call_back();
     /// The peer has dialled us from there, so that is where it is, whatever DNS says.
     void note_address(const std::string& address);
@@ -125,6 +128,7 @@ public:
         return std::ranges::count(mesh_.options.peers, address_.server, &PeerAddress::server) == 0;
     }
     [[nodiscard]] bool idle() const { return !link_ && !dial_; }
+    [[nodiscard]] bool verified() const { return link_ && verified_; }
 
 private:
     void connect();
@@ -144,6 +148,7 @@ private:
     const bool we_have_larger_id_;
     std::unique_ptr<Asking> asking_;
     std::unique_ptr<PeerSocket> link_;
+    bool verified_ = false;  // the peer has shown a certificate on link_
     Clock::time_point connected_at_;
     wire::FrameSplitter splitter_;
     std::unique_ptr<PeerDial> dial_;
@@ -164,12 +169,14 @@ public:
           socket_(std::make_unique<PeerSocket>(mesh.io, accepted, *this)),
           address_(accepted.address),
           from_(host_port_text(accepted.address, accepted.port)),
+          verified_(has_certificate(accepted)),
           deadline_(mesh.io) {
         deadline_.start(mesh.options.hello_timeout, [this] { mesh_.drop(*this); });
     }
 
     [[nodiscard]] std::unique_ptr<PeerSocket> release_socket() { return std::move(socket_); }
     [[nodiscard]] const std::string& address() const { return address_; }
+    [[nodiscard]] bool verified() const { return verified_; }
     /// `who` names what the connection claims to be, `why` the reason for refusing it.
     void warn(PeerWarning::Kind kind, const std::string& who, const std::string& why) const {
         mesh_.events.on_peer_warning(
@@ -185,6 +192,7 @@ private:
     std::unique_ptr<PeerSocket> socket_;
     const std::string address_;
     const std::string from_;  // address and port
+    const bool verified_;
     PeerTimer deadline_;
     std::string bytes_;
 };
@@ -230,13 +238,16 @@ void PeerElection::Impl::Peer::on_dialled(const DialOutcome& outcome) {
                                   [this] { asking_.reset(), connect(), report(false); });
     }
     link_ = std::make_unique<PeerSocket>(mesh_.io, accepted, *this);
+    verified_ = has_certificate(accepted);
     if (!mesh_.logs_in()) link_->send(mesh_.hello);
     link_->flush();  // in a packet of its own: some ZooKeeper releases expect the whole hello in one read
     on_connected();
 }
 
-void PeerElection::Impl::Peer::adopt(std::unique_ptr<PeerSocket> link, std::string_view bytes_after_hello) {
+void PeerElection::Impl::Peer::adopt(std::unique_ptr<PeerSocket> link, bool verified,
+                                     std::string_view bytes_after_hello) {
     link_ = std::move(link);
+    verified_ = verified;
     link_->set_events(*this);
     on_connected();
     if (!bytes_after_hello.empty()) handle_input(bytes_after_hello);
@@ -409,8 +420,9 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
     }
     found->second->note_address(one.address());
     auto socket = one.release_socket();
+    const bool verified = one.verified();
     drop(one);
-    if (received.server > self) return found->second->adopt(std::move(socket), rest);
+    if (received.server > self) return found->second->adopt(std::move(socket), verified, rest);
     socket.reset();
     found->second->call_back();
 }
@@ -444,6 +456,11 @@ bool PeerElection::post(ServerId to, std::string_view payload) {
     ZABD_ASSERT(!payload.empty() && payload.size() <= impl_->options.frame_bytes_max);
     const auto found = impl_->peers.find(static_cast<std::int64_t>(to));
     return found != impl_->peers.end() && found->second->post(payload);
+}
+
+bool PeerElection::is_verified_member(ServerId peer) const {
+    const auto found = impl_->peers.find(static_cast<std::int64_t>(peer));
+    return found != impl_->peers.end() && found->second->verified() && !found->second->guest();
 }
 
 }  // namespace zabd::net

@@ -150,6 +150,8 @@ void PeerLinks::offer_election(ServerId to, std::string_view payload) { impl_->e
 
 bool PeerLinks::post_election(ServerId to, std::string_view payload) { return impl_->election.post(to, payload); }
 
+bool PeerLinks::is_verified_member(ServerId peer) const { return impl_->election.is_verified_member(peer); }
+
 void PeerLinks::dial_leader(ServerId leader) { impl_->quorum.dial(leader); }
 
 void PeerLinks::send(LinkId link, std::string_view bytes) { impl_->quorum.send(link, bytes); }

@@ -169,6 +169,8 @@ public:
     void offer_election(ServerId to, std::string_view payload);
     /// Queues a frame that is not urgent. False: there is no connection, or posted_bytes_max would be exceeded.
     [[nodiscard]] bool post_election(ServerId to, std::string_view payload);
+    /// Whether the peer is in the configuration, and has shown a trusted certificate on its election connection.
+    [[nodiscard]] bool is_verified_member(ServerId peer) const;
 
     /// Ends in on_peer_opened or on_peer_unreachable. Cancels an earlier attempt that is still running.
     void dial_leader(ServerId leader);

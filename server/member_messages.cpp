@@ -29,13 +29,18 @@ void MemberMessages::on_link(ServerId peer, bool up) {
 
 bool MemberMessages::on_frame(ServerId peer, std::string_view frame) {
     if (!wire::is_piece(frame)) {
-        if (const auto report = wire::cut_report(frame)) announced_[peer] = report->takes_messages;
+        if (const auto report = wire::cut_report(frame)) {
+            announced_[peer] = report->takes_messages;
+            if (report->takes_messages) ask_for_keys(peer);
+        }
         return false;
     }
     auto piece = wire::decode_piece(frame);
     if (!piece) return true;
     announced_[peer] = true;  // its answer must not wait for its next report
-    if (piece->message.to == self_) {
+    if (piece->message.kind == MessageKind::kTicketKeyNames || piece->message.kind == MessageKind::kTicketKeys) {
+        exchange_keys(peer, piece->message);
+    } else if (piece->message.to == self_) {
         assemble(*std::move(piece));
     } else {
         pass_on(peer, *piece, frame);
@@ -96,6 +101,20 @@ void MemberMessages::assemble(wire::MessagePiece piece) {
     if (incomplete_.size() == kIncompleteMax) incomplete_.erase(incomplete_.begin());
     const auto sender = message.from;
     incomplete_[sender] = std::move(message);
+}
+
+void MemberMessages::ask_for_keys(ServerId peer) {
+    if (const auto* keys = keys_for_(peer))
+        post_(peer, wire::encoded_piece({{MessageKind::kTicketKeyNames, self_, peer, 0, keys->names()}}));
+}
+
+/// Goes by the link alone, whatever the message says of its sender and receiver.
+void MemberMessages::exchange_keys(ServerId peer, const wire::MemberMessage& message) {
+    auto* keys = keys_for_(peer);
+    if (keys == nullptr || message.content.size() > kPieceBytesMax) return;
+    if (message.kind == MessageKind::kTicketKeys) return keys->merge(message.content);
+    if (auto lacking = keys->encoded(message.content); !lacking.empty())
+        post_(peer, wire::encoded_piece({{MessageKind::kTicketKeys, self_, peer, 0, std::move(lacking)}}));
 }
 
 }  // namespace zabd::server

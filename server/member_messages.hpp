@@ -7,9 +7,12 @@
 // Loss      A message may get lost, but it never arrives in part. If it is known that a question cannot arrive, its
 //           sender gets a refusal with the reason.
 // Bounds    A message has at most kBytesMax bytes. It is cut into pieces, so that votes can pass between them.
-// Effects   only through the two functions that the constructor is given.
+// Keys      After each report of a peer, a member asks it for the TLS ticket keys that it lacks. So keys reach all
+//           members, and return to one that has restarted. They travel only on links that `KeysFor` allows.
+// Effects   only through the functions that the constructor is given.
 #pragma once
 
+#include "tls/ticket_keys.hpp"
 #include "wire/member_message.hpp"
 
 #include <cstddef>
@@ -29,8 +32,10 @@ public:
     /// Queues a frame for a peer. False: there is no connection, or too much waits for it.
     using Post = std::function<bool(ServerId peer, std::string_view frame)>;
     using Deliver = std::function<void(wire::MemberMessage)>;
-    MemberMessages(ServerId self, Post post, Deliver deliver)
-        : self_(self), post_(std::move(post)), deliver_(std::move(deliver)) {}
+    /// The keys to share with a peer over its current connection. Null: none are given to it or taken from it.
+    using KeysFor = std::function<tls::TicketKeys*(ServerId peer)>;
+    MemberMessages(ServerId self, Post post, Deliver deliver, KeysFor keys_for)
+        : self_(self), post_(std::move(post)), deliver_(std::move(deliver)), keys_for_(std::move(keys_for)) {}
 
     void on_link(ServerId peer, bool up);
     /// Call it for every frame of the election port. True: it was a piece of a message, and is not for the core.
@@ -44,10 +49,13 @@ private:
     [[nodiscard]] std::string_view obstacle_of(ServerId peer) const;
     void pass_on(ServerId peer, const wire::MessagePiece& piece, std::string_view frame);
     void assemble(wire::MessagePiece piece);
+    void ask_for_keys(ServerId peer);
+    void exchange_keys(ServerId peer, const wire::MemberMessage& message);
 
     const ServerId self_;
     const Post post_;
     const Deliver deliver_;
+    const KeysFor keys_for_;
     std::map<ServerId, bool> announced_;                  // of each peer that is connected
     std::map<ServerId, wire::MemberMessage> incomplete_;  // by sender, which sends one message after the other
 };

@@ -54,7 +54,8 @@ Recurring kind_of(net::PeerWarning::Kind kind) {
 }  // namespace
 
 PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-                     CoreFeed& feed, StorageShell& storage, RecurringLog& log, MemberMessages::Deliver deliver)
+                     tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RecurringLog& log,
+                     MemberMessages::Deliver deliver)
     : io_(io),
       feed_(feed),
       storage_(storage),
@@ -62,7 +63,10 @@ PeerShell::PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, cons
       messages_(
           ensemble.self,
           [this](ServerId peer, std::string_view frame) { return links_ && links_->post_election(peer, frame); },
-          std::move(deliver)) {
+          std::move(deliver),
+          [this, ticket_keys](ServerId peer) {
+              return links_ && links_->is_verified_member(peer) ? ticket_keys : nullptr;
+          }) {
     links_.emplace(io, links_options(ensemble, security), *this);
 }
 

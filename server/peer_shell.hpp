@@ -27,9 +27,10 @@ namespace zabd::server {
 
 class PeerShell final : public net::PeerEvents {
 public:
-    /// All arguments must outlive the object.
+    /// All arguments must outlive the object. `ticket_keys` are shared with the members; null: there are none.
     PeerShell(boost::asio::io_context& io, const Ensemble& ensemble, const net::PeerLinksOptions& security,
-              CoreFeed& feed, StorageShell& storage, RecurringLog& log, MemberMessages::Deliver deliver);
+              tls::TicketKeys* ticket_keys, CoreFeed& feed, StorageShell& storage, RecurringLog& log,
+              MemberMessages::Deliver deliver);
 
     /// Listens on the quorum port and on the election port.
     Result<void> listen();

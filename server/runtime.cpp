@@ -215,6 +215,7 @@ Result<void> Runtime::Impl::listen(takeover::Inheritance taken) {
     auto options = net_options(config_);
     options.descriptors_max = descriptors.clients;
     options.tls = security_.client_tls();
+    if (auto* keys = security_.ticket_keys()) keys->merge(taken.handover.ticket_keys);
     clients_.open(options);
     take_over_.emplace(take_over_parts());
     const auto step = [this](const core::Input& input) { core_.restore(input); };
@@ -319,9 +320,10 @@ void Runtime::Impl::join_ensemble() {
         links.admits_guests = true;
     }
     security_.follow_own_line();
-    peers_.emplace(io_, *config_.ensemble, links, *this, storage_, recurring_, [this](wire::MemberMessage message) {
-        if (observer_) observer_->on_message(std::move(message));
-    });
+    peers_.emplace(io_, *config_.ensemble, links, security_.ticket_keys(), *this, storage_, recurring_,
+                   [this](wire::MemberMessage message) {
+                       if (observer_) observer_->on_message(std::move(message));
+                   });
 }
 
 /// A member's name may begin to lead to its machine after the member has started, as that of a container does.
@@ -557,6 +559,8 @@ void Runtime::Impl::finish() {
     give(core::FlushImages{});
     settle();
     succession_ = take_over_->finish();
+    if (const auto* keys = security_.ticket_keys(); keys && succession_)
+        succession_->handover.ticket_keys = keys->encoded();
     clients_.close();
     storage_.stop_checkpoint();
     queries_.close();

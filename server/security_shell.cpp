@@ -87,7 +87,12 @@ void SecurityShell::on_step(ConnectionId connection, const std::string& address,
 }
 
 void SecurityShell::add_figures(ServerFigures& figures) const {
-    if (client_tls_) figures.certificates_expire["client"] = client_tls_->expires();
+    if (client_tls_) {
+        figures.certificates_expire["client"] = client_tls_->expires();
+        const auto handshakes = client_tls_->counts();
+        figures.tls_handshakes_full = handshakes.full;
+        figures.tls_handshakes_resumed = handshakes.resumed;
+    }
     if (quorum_tls_) figures.certificates_expire["quorum"] = quorum_tls_->expires();
 }
 

@@ -11,6 +11,7 @@
 #include "server/monitor/four_letter_words.hpp"
 #include "server/monitor/recurring_log.hpp"
 #include "tls/endpoint.hpp"
+#include "tls/ticket_keys.hpp"
 
 #include <memory>
 #include <unordered_map>
@@ -31,6 +32,8 @@ public:
 
     /// Null: no TLS for clients.
     [[nodiscard]] tls::Endpoint* client_tls() const { return client_tls_.get(); }
+    /// Of the client ports. Null: no session resumption.
+    [[nodiscard]] tls::TicketKeys* ticket_keys() const { return client_tls_ ? client_tls_->ticket_keys() : nullptr; }
     /// Options with nothing but TLS and SASL set.
     [[nodiscard]] net::PeerLinksOptions for_peers();
 

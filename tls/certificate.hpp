@@ -4,6 +4,7 @@
 #include "tls/openssl.hpp"
 
 #include <chrono>
+#include <span>
 #include <string>
 
 namespace zabd::tls {
@@ -12,6 +13,9 @@ namespace zabd::tls {
 [[nodiscard]] bool is_valid_now(const X509* certificate);
 /// `host`: a name or an address.
 [[nodiscard]] bool is_for_host(X509* certificate, const std::string& host);
+[[nodiscard]] bool is_for_any_host(X509* certificate, std::span<const std::string> hosts);
+/// Whether it names itself as its issuer.
+[[nodiscard]] bool is_root(X509* certificate);
 /// By name and signature: after a rotation, two authorities may have one name.
 [[nodiscard]] bool is_signed_by(X509* certificate, const X509* issuer);
 

@@ -1,6 +1,7 @@
 #include "tls/context.hpp"
 
 #include "tls/certificate.hpp"
+#include "tls/resumption.hpp"
 #include "tls/revocation.hpp"
 #include "tls/stores.hpp"
 #include "tls/subject.hpp"
@@ -19,7 +20,6 @@
 namespace zabd::tls {
 namespace {
 
-constexpr std::string_view kSessionContext = "zabd";
 constexpr std::size_t kReadBufferBytes = 64 << 10;  // several records with one call of the system
 
 std::unexpected<Error> refused(const std::string& why) { return failure(ErrorKind::kBadConfig, why); }
@@ -67,6 +67,10 @@ void trust(SSL_CTX* context, const std::vector<Certificate>& authorities) {
     // As in Java, a certificate in the trust store is trusted by itself, without its issuers.
     ::X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
     ::X509_STORE_set_check_issued(store, is_issuer);
+    // OpenSSL completes our own chain from the store, and verifies it, in each handshake. A root is of no use to the peer,
+    // which would have to decode it.
+    if (std::ranges::all_of(authorities, is_root, &Certificate::get))
+        ::SSL_CTX_set_mode(context, SSL_MODE_NO_AUTO_CHAIN);
 }
 
 Result<void> limit_protocols(SSL_CTX* context, const std::vector<std::string>& protocols) {
@@ -134,31 +138,33 @@ int verify_mode(ClientCertificate wanted) {
     return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
 }
 
-int refuse_certificate(X509_STORE_CTX* check, const X509* certificate, const std::string& why) {
-    if (certificate == nullptr) certificate = ::X509_STORE_CTX_get0_cert(check);
-    *static_cast<std::string*>(SSL_get_app_data(connection_of(check))) =
-        "the certificate " + subject_of(certificate) + " is refused: " + why;
-    return 0;
-}
-
 /// OpenSSL's checks, then revocation of all certificates below the trusted one.
-int verify_chain(X509_STORE_CTX* check, void* revocation) {
-    if (::SSL_get_verify_callback(connection_of(check)) != nullptr) return ::X509_verify_cert(check);
+Result<void> check_chain(X509_STORE_CTX* check, Revocation* revocation) {
+    const auto refuse = [&](const X509* certificate, const std::string& why) {
+        if (certificate == nullptr) certificate = ::X509_STORE_CTX_get0_cert(check);
+        return refused("the certificate " + subject_of(certificate) + " is refused: " + why);
+    };
     if (::X509_verify_cert(check) != 1) {
-        return refuse_certificate(check, ::X509_STORE_CTX_get_current_cert(check),
-                                  ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check)));
+        return refuse(::X509_STORE_CTX_get_current_cert(check),
+                      ::X509_verify_cert_error_string(::X509_STORE_CTX_get_error(check)));
     }
     const auto* chain = ::X509_STORE_CTX_get0_chain(check);
     for (int i = 0; revocation != nullptr && i + 1 < sk_X509_num(chain); ++i) {
         auto* certificate = sk_X509_value(chain, i);
-        const auto revoked = static_cast<Revocation*>(revocation)->is_revoked(certificate, sk_X509_value(chain, i + 1));
+        const auto revoked = revocation->is_revoked(certificate, sk_X509_value(chain, i + 1));
         ::ERR_clear_error();
         if (revoked && !*revoked) continue;
         ::X509_STORE_CTX_set_error(check, revoked ? X509_V_ERR_CERT_REVOKED : X509_V_ERR_CERT_REJECTED);
-        return refuse_certificate(check, certificate,
-                                  revoked ? "it is revoked" : "it may be revoked: " + revoked.error().where);
+        return refuse(certificate, revoked ? "it is revoked" : "it may be revoked: " + revoked.error().where);
     }
-    return 1;
+    return {};
+}
+
+int verify_chain(X509_STORE_CTX* check, void* revocation) {
+    if (::SSL_get_verify_callback(connection_of(check)) != nullptr) return ::X509_verify_cert(check);
+    const auto checked = check_chain(check, static_cast<Revocation*>(revocation));
+    if (!checked) *static_cast<std::string*>(SSL_get_app_data(connection_of(check))) = checked.error().where;
+    return checked ? 1 : 0;
 }
 
 }  // namespace
@@ -171,7 +177,7 @@ Context::Context(Options options)
     : options_(std::move(options)), context_(::SSL_CTX_new(::TLS_method()), ::SSL_CTX_free) {}
 Context::~Context() = default;
 
-Result<std::shared_ptr<const Context>> Context::open(const Options& options) {
+Result<std::shared_ptr<const Context>> Context::open(const Options& options, Resumption resumption) {
     // Otherwise exit() frees OpenSSL's state while threads and static objects use it. Only OpenSSL's first user decides.
     ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
     std::shared_ptr<Context> made(new Context(options));
@@ -182,21 +188,38 @@ Result<std::shared_ptr<const Context>> Context::open(const Options& options) {
                        SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     ::SSL_CTX_set_read_ahead(context, 1);
     ::SSL_CTX_set_default_read_buffer_len(context, kReadBufferBytes);
-    // Sessions are kept in tickets, which the client holds, and so cost this side no memory.
-    ::SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-    ::SSL_CTX_set_num_tickets(context, 1);
-    ::SSL_CTX_set_session_id_context(context, reinterpret_cast<const unsigned char*>(kSessionContext.data()),
-                                     kSessionContext.size());
     if (auto limited = limit_protocols(context, options.protocols); !limited) return std::unexpected(limited.error());
     if (auto limited = limit_ciphers(context, options.cipher_suites); !limited) return std::unexpected(limited.error());
     if (auto loaded = made->load_stores(); !loaded) return std::unexpected(loaded.error());
     ::SSL_CTX_set_verify(context, verify_mode(options.client_certificate), nullptr);
     ::SSL_CTX_set_cert_verify_callback(context, verify_chain, made->revocation_.get());
-    if (made->revocation_) {  // a client that resumes a session shows no certificate
-        ::SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
-        ::SSL_CTX_set_num_tickets(context, 0);
-    }
+    made->set_resumption(std::move(resumption));
     return made;
+}
+
+/// Sessions are kept in tickets, which the client holds, and so cost a server no memory.
+void Context::set_resumption(Resumption resumption) {
+    SSL_CTX_set_app_data(get(), this);
+    ::SSL_CTX_set_session_cache_mode(get(), SSL_SESS_CACHE_OFF);
+    ::SSL_CTX_set_options(get(), SSL_OP_NO_TICKET);
+    ::SSL_CTX_set_num_tickets(get(), 0);
+    ticket_keys_ = std::move(resumption.keys);
+    if (ticket_keys_) issue_tickets(get());
+    if (resumption.as_client) ticket_cache_ = std::make_unique<TicketCache>(get());
+}
+
+/// With the parameters that OpenSSL uses in a handshake.
+bool Context::accepts(SSL* connection, X509* certificate, STACK_OF(X509) * chain) const {
+    const Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(::X509_STORE_CTX_new());
+    if (!check || ::X509_STORE_CTX_init(check.get(), ::SSL_CTX_get_cert_store(get()), certificate, chain) != 1)
+        return false;
+    auto* parameters = ::X509_STORE_CTX_get0_param(check.get());
+    ::X509_VERIFY_PARAM_set_auth_level(parameters, ::SSL_get_security_level(connection));
+    ::X509_STORE_CTX_set_default(check.get(), ::SSL_is_server(connection) == 1 ? "ssl_client" : "ssl_server");
+    ::X509_VERIFY_PARAM_set1(parameters, ::SSL_get0_param(connection));
+    const auto checked = check_chain(check.get(), revocation_.get());
+    ::ERR_clear_error();  // the handshake goes on
+    return checked.has_value();
 }
 
 ChainEnd Context::chain_end() const {

@@ -14,19 +14,30 @@
 #include <vector>
 
 struct ssl_ctx_st;
+struct ssl_st;
+struct stack_st_X509;
+struct x509_st;
 
 namespace zabd::tls {
 
 class Revocation;
+class TicketCache;
+class TicketKeys;
 struct ChainEnd;
 struct Identity;
 
 /// Changes whenever a file that the options name is replaced.
 [[nodiscard]] std::string state_of_files(const Options& options);
 
+/// See resumption.hpp. By default all handshakes are full.
+struct Resumption {
+    std::shared_ptr<TicketKeys> keys{};  // as a server
+    bool as_client = false;
+};
+
 class Context {
 public:
-    static Result<std::shared_ptr<const Context>> open(const Options& options);
+    static Result<std::shared_ptr<const Context>> open(const Options& options, Resumption resumption = {});
     ~Context();
 
     /// A connection's app data must point to a string, which gets the reason if the peer's certificate is refused.
@@ -39,13 +50,22 @@ public:
     /// The subjects of authorities that the trust store has, but not as trusted entries.
     [[nodiscard]] const std::vector<std::string>& untrusted() const { return untrusted_; }
 
+    /// Whether a full handshake of the connection would now accept this certificate, sent with `chain`, for some host.
+    [[nodiscard]] bool accepts(ssl_st* connection, x509_st* certificate, stack_st_X509* chain) const;
+    /// Null: that side does not resume.
+    [[nodiscard]] TicketKeys* ticket_keys() const { return ticket_keys_.get(); }
+    [[nodiscard]] TicketCache* ticket_cache() const { return ticket_cache_.get(); }
+
 private:
     explicit Context(Options options);
     Result<void> load_stores();
+    void set_resumption(Resumption resumption);
 
     const Options options_;
     std::unique_ptr<ssl_ctx_st, void (*)(ssl_ctx_st*)> context_;
     std::unique_ptr<Revocation> revocation_;  // null: not checked
+    std::shared_ptr<TicketKeys> ticket_keys_;
+    std::unique_ptr<TicketCache> ticket_cache_;
     std::vector<Identity> identities_;
     std::vector<ChainEnd> chain_ends_;  // one for each identity
     std::vector<std::string> untrusted_;

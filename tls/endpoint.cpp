@@ -5,6 +5,7 @@
 #include "tls/handshaking.hpp"
 #include "tls/identity.hpp"
 #include "tls/stream.hpp"
+#include "tls/ticket_keys.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -14,6 +15,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -61,8 +63,12 @@ private:
 
 class Endpoint::Impl {
 public:
-    Impl(EndpointOptions options, std::shared_ptr<const Context> context, std::string state)
-        : options_(std::move(options)), context_(std::move(context)), state_(std::move(state)) {
+    Impl(EndpointOptions options, std::shared_ptr<TicketKeys> keys, std::shared_ptr<const Context> context,
+         std::string state)
+        : options_(std::move(options)),
+          ticket_keys_(std::move(keys)),
+          context_(std::move(context)),
+          state_(std::move(state)) {
         for (unsigned i = 0; i < options_.threads; ++i) workers_.emplace_back(options_.niceness);
         next_ = workers_.begin();
         look_timer_.emplace(workers_.front().io());
@@ -83,7 +89,11 @@ public:
         if (duplicate < 0) {
             return asio::post(io, [done = std::move(done)] { done({.error = "no file descriptor is left"}); });
         }
-        auto handshaking = std::make_shared<Handshaking>(io, queue, duplicate, socket, std::move(done));
+        auto counted = [this, done = std::move(done)](Handshake handshake) {
+            if (handshake.stream) ++(handshake.stream->resumed() ? handshakes_resumed_ : handshakes_full_);
+            done(std::move(handshake));
+        };
+        auto handshaking = std::make_shared<Handshaking>(io, queue, duplicate, socket, std::move(counted));
         asio::post(io, [handshaking = std::move(handshaking), context = context_, side, options = std::move(options)] {
             handshaking->begin(context, side, options);
         });
@@ -94,6 +104,9 @@ public:
         return context_->expires();
     }
 
+    [[nodiscard]] HandshakeCounts counts() const { return {handshakes_full_, handshakes_resumed_}; }
+    [[nodiscard]] TicketKeys* ticket_keys() const { return ticket_keys_.get(); }
+
     void set_purpose(Purpose purpose) {
         asio::post(workers_.front().io(), [this, purpose = std::move(purpose)] { purpose_ = purpose; });
     }
@@ -101,6 +114,7 @@ public:
 private:
     void look_later() {
         warn_of_end();
+        if (ticket_keys_) ticket_keys_->rotate();
         look_timer_->expires_after(options_.look_every);
         look_timer_->async_wait([this](const error_code& error) {
             if (error) return;
@@ -110,7 +124,7 @@ private:
     }
 
     [[nodiscard]] Result<std::shared_ptr<const Context>> open_tested() const {
-        auto context = Context::open(options_.tls);
+        auto context = Context::open(options_.tls, {.keys = ticket_keys_});
         if (!context) return context;
         const auto flaw = new_flaw(self_test(*context_, purpose_), self_test(**context, purpose_));
         if (flaw) return failure(ErrorKind::kBadConfig, flaw->text);
@@ -144,6 +158,9 @@ private:
     }
 
     const EndpointOptions options_;
+    const std::shared_ptr<TicketKeys> ticket_keys_;
+    std::atomic<std::uint64_t> handshakes_full_ = 0;
+    std::atomic<std::uint64_t> handshakes_resumed_ = 0;
     mutable std::mutex mutex_;                // guards context_ and next_
     std::shared_ptr<const Context> context_;  // for new connections. The first worker sets it, and reads it freely
     // Only for the first worker:
@@ -173,10 +190,11 @@ Endpoint::~Endpoint() = default;
 Result<std::unique_ptr<Endpoint>> Endpoint::open(EndpointOptions options) {
     ZABD_ASSERT(options.threads > 0);
     auto state = state_of_files(options.tls);
-    auto context = Context::open(options.tls);
+    auto keys = options.ticket_lifetime.count() == 0 ? nullptr : std::make_shared<TicketKeys>(options.ticket_lifetime);
+    auto context = Context::open(options.tls, {.keys = keys});
     if (!context) return std::unexpected(context.error());
-    return std::unique_ptr<Endpoint>(
-        new Endpoint(std::make_unique<Impl>(std::move(options), std::move(*context), std::move(state))));
+    return std::unique_ptr<Endpoint>(new Endpoint(
+        std::make_unique<Impl>(std::move(options), std::move(keys), std::move(*context), std::move(state))));
 }
 
 void Endpoint::accept(int socket, HandshakeOptions options, OnDone done) {
@@ -190,5 +208,9 @@ void Endpoint::connect(int socket, const std::string& host, std::chrono::millise
 void Endpoint::set_purpose(Purpose purpose) { impl_->set_purpose(std::move(purpose)); }
 
 std::chrono::sys_seconds Endpoint::expires() const { return impl_->expires(); }
+
+HandshakeCounts Endpoint::counts() const { return impl_->counts(); }
+
+TicketKeys* Endpoint::ticket_keys() const { return impl_->ticket_keys(); }
 
 }  // namespace zabd::tls

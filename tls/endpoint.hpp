@@ -5,6 +5,7 @@
 //           whoever serves clients shall not wait for it. The functions may be called from any thread.
 // Reload    The files are looked at every few seconds. If they cannot be used, or have a flaw (self_test.hpp) that those
 //           in use have not, that is reported, and the old certificates stay. Open connections keep theirs.
+// Tickets   Each endpoint has ticket keys of its own, so its tickets are no good at another. They outlast a reload.
 // Sockets   stay the caller's. To break off a handshake, shut the socket down.
 #pragma once
 
@@ -13,6 +14,7 @@
 #include "tls/self_test.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -21,6 +23,7 @@
 namespace zabd::tls {
 
 class Stream;
+class TicketKeys;
 
 struct Handshake {
     std::shared_ptr<Stream> stream{};  // null: it failed, or there was none
@@ -34,8 +37,15 @@ struct HandshakeOptions {
     std::vector<std::string> hosts{};  // names or addresses; see Options::checks_client_host
 };
 
+/// Of those that have succeeded.
+struct HandshakeCounts {
+    std::uint64_t full = 0;
+    std::uint64_t resumed = 0;
+};
+
 struct EndpointOptions {
     Options tls;
+    std::chrono::seconds ticket_lifetime{0};  // 0: no session resumption
     unsigned threads = 1;
     int niceness = 0;  // of the threads, as in nice(1)
     std::chrono::milliseconds look_every{5'000};
@@ -66,6 +76,9 @@ public:
 
     /// When the certificate in use expires, or one of its authorities if that is earlier.
     [[nodiscard]] std::chrono::sys_seconds expires() const;
+    [[nodiscard]] HandshakeCounts counts() const;
+    /// They live as long as the endpoint. Null: no session resumption.
+    [[nodiscard]] TicketKeys* ticket_keys() const;
 
 private:
     class Impl;

@@ -24,6 +24,8 @@ using Bio = Owned<BIO, BIO_free_all>;
 using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
 using Certificate = Owned<X509, X509_free>;
 using RevocationList = Owned<X509_CRL, X509_CRL_free>;
+inline void free_chain(STACK_OF(X509) * chain) { sk_X509_pop_free(chain, ::X509_free); }
+using Chain = Owned<STACK_OF(X509), free_chain>;
 
 /// Another owner of the same object.
 [[nodiscard]] inline Key shared(const Key& key) { return ::EVP_PKEY_up_ref(key.get()), Key(key.get()); }

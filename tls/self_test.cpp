@@ -109,8 +109,7 @@ private:
                 if (!is_for_host(shown, host)) lacks(shown, host);
         auto* dialling = ::SSL_get0_peer_certificate(server_.get());
         if (dialling == nullptr || !options_.checks_client_host || hosts.empty()) return;
-        if (std::ranges::none_of(hosts, [&](const auto& host) { return is_for_host(dialling, host); }))
-            lacks(dialling, hosts.front());
+        if (!is_for_any_host(dialling, hosts)) lacks(dialling, hosts.front());
     }
 
     void check_trust_store() {

@@ -4,12 +4,12 @@
 #include "tls/certificate.hpp"
 #include "tls/context.hpp"
 #include "tls/openssl.hpp"
+#include "tls/resumption.hpp"
 #include "tls/subject.hpp"
 
 #include <boost/asio/error.hpp>
 #include <openssl/err.h>
 
-#include <algorithm>
 #include <utility>
 
 namespace zabd::tls {
@@ -46,6 +46,7 @@ Stream::Stream(std::shared_ptr<const Context> context, int socket, Side side, st
     }
     const auto& options = context_->options();
     if (side == Side::kServer ? options.checks_client_host : options.checks_server_host) hosts_ = std::move(hosts);
+    if (auto* tickets = context_->ticket_cache()) tickets->offer(connection, hosts_);
 }
 
 Stream::~Stream() = default;
@@ -57,23 +58,28 @@ void Stream::use_descriptor(int socket) {
 
 Stream::Progress Stream::shake_hands() {
     ::ERR_clear_error();
-    if (::SSL_do_handshake(connection_.get()) == 1) return check_peer();
-    if (last_error() != boost::asio::error::would_block) return Progress::kFailed;
-    return SSL_want_write(connection_.get()) ? Progress::kWantsWrite : Progress::kWantsRead;
+    if (::SSL_do_handshake(connection_.get()) == 1) {
+        ticket_due_ = next_ticket_time(connection_.get());
+        return check_peer();
+    }
+    if (last_error() == boost::asio::error::would_block)
+        return SSL_want_write(connection_.get()) ? Progress::kWantsWrite : Progress::kWantsRead;
+    // A server or proxy may fail on every ticket. One that just closes the connection is stopping, or busy.
+    if (auto* tickets = context_->ticket_cache(); tickets != nullptr && !failure_.empty()) tickets->clear();
+    return Progress::kFailed;
 }
 
-/// After the handshake and not within it, because a resumed session skips the checks of certificates.
+bool Stream::resumed() const { return ::SSL_session_reused(connection_.get()) == 1; }
+
+/// After the handshake and not within it, so that it covers resumed sessions too.
 Stream::Progress Stream::check_peer() {
     auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
     if (certificate == nullptr && ::SSL_is_server(connection_.get()) == 1) return Progress::kDone;  // none is needed
     if (certificate == nullptr) return failure_ = "the server has shown no certificate", Progress::kFailed;
     peer_subject_ = spellings_of_subject(certificate);
     const auto& subject = peer_subject_.front();
-    if (::X509_cmp_current_time(::X509_get0_notAfter(certificate)) < 0)
-        return failure_ = "the certificate " + subject + " is refused: certificate has expired", Progress::kFailed;
     const auto hosts = std::exchange(hosts_, {});
-    if (hosts.empty() || std::ranges::any_of(hosts, [&](const auto& host) { return is_for_host(certificate, host); }))
-        return Progress::kDone;
+    if (hosts.empty() || is_for_any_host(certificate, hosts)) return Progress::kDone;
     failure_ = "the certificate " + subject +
                (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
     return Progress::kFailed;
@@ -108,6 +114,8 @@ std::size_t Stream::read_some(std::span<char> buffer, boost::system::error_code&
 }
 
 std::size_t Stream::write_some(std::string_view bytes, boost::system::error_code& error) {
+    if (std::chrono::steady_clock::now() >= ticket_due_ && refresh_ticket(connection_.get()))
+        ticket_due_ = next_ticket_time(connection_.get());
     std::size_t size = 0;
     error.clear();
     ::ERR_clear_error();

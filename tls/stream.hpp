@@ -5,6 +5,7 @@
 
 #include <boost/system/error_code.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -29,6 +30,8 @@ public:
 
     /// Call it first, and again whenever the socket is ready for what it wants.
     [[nodiscard]] Progress shake_hands();
+    /// Whether the handshake has used a session ticket.
+    [[nodiscard]] bool resumed() const;
     /// Goes on with another descriptor of the same socket.
     void use_descriptor(int socket);
     /// Why the handshake or the last call failed. Empty: the peer just closed the connection.
@@ -58,6 +61,7 @@ private:
     std::vector<std::string> hosts_;  // empty: the peer may be any
     std::string failure_;
     std::vector<std::string> peer_subject_;
+    std::chrono::steady_clock::time_point ticket_due_ = std::chrono::steady_clock::time_point::max();
     bool more_ = true;  // the handshake may have read beyond its own end
 };
 

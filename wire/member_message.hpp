@@ -12,7 +12,14 @@
 namespace zabd::wire {
 
 struct MemberMessage {
-    enum class Kind : std::int32_t { kQuestion = 1, kAnswer = 2, kRefusal = 3 } kind = Kind::kQuestion;
+    enum class Kind : std::int32_t {
+        kQuestion = 1,
+        kAnswer = 2,
+        kRefusal = 3,
+        // In one piece, and never passed on. 0.3.0 ignores them.
+        kTicketKeyNames = 4,  // of the TLS ticket keys that the sender has. It asks for the others
+        kTicketKeys = 5,
+    } kind = Kind::kQuestion;
     ServerId from{};
     ServerId to{};
     std::int64_t number = 0;  // chosen by the member that asks

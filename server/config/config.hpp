@@ -142,6 +142,7 @@ struct Config {
     std::string secure_address{};      // empty: all addresses
     bool client_port_unified = false;  // clients may speak TLS on the client port, too
     tls::Options client_tls;
+    std::uint32_t tls_ticket_seconds = 86'400;  // for clients and HTTPS. 0: no session resumption
     /// Set where a reconfig can add a secure port: whether the stores for it could be used at the start.
     std::optional<bool> client_tls_ready;
     std::string super_certificate;  // subject of the client certificate that is super; empty: none is

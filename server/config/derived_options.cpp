@@ -108,12 +108,15 @@ void log_warning(const std::string& text) { spdlog::warn("{}", text); }
 
 }  // namespace
 
-tls::EndpointOptions endpoint_options(const tls::Options& tls) { return {.tls = tls, .on_warning = log_warning}; }
+tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t ticket_seconds) {
+    return {.tls = tls, .ticket_lifetime = std::chrono::seconds(ticket_seconds), .on_warning = log_warning};
+}
 
 tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget) {
     constexpr int kNiceness = 5;  // clients that are connected go before those that reconnect in crowds
     const auto processors = std::max(std::thread::hardware_concurrency(), 1U);
     return {.tls = config.client_tls,
+            .ticket_lifetime = std::chrono::seconds(config.tls_ticket_seconds),
             .threads = std::min((processors + 1) / 2, budget.handshake_threads),
             .niceness = kNiceness,
             .on_warning = log_warning};

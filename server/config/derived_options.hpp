@@ -14,6 +14,6 @@ namespace zabd::server {
 void share_memory(const MemoryBudget& budget, core::Options& options);
 [[nodiscard]] net::ServerOptions net_options(const Config& config);
 [[nodiscard]] tls::EndpointOptions client_tls_options(const Config& config, const DescriptorBudget& budget);
-[[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls);
+[[nodiscard]] tls::EndpointOptions endpoint_options(const tls::Options& tls, std::uint32_t ticket_seconds = 0);
 
 }  // namespace zabd::server

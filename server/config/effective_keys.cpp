@@ -69,6 +69,7 @@ constexpr Row kRows[] = {
     {"4lw.commands.whitelist", show<&Config::words>},
     {"readonlymode.enabled", show<&Config::read_only_enabled>},
     {"client.portUnification", show<&Config::client_port_unified>},
+    {"zabd.tlsTicketSeconds", show<&Config::tls_ticket_seconds>},
     {"client.certReload", show_part<&Config::client_tls, &tls::Options::reloads>},
     {"sslQuorumReloadCertFiles", show_part<&Config::quorum_tls, &tls::Options::reloads>},
     {"dataDir", show<&Config::data_dir>},

@@ -69,6 +69,13 @@ KeyOutcome set_reload(ConfigDraft& draft, std::string_view value) {
     return with_flag(value, [&](bool yes) { (draft.config.*member).reloads = yes; });
 }
 
+KeyOutcome set_ticket_lifetime(ConfigDraft& draft, std::string_view value) {
+    constexpr std::chrono::seconds kLifetimeMax = std::chrono::days{7};  // RFC 8446, 4.6.1
+    return with_number(value, {.max = kLifetimeMax.count(), .unit = " of seconds"}, [&](std::int64_t lifetime) {
+        draft.config.tls_ticket_seconds = static_cast<std::uint32_t>(lifetime);
+    });
+}
+
 KeyOutcome set_log_format(ConfigDraft& draft, std::string_view value) {
     draft.config.log_as_json = value == "json";
     return value == "json" || value == "text" ? accepted() : error("is neither text nor json");
@@ -115,6 +122,7 @@ constexpr ConfigKey kKeys[] = {
     {"X509AuthenticationProvider.superUser", set_super_certificate},
     {"java.security.properties", keep_text},
     {"com.sun.net.ssl.checkRevocation", keep_flag},
+    {"zabd.tlsTicketSeconds", set_ticket_lifetime},
     {"client.certReload", set_reload<&Config::client_tls>},
     {"sslQuorumReloadCertFiles", set_reload<&Config::quorum_tls>},
     {"dataDir", set_data_dir},

@@ -112,6 +112,8 @@ struct ServerFigures {
     std::uint64_t descriptors_max = 0;
     std::uint64_t server_log_lines_dropped = 0;                             // since start
     std::map<std::string, std::chrono::sys_seconds> certificates_expire{};  // by the kind of port
+    std::uint64_t tls_handshakes_full = 0;
+    std::uint64_t tls_handshakes_resumed = 0;
 };
 
 struct Environment {

@@ -272,6 +272,9 @@ void service(Metrics& out, const Status& status, const ServerFigures& figures) {
     out.gauge("zabd_io_uring", figures.io_uring, "1 if io_uring serves the sockets of clients");
     out.counter("zabd_server_log_lines_dropped_total", figures.server_log_lines_dropped,
                 "Lines of the server's own log that were dropped because nobody read standard error");
+    out.counter("zabd_tls_full_handshakes_total", figures.tls_handshakes_full, "Full TLS handshakes with clients");
+    out.counter("zabd_tls_resumed_handshakes_total", figures.tls_handshakes_resumed,
+                "TLS handshakes with clients that resumed a session by a ticket");
     auto& ends =
         out.family("zabd_certificate_expiry_timestamp_seconds", kGauge, "Time when the certificate in use expires");
     for (const auto& [port, end] : figures.certificates_expire)

@@ -33,8 +33,12 @@ std::string encoded_handover(const Handover& handover) {
     for (const auto& [connection, client] : handover.clients)
         wire::encode(encoder, ClientRecord{connection.ipv6, connection.received, connection.unsent, client});
     const auto more_sockets = static_cast<std::int32_t>(handover.listening.size()) - 1;
-    if (handover.recorded.first != 0 || more_sockets > 0) wire::encode(out, handover.recorded);
-    if (more_sockets > 0) encoder.put_int(more_sockets);
+    const bool extended = more_sockets > 0 || !handover.ticket_keys.empty();
+    if (handover.recorded.first != 0 || extended) wire::encode(out, handover.recorded);
+    if (extended) {
+        encoder.put_int(more_sockets);
+        encoder.put_counted(handover.ticket_keys);
+    }
     return out;
 }
 
@@ -74,6 +78,7 @@ Result<Handover> decode_handover(std::string_view bytes, std::vector<net::Descri
     handover.recorded = wire::decode_recorded_epochs(in.rest());
     (void)in.get_long();  // those epochs
     handover.listening.resize(1 + std::clamp(in.get_int(), 0, kMoreSocketsMax));
+    handover.ticket_keys = in.get_counted().value_or("");
     return handover;
 }
 

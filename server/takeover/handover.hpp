@@ -5,7 +5,7 @@
 //           are records in ZooKeeper's encoding behind a version. Every later version of zabd must read format 1
 //           (tests/unit/server/handover_test.cpp). In later formats a text with the first release that reads it follows
 //           the version, for the messages of earlier ones.
-// Sockets   If there are more listening sockets, their number ends the bytes, where 0.3.0 does not look. They are sent
+// Sockets   If there are more listening sockets, their number follows, where 0.3.0 does not look. They are sent
 //           on request (protocol.hpp), so decode_handover() leaves their descriptors invalid.
 #pragma once
 
@@ -32,6 +32,7 @@ struct Handover {
     Zxid zxid;  // the last transaction whose events the clients have got
     std::vector<HandedClient> clients;
     wire::RecordedEpochs recorded{};  // after the clients. 0.2.0 neither writes nor reads them
+    std::string ticket_keys{};        // secret (tls/ticket_keys.hpp). Last, where 0.3.0 does not look
 };
 
 [[nodiscard]] std::string encoded_handover(const Handover& handover);

@@ -47,12 +47,20 @@ def context(certificates: Certificates, own: Certificate | None) -> ssl.SSLConte
     return made
 
 
-def secure_session(server: harness.Server, tls: ssl.SSLContext, port: int | None = None) -> wire.RawConnection:
+def secure_session(server: harness.Server, tls: ssl.SSLContext, port: int | None = None,
+                   ticket: ssl.SSLSession | None = None) -> wire.RawConnection:
     """A session over TLS; certificate errors of the server arrive with the first bytes at the latest."""
     connection = wire.RawConnection("127.0.0.1", port or secure_port(server))
-    connection.socket = tls.wrap_socket(connection.socket, server_hostname="localhost")
+    connection.socket = tls.wrap_socket(connection.socket, server_hostname="localhost", session=ticket)
     assert connection.connect().timeout_ms > 0
     return connection
+
+
+def handshake_counts(server: harness.Server) -> tuple[int, int]:
+    """How many full and resumed handshakes zabd has had with clients."""
+    figures = dict(line.split("\t") for line in server.word("mntr").splitlines() if "\t" in line)
+    full, resumed = (int(figures.get(f"zk_zabd_tls_{kind}_handshakes", 0)) for kind in ("full", "resumed"))
+    return full, resumed
 
 
 def digest_section(name: str, **options: str) -> str:

@@ -243,6 +243,15 @@ def test_clients_with_and_without_tls(start, meter, certificates: Certificates):
         meter.await_moved(server)
 
 
+@moves(zabd_tls_full_handshakes_total=1, zabd_tls_resumed_handshakes_total=2)
+def test_clients_that_resume_tls(start, meter, certificates: Certificates):
+    server, tls = start(secure_settings(certificates)), context(certificates, certificates.app)
+    with secure_session(server, tls) as first:
+        for _ in range(2):
+            secure_session(server, tls, ticket=first.socket.session).close()
+    meter.await_moved(server)
+
+
 @moves(non_mtls_remote_conn_count=1)
 def test_a_remote_client(meter, tmp_path):
     if not namespaces.available():

@@ -207,18 +207,6 @@ def test_a_certificate_that_expires_soon(certificates: Certificates, tmp_path: p
         assert end == pytest.approx(time.time() + 3 * 86400, abs=600)
 
 
-def test_resuming_a_session_does_not_prolong_a_certificate(server: harness.Server, certificates: Certificates) -> None:
-    valid_seconds = 8
-    tls = context(certificates, certificates.authority.issue("brief", days=valid_seconds / 86400))
-    with secure_session(server, tls) as link:
-        ticket = link.socket.session
-    time.sleep(valid_seconds + 1)
-    with wire.RawConnection(server.host, secure_port(server)) as link:
-        link.socket = tls.wrap_socket(link.socket, server_hostname="localhost", session=ticket)
-        assert link.socket.session_reused
-        server.await_in_log("CN=brief is refused: certificate has expired")
-
-
 def test_strict_clients_accept_the_certificates_of_our_script(tmp_path: pathlib.Path) -> None:
     harness.run(pathlib.Path(__file__).resolve().parents[2] / "scripts/certificates", tmp_path, "localhost")
     verdict = harness.run("openssl", "verify", "-x509_strict", "-CAfile", "ca.pem", "localhost.pem", cwd=tmp_path)

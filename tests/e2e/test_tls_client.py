@@ -47,7 +47,7 @@ def test_a_file_that_cannot_be_used_is_named_at_once(setting: str, why: str, tmp
 FAULTS = {
     "expired": "the certificate CN=own is refused: certificate has expired",
     "host": "the certificate CN=own is not for the host elsewhere.example",
-    "authority": "is refused: self-signed certificate in certificate chain",
+    "authority": "the certificate CN=own is refused: unable to get local issuer certificate",
     "none": "the server requires a client certificate",
     "stranger": "the other side refuses our certificate: unknown CA",
     "file": "/none.pem: cannot be read",

@@ -83,6 +83,17 @@ TEST_CASE("more listening sockets are announced where 0.3.0 does not look", "[se
     CHECK(read.recorded == handover.recorded);
 }
 
+TEST_CASE("ticket keys are handed over where 0.3.0 does not look", "[server][takeover]") {
+    auto handover = example();
+    handover.ticket_keys = "keys";
+    const auto bytes = encoded_handover(handover);
+    CHECK(bytes.starts_with(format_1()));
+    const auto read = decode_handover(bytes, files(2)).value();
+    CHECK(read.ticket_keys == "keys");
+    CHECK(read.listening.size() == 1);
+    CHECK(read.recorded == wire::RecordedEpochs{});
+}
+
 TEST_CASE("a handover that is cut off, or of a later format, is an error", "[server][takeover]") {
     const auto whole = format_1();
     for (std::size_t size = 0; size < whole.size(); ++size)

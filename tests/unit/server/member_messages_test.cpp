@@ -23,7 +23,9 @@ public:
                 frames.emplace_back(n, std::to_underlying(peer), frame);
                 return true;
             };
-            members_.try_emplace(n, ServerId(n), post, [this, n](auto message) { got[n].push_back(message); });
+            members_.try_emplace(
+                n, ServerId(n), post, [this, n](auto message) { got[n].push_back(message); },
+                [this, n](ServerId peer) { return shared_keys[{n, std::to_underlying(peer)}]; });
         }
     }
     MemberMessages& operator[](int n) { return members_.at(n); }
@@ -45,6 +47,7 @@ public:
 
     std::deque<std::tuple<int, int, std::string>> frames;
     std::map<int, Messages> got;
+    std::map<std::pair<int, int>, tls::TicketKeys*> shared_keys;  // by their owner and its peer
 
 private:
     std::map<int, MemberMessages> members_;
@@ -112,6 +115,23 @@ TEST_CASE("an answer that is too large becomes a refusal", "[server][messages]")
     talkers[2].send({MessageKind::kAnswer, {}, ServerId{1}, 7, std::string(MemberMessages::kBytesMax + 1, 'x')}, {});
     talkers.travel();
     CHECK(talkers.got[1] == refusal_by(2, "its answer is too large: ask for less"));
+}
+
+TEST_CASE("ticket keys travel only on a link that both ends allow, and are never passed on", "[server][messages]") {
+    tls::TicketKeys first(std::chrono::hours{1}), second(std::chrono::hours{1});
+    const auto of_first = first.rotate(), of_second = second.rotate();
+    const bool allowed = GENERATE(false, true);
+    Talkers talkers;
+    talkers.shared_keys = {{{1, 2}, &first}, {{2, 1}, allowed ? &second : nullptr}};
+    talkers.connect(1, 2);
+    talkers.connect(2, 3);
+    talkers.travel();
+    CHECK(first.find(of_second.name()).has_value() == allowed);
+    CHECK(second.find(of_first.name()).has_value() == allowed);
+    for (const auto kind : {MessageKind::kTicketKeyNames, MessageKind::kTicketKeys})
+        CHECK(talkers[2].on_frame(ServerId{3}, wire::encoded_piece({{kind, ServerId{3}, ServerId{1}}})));
+    CHECK(talkers.frames.empty());
+    CHECK(talkers.got.empty());
 }
 
 TEST_CASE("a piece that is cut short reaches neither the core nor the receiver", "[server][messages]") {

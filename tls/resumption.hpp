@@ -1,0 +1,52 @@
+// Session resumption with tickets (RFC 5077, RFC 8446), on both sides. Only for this folder's .cpp files.
+//
+// Checks    A ticket stands in for the proof that the peer has its private key, and for nothing else. Each side verifies
+//           the certificates of the full handshake again. If they fail, there is a full handshake, which tells why.
+// Lifetime  Only a connection with a full handshake yields tickets. Otherwise a stolen or forged ticket could be traded
+//           for new ones for ever.
+// Refresh   Connections outlast tickets by weeks. With TLS 1.3 the server sends new ones while the connection is open.
+// Threads   any.
+#pragma once
+
+#include "tls/openssl.hpp"
+
+#include <chrono>
+#include <deque>
+#include <mutex>
+#include <span>
+#include <string>
+
+namespace zabd::tls {
+
+/// As a server, with the keys of the Context. Call it after the ciphers and the verify mode are set.
+void issue_tickets(SSL_CTX* context);
+
+/// When the connection, which has just been sent a ticket, needs the next one; max(): never.
+[[nodiscard]] std::chrono::steady_clock::time_point next_ticket_time(const SSL* connection);
+/// Makes the next write begin with a new ticket. False: not now.
+[[nodiscard]] bool refresh_ticket(SSL* connection);
+
+/// A client's tickets: the newest one for each of the last few server certificates.
+class TicketCache {
+public:
+    /// Collects the tickets of the context's connections.
+    explicit TicketCache(SSL_CTX* context);
+
+    /// Offers the newest ticket of a server whose certificate this connection would accept. No `hosts`: for any.
+    void offer(SSL* connection, std::span<const std::string> hosts);
+    void clear();
+
+private:
+    using Session = Owned<SSL_SESSION, SSL_SESSION_free>;
+    struct Ticket {
+        Session session;
+        Chain chain;
+        std::chrono::system_clock::time_point expires;
+    };
+    void keep(const SSL* connection, SSL_SESSION* session);
+
+    std::mutex mutex_;
+    std::deque<Ticket> tickets_;  // newest first
+};
+
+}  // namespace zabd::tls
