@@ -1,16 +1,17 @@
 #!/usr/bin/python3
-"""What a crowd of TLS handshakes does to zabd and Apache ZooKeeper, with RSA 2048 on both sides.
+"""How soon a crowd of TLS clients has moved to another member: zabd, its 0.3.0 and ZooKeeper, RSA 2048 on both sides.
 
-All TLS clients of one follower reconnect. Before and meanwhile a plain client of the same follower reads, and calls
-sync, which travels between the members as their heartbeats do.
+All TLS clients of one follower reconnect to the other one, with and without offering their session tickets. Before and
+meanwhile a plain client of that follower reads, and calls sync, which travels between the members as heartbeats do.
 
     scripts/bench tls --clients 5000 --rounds 3
 """
 
 import argparse
 import collections
-import concurrent.futures
 import contextlib
+import dataclasses
+import multiprocessing
 import os
 import pathlib
 import resource
@@ -18,10 +19,12 @@ import selectors
 import socket
 import ssl
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Generator, Iterator, Sequence
+from multiprocessing.connection import Connection
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
@@ -32,13 +35,22 @@ import secured  # noqa: E402
 import wire  # noqa: E402
 from wire import Op  # noqa: E402
 
-KINDS = ("zabd", "zookeeper")
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+RELEASE = "0.3.0"
+KINDS = ("zabd", RELEASE, "zookeeper")
 SESSIONS, IN_FLIGHT = 60, 16
 SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbeats
-CALM_SECONDS = 3
+CALM_SECONDS = 1
 CROWD_SECONDS_MAX = 120
 
-Client = Iterator[ssl.SSLSocket | wire.ConnectResponse | None]
+
+@dataclasses.dataclass
+class Connected:
+    link: ssl.SSLSocket
+    session: wire.ConnectResponse
+
+
+Client = Iterator[ssl.SSLSocket | Connected | None]
 
 
 def settings(certificates: secured.Certificates) -> dict[str, str]:
@@ -65,7 +77,7 @@ def reads_per_cpu_second(server: harness.Server, certificates: secured.Certifica
     return reads / (contestants.cpu_seconds(server.pid) - used)
 
 
-def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Client:
+def reconnecting(port: int, tls: ssl.SSLContext, request: bytes, ticket: ssl.SSLSession | None) -> Client:
     """One client. Yields its socket whenever it waits for input, and at last the server's answer. Like a real client it
     begins again if the server closes the connection, and yields None before that."""
     while True:
@@ -73,11 +85,12 @@ def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Client:
         plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         plain.setblocking(False)
         with (contextlib.suppress(OSError),
-              tls.wrap_socket(plain, server_hostname=harness.HOST, do_handshake_on_connect=False) as link):
+              tls.wrap_socket(plain, server_hostname=harness.HOST, do_handshake_on_connect=False,
+                              session=ticket) as link):
             yield from patiently(link, link.do_handshake)
             link.send(wire.frame(request))
             if answer := (yield from patiently(link, link.recv)):
-                yield wire.decode_connect_response(answer[4:])
+                yield Connected(link, wire.decode_connect_response(answer[4:]))
         yield None
 
 
@@ -99,13 +112,12 @@ def stand_back(server: int, pinned: bool) -> None:
         os.sched_setaffinity(thread, processors)
 
 
-def crowd(port: int, certificates: secured.Certificates, requests: list[bytes]) -> list[wire.ConnectResponse]:
+def crowd(clients: list[Client]) -> list[Connected]:
     """All begin before any goes on. Returns the answers that have come within CROWD_SECONDS_MAX.
 
     Those that begin again come last: no real client times out because thousands of others need its thread."""
-    tls, end = secured.context(certificates, certificates.app), time.monotonic() + CROWD_SECONDS_MAX
-    clients = [reconnecting(port, tls, request) for request in requests]
-    sessions: list[wire.ConnectResponse] = []
+    end = time.monotonic() + CROWD_SECONDS_MAX
+    sessions: list[Connected] = []
     ready = collections.deque(clients)
     closed: list[Client] = []
     with selectors.DefaultSelector() as waiting:
@@ -135,48 +147,85 @@ def p99_ms(link: wire.RawConnection, over: Callable[[], bool]) -> list[float]:
     return [statistics.quantiles(each, n=100)[-1] for each in waits.values()]
 
 
-def handshakes(server: harness.Server, certificates: secured.Certificates, arguments: argparse.Namespace) -> str:
-    results, lost, port, clients = [], 0, secured.secure_port(server), arguments.clients
-    with concurrent.futures.ProcessPoolExecutor(1) as other, wire.open_session(server, timeout_ms=SESSION_MS) as plain:
+def move(pipe: Connection, source: harness.Server, target: harness.Server, tls: ssl.SSLContext, offers: bool,
+         arguments: argparse.Namespace) -> None:
+    """The crowd's process. It says when it has left the source, waits for the start, and reports how it has fared."""
+    stand_back(target.pid, arguments.pinned)
+    port, request = secured.secure_port(source), wire.connect_request(SESSION_MS)
+    staying = [reconnecting(port, tls, request, None) for _ in range(arguments.clients)]    # they own the links
+    before = crowd(staying)
+    port = secured.secure_port(target)
+    clients = [reconnecting(port, tls, wire.connect_request(SESSION_MS, one.session.session_id, one.session.password),
+                            one.link.session if offers else None) for one in before]
+    for one in before:
+        one.link.close()
+    pipe.send(None)
+    pipe.recv()
+    used = time.process_time()
+    back = [one for one in crowd(clients) if one.session.timeout_ms > 0]
+    pipe.send((time.process_time() - used, sum(bool(one.link.session_reused) for one in back), len(back)))
+
+
+def one_round(source: harness.Server, target: harness.Server, tls: ssl.SSLContext, offers: bool,
+              arguments: argparse.Namespace) -> tuple[float, ...]:
+    pipe, its_end = multiprocessing.Pipe()
+    process = multiprocessing.get_context("fork").Process(
+        target=move, args=(its_end, source, target, tls, offers, arguments), daemon=True)
+    process.start()
+    its_end.close()
+    pipe.recv()
+    with wire.open_session(target, timeout_ms=SESSION_MS) as plain:
         plain.socket.settimeout(CROWD_SECONDS_MAX)
-        other.submit(stand_back, server.pid, arguments.pinned).result()
-        sessions = other.submit(crowd, port, certificates, [wire.connect_request(SESSION_MS)] * clients).result()
-        again = [wire.connect_request(SESSION_MS, session.session_id, session.password) for session in sessions]
-        for _ in range(arguments.rounds):
-            contestants.await_quiet(server)
-            began = time.monotonic() + CALM_SECONDS
-            calm = p99_ms(plain, lambda: time.monotonic() > began)
-            back = other.submit(crowd, port, certificates, again)
-            busy = p99_ms(plain, back.done)
-            results.append((time.monotonic() - began, calm[0], busy[0], calm[1], busy[1]))
-            lost += clients - sum(session.timeout_ms > 0 for session in back.result())
-    return "{:.1f} | {:.2f}, {:.2f} | {:.2f}, {:.2f} | {}".format(*map(statistics.median, zip(*results)), lost)
+        contestants.await_quiet(source)
+        calm_until = time.monotonic() + CALM_SECONDS
+        calm = p99_ms(plain, lambda: time.monotonic() > calm_until)
+        began, used = time.monotonic(), contestants.cpu_seconds(target.pid)
+        pipe.send(None)
+        busy = p99_ms(plain, pipe.poll)
+        took, used = time.monotonic() - began, contestants.cpu_seconds(target.pid) - used
+    used_by_crowd, resumed, back = pipe.recv()
+    process.join()
+    return took, used, used_by_crowd, resumed, calm[0], busy[0], calm[1], busy[1], arguments.clients - back
 
 
-def measure(kind: str, directory: pathlib.Path, arguments: argparse.Namespace) -> str:
+def measure(kind: str, directory: pathlib.Path, arguments: argparse.Namespace) -> Iterator[str]:
     certificates = secured.Certificates(directory, rsa=True)
-    ensemble = contestants.ensemble(directory / "ensemble", kind, {})
+    tls = secured.context(certificates, certificates.app)
+    tls.set_ecdh_curve(arguments.curve)
+    ensemble = contestants.ensemble(directory / "ensemble", "zabd" if kind == RELEASE else kind, {
+        "sslQuorum": "true", "ssl.quorum.keyStore.location": certificates.server.pem,
+        "ssl.quorum.trustStore.location": certificates.authority.certificate, "ssl.quorum.trustStore.type": "PEM"})
     for member in ensemble.members.values():
         member.write_config(**settings(certificates))
+        if kind == RELEASE:
+            member.use_program(
+                subprocess.check_output([ROOT / "tests/releases/build", "--optimized", RELEASE], text=True).strip())
     with ensemble:
-        flood = handshakes(ensemble[ensemble.followers()[0]], certificates, arguments)
-    return f"| {kind} | {flood} |"
+        source, target = (ensemble[number] for number in ensemble.followers())
+        for offers in (False, True):
+            *figures, lost = zip(*(one_round(source, target, tls, offers, arguments) for _ in range(arguments.rounds)))
+            yield "| {} | {} | {:.1f} | {:.1f}, {:.1f} | {:.0f} | {:.2f}, {:.2f} | {:.2f}, {:.2f} | {} |".format(
+                kind, "yes" if offers else "no", *map(statistics.median, figures), sum(lost))
 
 
-def main() -> None:
+def main(argv: Sequence[str] | None = None) -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--clients", type=int, default=5000)
-    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=1)
+    parser.add_argument("--curve", default="prime256v1",
+                        help="of the clients' key exchange, so that machines compare. secp384r1 costs far more")
     parser.add_argument("--pinned", action="store_true", help="the crowd shares the processors of zabd's handshakes")
-    parser.add_argument("--kind", choices=KINDS, action="append", help="default: both")
-    arguments = parser.parse_args()
+    parser.add_argument("--kind", choices=KINDS, action="append", help="default: all")
+    arguments = parser.parse_args(argv)
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    print("| server | all back after s | p99 of reads in ms: calm, meanwhile "
-          "| p99 of syncs in ms: calm, meanwhile | not back |\n| --- | --- | --- | --- | --- |")
+    print("| server | tickets offered | all back after s | CPU-s: member, clients | resumed "
+          "| p99 of reads in ms: calm, meanwhile | p99 of syncs in ms: calm, meanwhile | not back |")
+    print("| --- " * 8 + "|", flush=True)
     for kind in arguments.kind or KINDS:
         with tempfile.TemporaryDirectory(prefix="zabd-tls-") as directory:
-            print(measure(kind, pathlib.Path(directory), arguments), flush=True)
+            for row in measure(kind, pathlib.Path(directory), arguments):
+                print(row, flush=True)
 
 
 if __name__ == "__main__":
