@@ -229,6 +229,7 @@ void Connection::on_written(const Transfer& transfer) {
         if (awaits_sent_) await_sent();
         if (state_ == State::kClosing) deadline_ = server_.after(server_.options.close_timeout);
     }
+    if (blocked_ && socket_.encrypted()) readable_ = true;  // TLS reads nothing while a message of its own is half sent
     blocked_ = transfer.write == Transfer::Outcome::kBlocked;
     if (!blocked_) {
         writable_ = true;
