@@ -2,6 +2,7 @@
 
 #include "storage/disk/file.hpp"
 #include "storage/generations.hpp"
+#include "storage/preload.hpp"
 #include "wire/ensemble_key.hpp"
 
 #include <algorithm>
@@ -86,6 +87,7 @@ private:
 
     Result<void> open_generation() {
         if (auto there = expect_log(); !there) return there;
+        if (auto same = check_preloaded_hard_state(); !same) return same;
         if (auto made = storage_.directory->make_generation(generation()); !made) return made;
         if (auto opened = open_checkpoint(); !opened) return opened;
         return open_log();
@@ -102,12 +104,22 @@ private:
                 ": the log is lost: this server has a history, but there is no segment. Is its disk mounted?");
     }
 
+    /// These fields decide how records are applied. The generation is a part of the checkpoint's identity.
+    [[nodiscard]] Result<void> check_preloaded_hard_state() const {
+        const auto rules = [](const HardState& state) { return std::pair(state.fuzzy_until, state.mixed_until); };
+        if (!visitor_.preloaded || rules(visitor_.preloaded->hard_state) == rules(hard_state_->current())) return {};
+        return failure(ErrorKind::kIo,
+                       storage_.directory->hard_state_path().string() + ": has changed since the preload");
+    }
+
     Result<void> open_checkpoint() {
         const CheckpointOptions options{.directory = storage_.directory->checkpoint_directory(generation()),
                                         .identity = storage_.directory->identity(generation()),
                                         .triggers = options_.checkpoint,
                                         .watch = storage_.watch.get()};
-        auto checkpoint = Checkpoint::open(options, visitor_.state, storage_.checkpoint_found);
+        auto state = visitor_.state;
+        if (visitor_.preloaded) state.preloaded = &visitor_.preloaded->checkpoint;
+        auto checkpoint = Checkpoint::open(options, state, storage_.checkpoint_found);
         if (!checkpoint) return std::unexpected(checkpoint.error());
         storage_.checkpoint = std::move(*checkpoint);
         return {};
@@ -126,7 +138,8 @@ private:
                                  .identity = storage_.directory->identity(generation()),
                                  .retain_bytes = options_.retain_bytes,
                                  .pacing = options_.pacing,
-                                 .files = storage_.watch.get()};
+                                 .files = storage_.watch.get(),
+                                 .preloaded = visitor_.preloaded ? &visitor_.preloaded->log : nullptr};
         // on_state needs the begin of the log, which is known only when the log passes its first record.
         std::optional<Result<void>> state_visited;
         const auto on_record = [&](LogRecord record) {

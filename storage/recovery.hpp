@@ -24,6 +24,8 @@
 
 namespace zabd::storage {
 
+struct Preload;
+
 struct StorageOptions {
     std::filesystem::path data_root;
     std::filesystem::path log_root;  // empty: data_root
@@ -52,6 +54,9 @@ struct RecoveryVisitor {
     /// once.
     std::function<Result<void>(const RecoveredState&, Checkpoint&)> on_state;
     std::function<void(LogRecord)> on_record;  // records after the checkpoint, in order
+    /// The visitor has got this already (preload.hpp), so `state` gets nothing and `on_record` only the rest. If the
+    /// data do not begin with it, that is an error, and they can be opened again without it.
+    const Preload* preloaded = nullptr;
 };
 
 struct Storage {

@@ -69,6 +69,11 @@ public:
         return !too_much_waits_;
     }
 
+    void adopt(PendingImages images) override {
+        ZABD_ASSERT(!thread_.joinable() && !writer_.due());
+        writer_.exchange(std::move(images), instant_of(steady_clock::now()));
+    }
+
     void open_snapshot(Ready ready) override {
         {
             const std::lock_guard lock(mutex_);
@@ -88,6 +93,9 @@ public:
         wake_.notify_one();
     }
 
+    void hold() override { set_hold(CheckpointHold::kRequested); }
+    void release() override { set_hold(CheckpointHold::kNone); }
+
     void set_spare_memory(std::uint64_t bytes) override {
         const std::lock_guard lock(mutex_);
         spare_bytes_ = bytes;
@@ -103,6 +111,11 @@ public:
         thread_.join();
     }
 
+    [[nodiscard]] PendingImages take_unwritten() override {
+        ZABD_ASSERT(!thread_.joinable());
+        return writer_.exchange(PendingImages(writer_.progress().zxid_durable), {});
+    }
+
     [[nodiscard]] CheckpointFigures figures() const override {
         const std::lock_guard lock(mutex_);
         auto figures = figures_;
@@ -116,19 +129,42 @@ private:
         while (wait_for_work()) {
             const auto due = writer_.due();
             const bool hurried = std::exchange(hurried_, false);
-            if (due && (hurried || *due <= instant_of(steady_clock::now()))) write();
+            if (hurried || !writer_.can_postpone()) advance_hold(CheckpointHold::kHeld, CheckpointHold::kNone);
+            if (hold_ == CheckpointHold::kHeld) {
+                open_snapshots();
+                continue;
+            }
+            if (due && (hurried || hold_ == CheckpointHold::kRequested || *due <= instant_of(steady_clock::now())))
+                write();
             open_snapshots();
             if (!snapshots_waiting_.empty() && writer_.due()) {
                 write();  // a requested snapshot needs a first batch
                 open_snapshots();
             }
+            advance_hold(CheckpointHold::kRequested, CheckpointHold::kHeld);
             if (rewrite_at_ && *rewrite_at_ <= steady_clock::now() && !is_awaited()) step_rewriter();
         }
-        do {
+        for (bool more = hold_ != CheckpointHold::kHeld; more;) {
             write();
-        } while (writer_.due() && !writer_.progress().out_of_space);
+            more = writer_.due() && !writer_.progress().out_of_space;
+        }
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         for (const auto& ready : snapshots_waiting_) ready(nullptr);
+    }
+
+    void set_hold(CheckpointHold hold) {
+        {
+            const std::lock_guard lock(mutex_);
+            figures_.hold = hold;
+            asleep_ = false;
+        }
+        wake_.notify_one();
+    }
+
+    /// Does nothing if the hold is another one, or if the caller has changed it since the thread last looked.
+    void advance_hold(CheckpointHold from, CheckpointHold to) {
+        const std::lock_guard lock(mutex_);
+        if (hold_ == from && figures_.hold == from) hold_ = figures_.hold = to;
     }
 
     /// Opens the requested snapshots, between two batches. Requests before the first batch wait for it, but not for
@@ -148,7 +184,7 @@ private:
     bool wait_for_work() {
         std::unique_lock lock(mutex_);
         const auto due = writer_.due();
-        if (!due && queue_.empty() && snapshots_requested_.empty()) {
+        if (!due && queue_.empty() && snapshots_requested_.empty() && figures_.hold == CheckpointHold::kNone) {
             asleep_ = true;
             const auto woken = [this] { return !asleep_ || stopping_; };
             if (rewrite_at_) {
@@ -158,11 +194,13 @@ private:
             }
         }
         const auto enough = [this] {
-            return queued_bytes_ >= kFoldBytes || stopping_ || !snapshots_requested_.empty();
+            return queued_bytes_ >= kFoldBytes || stopping_ || !snapshots_requested_.empty() ||
+                   figures_.hold == CheckpointHold::kRequested;
         };
         const auto now = steady_clock::now();
         const auto until = now + (due ? std::min(kFoldInterval, *due - instant_of(now)) : kFoldInterval);
-        wake_.wait_until(lock, std::min(until, rewrite_at_.value_or(until)), enough);
+        const bool held = figures_.hold == CheckpointHold::kHeld;
+        wake_.wait_until(lock, held ? now + kFoldInterval : std::min(until, rewrite_at_.value_or(until)), enough);
         return move_queue_to_writer(lock);
     }
 
@@ -173,6 +211,7 @@ private:
         writer_.resize({.stored_bytes = store_->sizes().dense_bytes, .spare_bytes = spare_bytes_});
         std::ranges::move(std::exchange(snapshots_requested_, {}), std::back_inserter(snapshots_waiting_));
         hurried_ |= std::exchange(hurry_requested_, false);
+        hold_ = figures_.hold;
         const bool continuing = !stopping_;
         const bool too_much_waited = std::exchange(too_much_waits_, false);
         lock.unlock();
@@ -199,7 +238,8 @@ private:
     /// Somebody waits for the thread.
     [[nodiscard]] bool is_awaited() const {
         const std::lock_guard lock(mutex_);
-        return stopping_ || hurry_requested_ || hurried_ || !snapshots_requested_.empty();
+        return stopping_ || hurry_requested_ || hurried_ || !snapshots_requested_.empty() ||
+               figures_.hold != CheckpointHold::kNone;
     }
 
     void step_rewriter() {
@@ -235,7 +275,7 @@ private:
         return std::chrono::duration_cast<steady_clock::duration>(slice * (kPausePerWork * (1 - urgency)));
     }
 
-    /// Pauses between slices of a batch, unless somebody waits for a snapshot, or writers are slowed.
+    /// Pauses between slices of a batch, unless somebody waits for a snapshot or a hold, or writers are slowed.
     void pause_between_slices(double share_written) {
         writer_.note_written(share_written);
         const auto slice = steady_clock::now() - slice_began_;
@@ -243,7 +283,7 @@ private:
         std::unique_lock lock(mutex_);
         if (const auto pause = pause_after(slice); pause.count() > 0 && snapshots_waiting_.empty())
             wake_.wait_for(lock, pause, [this] {
-                return stopping_ || !snapshots_requested_.empty() ||
+                return stopping_ || !snapshots_requested_.empty() || figures_.hold != CheckpointHold::kNone ||
                        queued_bytes_ + writer_.bytes() > levels_.pressure.usual;
             });
         move_queue_to_writer(lock);
@@ -273,6 +313,7 @@ private:
     CheckpointProgress progress_reported_;
     std::deque<Ready> snapshots_waiting_;
     bool hurried_ = false;
+    CheckpointHold hold_ = CheckpointHold::kNone;  // figures_.hold, when the thread last took the queue
     steady_clock::time_point slice_began_;
     steady_clock::duration worked_{};  // working time of earlier slices of this batch
     std::optional<steady_clock::time_point> rewrite_at_ = steady_clock::now();  // of the rewriter's next step

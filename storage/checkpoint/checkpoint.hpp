@@ -37,6 +37,7 @@ struct RewriteOptions {
 };
 
 class FileWatch;
+struct CheckpointMeta;
 
 struct CheckpointOptions {
     std::filesystem::path directory;
@@ -59,6 +60,8 @@ struct CheckpointVisitor {
     std::function<void(const LoadProgress&)> on_progress{};  // optional
     Millis progress_interval{1000};
     std::function<void(std::uint64_t)> on_node_count{};  // optional; before the first node
+    /// The visitor has this state already. It gets nothing, and a checkpoint with another state is an error.
+    const CheckpointMeta* preloaded = nullptr;
 };
 
 struct CheckpointSummary {
@@ -78,6 +81,9 @@ struct RewriteFigures {
     std::string obstacle{};  // why an attempt since then has failed or could not begin; empty: none has
 };
 
+/// See Checkpoint::hold().
+enum class CheckpointHold : std::uint8_t { kNone, kRequested, kHeld };
+
 struct CheckpointFigures {
     std::uint64_t size_bytes = 0;     // of the file
     std::uint64_t pending_bytes = 0;  // of images that are not written yet
@@ -88,6 +94,7 @@ struct CheckpointFigures {
     std::string damage{};       // CheckpointWriter::damage()
     RewriteFigures rewrites{};
     int pressure_percent = 0;  // see base/pressure.hpp
+    CheckpointHold hold = CheckpointHold::kNone;
 };
 
 /// The state of a checkpoint as the stream that a learner reads (wire/snapshot_stream.hpp). It is the state at exactly
@@ -125,16 +132,24 @@ public:
     /// False: too much is waiting, as with CheckpointProgress::behind. Put no more until on_progress reports that it is
     /// over. Before start() the images are only merged in memory.
     virtual bool put(StateImages images) = 0;
+    /// As put() for images that are merged already, in O(1). Call it before any put() and start().
+    virtual void adopt(PendingImages images) = 0;
     /// Calls `ready` on the checkpoint's thread: at once if a batch is on disk, else after the first one. It gets
     /// nullptr if no more snapshots can be open, if the disk could not be read or has no space for a batch that it
     /// needs, or if the checkpoint stops first. Requires start().
     virtual void open_snapshot(std::function<void(std::unique_ptr<SnapshotSource>)> ready) = 0;
     /// Begins a batch now with all that was put, at the usual pace. Requires start().
     virtual void hurry() = 0;
+    /// Ends the current batch or writes one, without pauses. Then the file stays as it is, so that another process can
+    /// read it: until release(), hurry(), or until the images that wait take too much memory. Requires start().
+    virtual void hold() = 0;
+    virtual void release() = 0;
     /// So much memory may be borrowed from now on (CheckpointTriggers::bytes_borrowed).
     virtual void set_spare_memory(std::uint64_t bytes) = 0;
-    /// Writes everything that waits if the disk has room for it, then ends the thread.
+    /// Writes everything that waits if the disk has room for it and there is no hold, then ends the thread.
     virtual void stop() = 0;
+    /// After stop(), for a caller that has no time to free them now: the images that were not written.
+    [[nodiscard]] virtual PendingImages take_unwritten() = 0;
 
     [[nodiscard]] virtual CheckpointFigures figures() const = 0;  // from any thread
     [[nodiscard]] std::uint64_t size_bytes() const { return figures().size_bytes; }

@@ -46,6 +46,7 @@ struct CheckpointMeta {
         visit(self.version, self.identity, self.zxid, self.digest, self.next_node, self.highest_session,
               self.node_count, self.data_count, self.session_count, self.acl_count, self.content_sum);
     }
+    friend bool operator==(const CheckpointMeta&, const CheckpointMeta&) = default;
 };
 
 /// Keys sort like their ids, read as unsigned numbers.

@@ -74,6 +74,7 @@ public:
     Result<std::optional<CheckpointMeta>> run(std::uint64_t identity) {
         auto meta = read_meta(environment_, transaction_.get());
         if (!meta) return meta;
+        if (visitor_.preloaded) return expect_preloaded(*meta, identity);
         if (!*meta) return expect_empty();
         meta_ = **meta;
         if (meta_.identity != identity) return damage("it belongs to another data directory");
@@ -87,6 +88,14 @@ public:
 private:
     [[nodiscard]] std::unexpected<Error> damage(const std::string& what) const {
         return std::unexpected(checkpoint_damage(environment_.directory(), what));
+    }
+
+    /// The content sum stands for all records.
+    Result<std::optional<CheckpointMeta>> expect_preloaded(std::optional<CheckpointMeta> meta, std::uint64_t identity) {
+        if (meta) meta->dense_bytes = visitor_.preloaded->dense_bytes;
+        if (meta && *meta == *visitor_.preloaded && meta->identity == identity) return meta;
+        return failure(ErrorKind::kIo,
+                       environment_.directory().string() + ": the checkpoint has changed since the preload");
     }
 
     Result<std::optional<CheckpointMeta>> expect_empty() {
@@ -177,6 +186,15 @@ Result<std::optional<CheckpointMeta>> load_checkpoint(LmdbEnvironment& environme
     auto transaction = environment.begin(LmdbEnvironment::Access::kRead);
     if (!transaction) return std::unexpected(transaction.error());
     return Loading(environment, visitor, std::move(*transaction)).run(identity);
+}
+
+CheckpointSummary summary_of(const CheckpointMeta& meta) {
+    return {.zxid = meta.zxid,
+            .digest = meta.digest,
+            .node_count = meta.node_count,
+            .next_node = meta.next_node,
+            .highest_session = meta.highest_session,
+            .present = true};
 }
 
 }  // namespace zabd::storage

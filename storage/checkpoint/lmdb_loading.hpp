@@ -17,5 +17,6 @@ namespace zabd::storage {
 /// nullopt: no batch was ever written. `identity` is that of the data directory to which the checkpoint must belong.
 Result<std::optional<CheckpointMeta>> load_checkpoint(LmdbEnvironment& environment, std::uint64_t identity,
                                                       const CheckpointVisitor& visitor);
+[[nodiscard]] CheckpointSummary summary_of(const CheckpointMeta& meta);
 
 }  // namespace zabd::storage

@@ -50,12 +50,7 @@ Result<std::unique_ptr<LmdbStore>> LmdbStore::open(const LmdbStoreOptions& optio
     store->published_ = *loaded;
     store->present_ = loaded->has_value();
     store->exchange_unsynced_ = has_spare(options.directory);
-    summary = {.zxid = store->meta_.zxid,
-               .digest = store->meta_.digest,
-               .node_count = store->meta_.node_count,
-               .next_node = store->meta_.next_node,
-               .highest_session = store->meta_.highest_session,
-               .present = store->present_};
+    summary = *loaded ? summary_of(**loaded) : CheckpointSummary{};
     return store;
 }
 

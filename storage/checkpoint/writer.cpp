@@ -24,6 +24,17 @@ void CheckpointWriter::add(StateImages images, Instant now) {
     progress_.behind = behind();
 }
 
+PendingImages CheckpointWriter::exchange(PendingImages images, Instant now) {
+    std::swap(pending_, images);
+    oldest_ = newest_ = now;
+    progress_.behind = behind();
+    return images;
+}
+
+bool CheckpointWriter::can_postpone() const {
+    return !writing_ && damage_.empty() && bytes() <= std::min(memory_bytes_ / 4 * 3, levels().pressure.usual);
+}
+
 std::optional<Instant> CheckpointWriter::due() const {
     if (retry_at_) return retry_at_;
     if (pending_.empty()) return std::nullopt;

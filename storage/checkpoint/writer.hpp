@@ -73,6 +73,10 @@ public:
     CheckpointWriter(const CheckpointTriggers& triggers, CheckpointStore& store, Zxid zxid);
 
     void add(StateImages images, Instant now);
+    /// Replaces the images that wait for the next batch, in O(1), and returns them.
+    PendingImages exchange(PendingImages images, Instant now);
+    /// A batch that is due can wait without slowing writers down, and still leaves memory for the next one.
+    [[nodiscard]] bool can_postpone() const;
     /// When write() must be called if nothing more is added; nullopt: nothing is pending.
     [[nodiscard]] std::optional<Instant> due() const;
     /// Writes everything pending as one batch. Images that found no room before are a batch of their own, and come

@@ -34,6 +34,7 @@
 namespace zabd::storage {
 
 class FileSystem;
+struct LogPrefix;
 
 struct LogOptions {
     std::filesystem::path directory;
@@ -43,6 +44,9 @@ struct LogOptions {
     std::uint64_t retain_bytes = 64 << 20;
     bool pacing = true;           // see sync_pacer.hpp
     FileSystem* files = nullptr;  // nullptr: real_file_system()
+    /// For open(): the visitor has these records already (tailer.hpp), and gets only later ones. If the log has them no
+    /// more, open() fails and changes nothing.
+    const LogPrefix* preloaded = nullptr;
 };
 
 /// What open() found while it read all records after `after`, in order.

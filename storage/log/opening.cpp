@@ -18,6 +18,19 @@ LogOptions with_file_system(LogOptions options) {
     return options;
 }
 
+std::unexpected<Error> differs_from_preload(const LogOptions& options) {
+    return failure(ErrorKind::kIo, options.directory.string() + ": the log has changed since the preload");
+}
+
+/// As far as the header of the first batch.
+Result<std::string> read_segment_head(File& file) {
+    std::string head(kBlockBytes + kBatchHeaderBytes, '\0');
+    const auto size = file.read_at(0, head);
+    if (!size) return std::unexpected(size.error());
+    head.resize(*size);
+    return head;
+}
+
 /// Overwrites what a torn write left after the last valid batch, and syncs the file. False: there is no space to
 /// overwrite it, so nothing may be written after it.
 Result<bool> erase_torn_tail(File& file, const SegmentScan& scan) {
@@ -49,6 +62,7 @@ LogSegments::Opening::Opening(const LogOptions& options, Zxid after, const std::
 Result<std::unique_ptr<LogSegments>> LogSegments::Opening::open() {
     if (auto listed = list_files(); !listed) return std::unexpected(listed.error());
     if (numbers_.empty()) {
+        if (options_.preloaded) return differs_from_preload(options_);
         if (after_ != Zxid{}) return damage("it has no segment, but the checkpoint is at zxid=" + hex(after_));
         if (auto built = build_first_segment(); !built) return std::unexpected(built.error());
     } else {
@@ -116,11 +130,9 @@ Result<void> LogSegments::Opening::find_truncations() {
         const auto file = options_.files->open(log_->path_of(number));
         if (!file) return std::unexpected(file.error());
         (*file)->drop_cache();
-        std::string head(kBlockBytes + kBatchHeaderBytes, '\0');
-        const auto size = (*file)->read_at(0, head);
-        if (!size) return std::unexpected(size.error());
-        head.resize(*size);
-        const auto first = decode_batch_header(head, {options_.identity, number}, kBlockBytes);
+        const auto head = read_segment_head(**file);
+        if (!head) return std::unexpected(head.error());
+        const auto first = decode_batch_header(*head, {options_.identity, number}, kBlockBytes);
         if (first && first->without_records()) truncations_.push_back({.segment = number, .up_to = first->before});
     }
     return {};
@@ -145,6 +157,7 @@ Result<void> LogSegments::Opening::read_segments() {
                       ": the records between them are missing");
     }
     if (!found_after_) return damage("the checkpoint is at zxid=" + hex(after_) + ", but the log has no such record");
+    if (before_preload_end_) return differs_from_preload(options_);
     return {};
 }
 
@@ -153,7 +166,8 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     auto file = options_.files->open(path);
     if (!file) return std::unexpected(file.error());
     (*file)->drop_cache();
-    auto read = read_whole(**file, std::move(content_));
+    const auto* preloaded = preloaded_segment(number, **file);
+    auto read = preloaded ? read_segment_head(**file) : read_whole(**file, std::move(content_));
     if (!read) return std::unexpected(read.error());
     content_ = std::move(*read);
 
@@ -164,12 +178,30 @@ Result<void> LogSegments::Opening::read_segment(std::uint64_t number) {
     }
     if (first && !begin_) begin_log(first->before);
     begin_records(number);
+    if (preloaded) {
+        if (!first || first->before != preloaded->scan.begin || first->before != reached_)
+            return differs_from_preload(options_);
+        skip_records(first->before.zxid, preloaded->scan.end.zxid);
+        (*file)->rely_on(kBlockBytes, std::string_view(content_).substr(kBlockBytes));
+        return add_segment({.number = number, .bytes = preloaded->bytes, .file = std::move(*file)}, preloaded->scan);
+    }
+    if (first && first->before.zxid <= zxid_limit_) match_preload(first->before);
     auto scan =
         scan_segment(content_, id, end_, path.string(), [&](const RecordView& record) { handle_record(record); });
     if (!scan) return std::unexpected(scan.error());
     const auto newest = scan->batches.empty() ? 0 : scan->batches.back().offset;
     (*file)->rely_on(newest, std::string_view(content_).substr(newest));
     return add_segment({.number = number, .bytes = content_.size(), .file = std::move(*file)}, *scan);
+}
+
+/// The end of an epoch, and the position of a truncation, can only be found among the records.
+const LogPrefix::Segment* LogSegments::Opening::preloaded_segment(std::uint64_t number, File& file) const {
+    if (!before_preload_end_ || (!truncations_.empty() && truncations_.back().segment > number)) return nullptr;
+    const auto found = options_.preloaded->closed.find(number);
+    if (found == options_.preloaded->closed.end()) return nullptr;
+    const auto& [bytes, scan] = found->second;
+    const bool one_epoch = scan.begin && scan.begin->zxid.epoch() == scan.end.zxid.epoch();
+    return one_epoch && file.size().value_or(0) == bytes ? &found->second : nullptr;
 }
 
 Result<void> LogSegments::Opening::continue_elsewhere(const BatchHeader& first) {
@@ -249,14 +281,24 @@ void LogSegments::Opening::reach(const LogPosition& position) {
 /// The visitor gets no record before the log has reached the checkpoint's zxid, because it applies each record to the
 /// state that the previous one left.
 void LogSegments::Opening::handle_record(const RecordView& record) {
-    if (!truncations_.empty()) reach(advanced(reached_, record));
+    if (!truncations_.empty() || before_preload_end_) reach(advanced(reached_, record));
     if (record.zxid > zxid_limit_) return;
     if (record.zxid.epoch() != zxid_last_.epoch() && zxid_last_ > begin_->zxid) epoch_ends_.push_back(zxid_last_);
     zxid_last_ = record.zxid;
     if (record.zxid == after_) found_after_ = true;
+    if (before_preload_end_) return match_preload(reached_);
     if (record.zxid <= after_ || !found_after_) return;
     if (!std::exchange(visited_, true)) report_begin();
     visit_({.zxid = record.zxid, .txn = Bytes::copy_of(record.txn)});
+}
+
+void LogSegments::Opening::skip_records(Zxid before, Zxid last) {
+    zxid_last_ = last;
+    if (before < after_ && after_ <= last) found_after_ = true;
+}
+
+void LogSegments::Opening::match_preload(const LogPosition& position) {
+    if (before_preload_end_ && position == options_.preloaded->end) before_preload_end_ = false;
 }
 
 void LogSegments::Opening::report_begin() {

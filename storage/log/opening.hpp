@@ -6,6 +6,7 @@
 //            space, the log continues in another segment.
 // Truncation A segment that begins with a batch without records truncates earlier segments: their records after the
 //            position that this batch names are not passed on.
+// Preload    Of a closed segment that a LogTailer has checked, only the first batch header is read again.
 // Threads    the caller's; nothing else uses the log yet.
 #pragma once
 
@@ -15,6 +16,7 @@
 #include "storage/log/log.hpp"
 #include "storage/log/scan.hpp"
 #include "storage/log/segments.hpp"
+#include "storage/log/tailer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -58,6 +60,10 @@ private:
 
     Result<void> read_segments();
     Result<void> read_segment(std::uint64_t number);
+    /// nullptr: the records of this segment have to be read.
+    [[nodiscard]] const LogPrefix::Segment* preloaded_segment(std::uint64_t number, File& file) const;
+    /// In place of handle_record() for all records of such a segment.
+    void skip_records(Zxid before, Zxid last);
     /// Handles a segment whose first batch does not continue the previous segment.
     Result<void> continue_elsewhere(const BatchHeader& first);
     Result<void> add_segment(Segment segment, const SegmentScan& scan);
@@ -69,6 +75,8 @@ private:
     void handle_record(const RecordView& record);
     /// Notes the position of the record just read, and keeps it if a later segment continues there.
     void reach(const LogPosition& position);
+    /// The log has this position, and no later segment truncates it.
+    void match_preload(const LogPosition& position);
     /// Fills in the part of `scan` that the visitor may read at its first call.
     void report_begin();
 
@@ -93,7 +101,8 @@ private:
     Zxid zxid_last_;                         // of the last record that is not truncated
     std::vector<Zxid> epoch_ends_;
     bool found_after_ = false;  // the log holds position `after_`
-    bool visited_ = false;      // visit_ was called
+    bool before_preload_end_ = options_.preloaded != nullptr;
+    bool visited_ = false;  // visit_ was called
 
     std::string content_;  // of the segment that is read; one buffer for all, as fresh memory costs as much as reading
     SegmentScan tail_;     // of the last segment with a valid batch
