@@ -88,6 +88,9 @@ public:
     /// How often a snapshot has replaced the state. Node ids from before a replacement are meaningless after it.
     [[nodiscard]] std::uint64_t replacements() const { return replacements_; }
 
+    /// For another machine to go on with. Take the images first.
+    [[nodiscard]] Replacement release() && { return {std::move(state_), std::move(sessions_), zxid_applied_}; }
+
     [[nodiscard]] Zxid zxid_applied() const { return zxid_applied_; }
     [[nodiscard]] const znode::State& state() const { return state_; }
     [[nodiscard]] const session::Table& sessions() const { return sessions_; }

@@ -18,7 +18,7 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string_view>
 #include <utility>
 
@@ -30,7 +30,8 @@ public:
     void open(core::Options options, core::Recovered recovered) {
         options.work_per_lap = kWorkPerLap;
         outputs_.clear();
-        core_.emplace(options, std::move(recovered));
+        core_ = nullptr;
+        core_ = std::make_shared<core::Core>(options, std::move(recovered));
     }
     /// Gives an input without the time, which would start the core: a record of the log, or what a predecessor has
     /// handed over. The outputs stay for the first batch.
@@ -80,6 +81,8 @@ public:
 
     /// No input may follow.
     void abandon() { core_->abandon(), release_free_memory(); }
+    /// Likewise, but the caller decides when the tree is freed.
+    [[nodiscard]] std::shared_ptr<core::Core> retire() { return core_; }
 
     /// After open().
     [[nodiscard]] const core::Core& operator*() const { return *core_; }
@@ -121,7 +124,7 @@ private:
         lap_ = core_->step(core::TimeSpent{time}, outputs_);
     }
 
-    std::optional<core::Core> core_;
+    std::shared_ptr<core::Core> core_;
     core::Outputs outputs_;
     std::function<core::SendBufferUse()> send_buffers_;
     bool batch_open_ = false;  // the core has the time of this batch

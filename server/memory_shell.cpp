@@ -30,11 +30,18 @@ void MemoryShell::log_limit() const {
                  budget_.limit.source);
 }
 
+bool MemoryShell::fits_twice(std::uint64_t bytes_more) const {
+    const auto own = private_bytes(), other = own + bytes_more;
+    MemoryAccount both(budget_.limit.bytes);
+    both.update({.held_bytes = own + other});
+    return both.pressure_percent() == 0 && other + other / 4 <= available_bytes();
+}
+
 void MemoryShell::measure() {
     const auto slack = heap_slack();
     if (slack.free_page_bytes > account_.left().free_bytes / 2) release_free_memory();
     const auto status = core_->status();
-    account_.update({.held_bytes = private_bytes(),
+    account_.update({.held_bytes = private_bytes() + (other_process_ == 0 ? 0 : private_bytes_of(other_process_)),
                      .state_bytes = status.state_bytes,
                      .waste_bytes = slack.fragment_bytes + status.free_slot_bytes,
                      .connections = status.connections});

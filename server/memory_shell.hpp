@@ -27,6 +27,10 @@ public:
     /// What the checkpoint may borrow for a larger batch.
     [[nodiscard]] std::uint64_t spare_bytes() const;
     void log_limit() const;
+    /// The limit and the machine have room for a second process of this size and `bytes_more`, without backpressure.
+    [[nodiscard]] bool fits_twice(std::uint64_t bytes_more) const;
+    /// From now on the memory of `process` counts as held too. 0: of none.
+    void share_limit_with(pid_t process) { other_process_ = process; }
 
     /// Call it before each batch ends.
     void measure_if_due(net::ClientServer& clients);
@@ -43,6 +47,7 @@ private:
     CoreDriver& core_;
     RecurringLog& log_;
     std::chrono::steady_clock::time_point due_;
+    pid_t other_process_ = 0;
     bool compacting_ = false;
 };
 

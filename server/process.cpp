@@ -25,10 +25,10 @@ struct Resident {
     std::uint64_t of_files = 0;
 };
 
-Resident resident() {
+Resident resident(const std::string& process = "self") {
     std::uint64_t program_pages = 0;
     Resident pages;
-    std::ifstream{"/proc/self/statm"} >> program_pages >> pages.all >> pages.of_files;
+    std::ifstream{"/proc/" + process + "/statm"} >> program_pages >> pages.all >> pages.of_files;
     const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
     return {pages.all * page_bytes, pages.of_files * page_bytes};
 }
@@ -79,6 +79,19 @@ std::uint64_t resident_bytes() { return resident().all; }
 std::uint64_t private_bytes() {
     const auto bytes = resident();
     return bytes.all - bytes.of_files;
+}
+
+std::uint64_t private_bytes_of(pid_t process) {
+    const auto bytes = resident(std::to_string(process));
+    return bytes.all - bytes.of_files;
+}
+
+std::uint64_t available_bytes() {
+    std::ifstream lines("/proc/meminfo");
+    std::string name, unit;
+    for (std::uint64_t kibibytes = 0; std::getline(lines >> name >> kibibytes, unit);)
+        if (name == "MemAvailable:") return kibibytes << 10;
+    return kNoLimit;
 }
 
 MemoryLimit memory_limit() {

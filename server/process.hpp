@@ -5,6 +5,8 @@
 #include "server/config/budgets.hpp"
 #include "server/monitor/four_letter_words.hpp"
 
+#include <sys/types.h>
+
 #include <filesystem>
 
 namespace zabd::server {
@@ -22,6 +24,9 @@ void raise_descriptor_limit();
 [[nodiscard]] std::uint64_t resident_bytes();
 /// The same without pages of files, which the kernel takes back when it needs them.
 [[nodiscard]] std::uint64_t private_bytes();
+[[nodiscard]] std::uint64_t private_bytes_of(pid_t process);
+/// What the machine can give to programs without swapping. The highest number: unknown.
+[[nodiscard]] std::uint64_t available_bytes();
 /// Sets descriptors_open and descriptors_max. Too slow for every turn of the event loop: it lists all descriptors.
 void count_descriptors(ServerFigures& figures);
 [[nodiscard]] Environment environment();

@@ -42,7 +42,15 @@ void ReloadSignals::restart() {
     }
     child_ = *child;
     spdlog::info("began process={} to take this server's place", child_);
-    deadline_.expires_after(timeout_);
+    kill_child_after(timeout_);
+}
+
+void ReloadSignals::extend_deadline(pid_t process) {
+    if (process == child_) kill_child_after(2 * timeout_);
+}
+
+void ReloadSignals::kill_child_after(std::chrono::milliseconds time) {
+    deadline_.expires_after(time);
     deadline_.async_wait([this](const error_code& error) {
         if (!error) kill_child();
     });

@@ -1,6 +1,6 @@
 // The signals that do not stop the server: SIGHUP, SIGUSR2, and the end of the process that SIGUSR2 has begun.
 //
-// Deadline  that process is killed if this server still runs after `timeout`.
+// Deadline  that process is killed if this server still runs after `timeout`. A preload has as much time again.
 // Threads   the io thread only. Signals that come before start() wait for it.
 #pragma once
 
@@ -30,6 +30,8 @@ public:
 
     /// `on_restart` begins the process that shall take over, and returns its id.
     void start(std::function<void()> on_hangup, std::function<Result<pid_t>()> on_restart);
+    /// This process has begun a preload.
+    void extend_deadline(pid_t process);
     /// For a server that stops: that process would start when this one has ended.
     void kill_child() const;
 
@@ -37,6 +39,7 @@ private:
     void wait_for_hangup();
     void wait_for_restart();
     void restart();
+    void kill_child_after(std::chrono::milliseconds time);
     void wait_for_child();
     void on_child_end();
 

@@ -65,7 +65,7 @@ class Runtime::Impl final : public CoreFeed {
 public:
     Impl(const Config& config, std::shared_ptr<Repairs> repairs) : config_(config), repairs_(std::move(repairs)) {}
 
-    Result<void> recover(Start start);
+    Result<void> recover(std::optional<HotStart> hot);
     Result<void> listen(takeover::Inheritance taken);
     Result<void> run();
     [[nodiscard]] std::optional<takeover::Succession> succession() { return std::exchange(succession_, {}); }
@@ -242,6 +242,8 @@ takeover::TakeoverShell::Parts Runtime::Impl::take_over_parts() {
             *this,
             clients_.server(),
             storage_,
+            memory_,
+            reloads_,
             service_manager_,
             objection,
             [this] { return surroundings_.check_reopening(); },
@@ -260,14 +262,15 @@ void Runtime::Impl::on_ready() {
     surroundings_.on_ready();
 }
 
-Result<void> Runtime::Impl::recover(Start start) {
+Result<void> Runtime::Impl::recover(std::optional<HotStart> hot) {
     if (auto opened = security_.open(); !opened) return opened;
     std::uint64_t records = 0;
     const auto began = steady_clock::now();
     auto loaded = began;
     HardState hard_state;
     std::optional<ArchiveEnds> archive;
-    if (start == Start::kCold) archive.emplace(config_);
+    if (!hot) archive.emplace(config_);
+    const bool preloaded = hot && hot->preloaded;
     const auto on_record = [&](core::LogRecovered record) {
         core_.restore(record);
         ++records;
@@ -291,8 +294,9 @@ Result<void> Runtime::Impl::recover(Start start) {
         core_.open(options, std::move(recovered));
     };
     const auto& triggers = memory_.budget().checkpoint;
-    if (auto opened = storage_.open({.on_state = on_state, .on_record = on_record}, triggers); !opened) {
-        if (opened.error().code == ErrorKind::kDamaged) repairs_->note(zab::Fault::kCorrupt, opened.error().where);
+    if (auto opened = storage_.open({on_state, on_record}, triggers, std::move(hot).value_or(HotStart{})); !opened) {
+        if (!preloaded && opened.error().code == ErrorKind::kDamaged)
+            repairs_->note(zab::Fault::kCorrupt, opened.error().where);
         return opened;
     }
     recovery_ = {.checkpoint = std::chrono::duration_cast<milliseconds>(loaded - began),
@@ -302,6 +306,7 @@ Result<void> Runtime::Impl::recover(Start start) {
         if (auto newest = archive->check_sole_voter(hard_state, core_->status().zxid_proposed); !newest) return newest;
     if (config_.ensemble) join_ensemble();
     upkeep_.emplace(io_, config_, data_, *repairs_);
+    storage_.set_spare_memory(memory_.spare_bytes());  // the changes of a preload may need it
     storage_.start();
     const auto status = core_->status();
     spdlog::info("recovered zxid={} nodes={} sessions={} log_records={} torn_bytes={}", hex(status.zxid_proposed),
@@ -559,6 +564,13 @@ void Runtime::Impl::finish() {
     succession_ = take_over_->finish();
     clients_.close();
     storage_.stop_checkpoint();
+    if (succession_ && take_over_->has_preload()) {
+        succession_->free_memory = [core = core_.retire(),
+                                    images = std::optional(storage_.checkpoint().take_unwritten())]() mutable {
+            images.reset();
+            core->abandon();
+        };
+    }
     queries_.close();
     if (!shutdown_.has_work()) {
         if (const auto intact = storage_.watch().check(); !intact)
@@ -579,7 +591,7 @@ Result<void> Runtime::Impl::save_only_copy() {
     const auto done = repairs_->carry_out(config_, Repairs::Memory{*core_, metadata_});
     if (done) reservation_.reset();
     // The next runtime or process loads its tree without waiting for the end of this one, which may hang.
-    if (done && (shutdown_.reopens() || succession_)) core_.abandon();
+    if (done && (shutdown_.reopens() || (succession_ && !succession_->free_memory))) core_.abandon();
     // Memory that is distrusted is worth no wait: the next start tries again, and reports why not.
     return repairs_->pending() == zab::Fault::kDistrusted ? Result<void>() : done;
 }
@@ -593,14 +605,25 @@ void Runtime::Impl::end_without_closing_clients() {
 Runtime::Runtime(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Runtime::~Runtime() = default;
 
-Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<Repairs> repairs, Start start) {
+Result<std::unique_ptr<Runtime>> Runtime::open(const Config& config, std::shared_ptr<Repairs> repairs,
+                                               std::optional<HotStart> hot) {
     if (!repairs) repairs = std::make_shared<Repairs>();
+    const auto attempt = [&]() -> Result<std::unique_ptr<Runtime>> {
+        auto impl = std::make_unique<Impl>(config, repairs);
+        const auto recovered =
+            hot ? impl->recover(HotStart{hot->committed, std::move(hot->preloaded)}) : impl->recover({});
+        if (!recovered) return std::unexpected(recovered.error());
+        return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
+    };
+    if (hot && hot->preloaded) {
+        auto runtime = attempt();
+        if (runtime) return runtime;
+        spdlog::warn("dropped the preload, so clients wait for a full start: {}", runtime.error().where);
+    }
     for (bool first = true;; first = false) {
         if (auto repaired = repairs->carry_out(config, {}); !repaired) return std::unexpected(repaired.error());
-        auto impl = std::make_unique<Impl>(config, repairs);
-        const auto recovered = impl->recover(start);
-        if (recovered) return std::unique_ptr<Runtime>(new Runtime(std::move(impl)));
-        if (!first || !repairs->pending()) return std::unexpected(recovered.error());
+        auto runtime = attempt();
+        if (runtime || !first || !repairs->pending()) return runtime;
     }
 }
 

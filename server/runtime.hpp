@@ -17,6 +17,7 @@
 #include "server/queries.hpp"
 #include "server/runtime_observer.hpp"
 #include "server/service_manager.hpp"
+#include "server/state_loader.hpp"
 #include "server/takeover/departure.hpp"
 #include "server/takeover/predecessor.hpp"
 
@@ -33,12 +34,11 @@ class Repairs;
 
 class Runtime {
 public:
-    /// kHot: a runtime served with these data a moment ago, and its clients wait. So the archive is not asked.
-    enum class Start : std::uint8_t { kCold, kHot };
     /// Locks the data directory, and repairs it if need be. Also logs what was recovered. `repairs` is shared by the
-    /// runtimes that follow each other in a process. After ErrorKind::kNoSpace it may be called again.
+    /// runtimes that follow each other in a process. After ErrorKind::kNoSpace it may be called again. With `hot`,
+    /// clients wait, so the archive is not asked. A preload that does not fit the data is dropped.
     static Result<std::unique_ptr<Runtime>> open(const Config& config, std::shared_ptr<Repairs> repairs = {},
-                                                 Start start = Start::kCold);
+                                                 std::optional<HotStart> hot = {});
     ~Runtime();
 
     /// Call it once, before run(). `taken`: from the process whose place this one takes, or from an earlier runtime.

@@ -1,9 +1,9 @@
 #include "server/storage_shell.hpp"
 
 #include "base/assert.hpp"
+#include "base/text.hpp"
 #include "server/config/stored_members.hpp"
 #include "server/process.hpp"
-#include "server/restore.hpp"
 #include "server/space_wait.hpp"
 #include "server/upkeep/repairs.hpp"
 #include "storage/log/sync_probe.hpp"
@@ -64,41 +64,42 @@ StorageShell::StorageShell(asio::io_context& io, const Config& config, CoreFeed&
 
 // --- start -----------------------------------------------------------------------------------------------------------
 
-Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers) {
+Result<void> StorageShell::open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
+                                HotStart hot) {
     if (auto usable = check_directories(config_); !usable) return usable;
-    Restorer restorer;
-    auto state = restorer.visitor();
-    state.on_node = [this, restore = state.on_node](const NodeRecord& record, Bytes data) {
-        large_nodes_.add(record, data.size());
-        return restore(record, std::move(data));
-    };
-    state.on_progress = [](const storage::LoadProgress& progress) {
-        spdlog::info("loading the checkpoint: nodes={} of {}", progress.nodes, progress.nodes_total);
-    };
-    const auto on_state = [&](const storage::RecoveredState& found, storage::Checkpoint& into) -> Result<void> {
-        if (auto fitting = check_stored_members(config_, found.hard_state.members); !fitting) return fitting;
+    const auto* preloaded = hot.preloaded ? &hot.preloaded->files : nullptr;
+    auto loader = preloaded ? std::move(hot.preloaded->loader) : std::make_unique<StateLoader>(config_.frame_bytes_max);
+    if (loader->zxid() > hot.committed)
+        return failure(ErrorKind::kIo, "zxid=" + hex(loader->zxid()) + " is not known to be committed");
+    storage::RecoveredState found;
+    const auto on_state = [&](const storage::RecoveredState& state, storage::Checkpoint& into) {
+        if (auto fitting = check_stored_members(config_, state.hard_state.members); !fitting) return fitting;
+        found = state;
         loading_ = &into;
-        auto recovered = restorer.finish(found.checkpoint);
-        if (!recovered) return std::unexpected(recovered.error());
-        recovered->hard_state = found.hard_state;
-        recovered->hard_state.members = members_at_start(config_, found.hard_state, recovered->state.tree);
-        recovered->log_begin = found.log_begin;
-        recovered->epoch_ends = found.epoch_ends;
-        callbacks.on_state(std::move(*recovered));
-        return {};
+        return preloaded ? Result<void>() : loader->end_checkpoint(found.checkpoint, found.hard_state);
     };
-    auto opened =
-        storage::open_storage({.data_root = config_.data_dir,
-                               .log_root = config_.log_dir,
-                               .segment_bytes = config_.log_segment_bytes,
-                               .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
-                               .pacing = config_.log_pacing,
-                               .checkpoint = triggers,
-                               .member = config_.ensemble.has_value()},
-                              {.state = std::move(state), .on_state = on_state, .on_record = [&](LogRecord record) {
-                                   callbacks.on_record({record.zxid, std::move(record.txn)});
-                               }});
+    const auto pass_state = [&] {
+        large_nodes_ = loader->large_nodes();
+        auto recovered = std::exchange(loader, nullptr)->finish(found, *loading_);
+        recovered.hard_state.members = members_at_start(config_, found.hard_state, recovered.state.tree);
+        callbacks.on_state(std::move(recovered));
+    };
+    const auto on_record = [&](LogRecord record) {
+        if (record.zxid <= hot.committed) return loader->apply(std::move(record));
+        if (loader) pass_state();
+        callbacks.on_record({record.zxid, std::move(record.txn)});
+    };
+    auto opened = storage::open_storage(
+        {.data_root = config_.data_dir,
+         .log_root = config_.log_dir,
+         .segment_bytes = config_.log_segment_bytes,
+         .retain_bytes = config_.ensemble ? config_.log_retain_bytes : 0,
+         .pacing = config_.log_pacing,
+         .checkpoint = triggers,
+         .member = config_.ensemble.has_value()},
+        {.state = loader->visitor(), .on_state = on_state, .on_record = on_record, .preloaded = preloaded});
     if (!opened) return std::unexpected(opened.error());
+    if (loader) pass_state();
     storage_ = std::move(*opened);
     loading_ = storage_.checkpoint.get();
     if (storage_.initialized) spdlog::info("found the file initialize: this empty server belongs to a new ensemble");

@@ -15,6 +15,7 @@
 #include "server/log_holds.hpp"
 #include "server/monitor/four_letter_words.hpp"
 #include "server/progress_signal.hpp"
+#include "server/state_loader.hpp"
 #include "server/storage_progress.hpp"
 #include "storage/log/commit_delay.hpp"
 #include "storage/recovery.hpp"
@@ -37,9 +38,9 @@ Result<void> check_directories(const Config& config);
 
 /// Callbacks of StorageShell::open(), for the owner that creates the core.
 struct RecoveryCallbacks {
-    /// Receives the state of the checkpoint.
+    /// Receives the state of the checkpoint, or that at HotStart::committed.
     std::function<void(core::Recovered)> on_state;
-    /// Receives each record of the log after the checkpoint, in order. The core's PutCheckpoint outputs may be passed
+    /// Receives each record of the log after that state, in order. The core's PutCheckpoint outputs may be passed
     /// to carry_out() at once.
     std::function<void(core::LogRecovered)> on_record;
 };
@@ -49,8 +50,10 @@ public:
     /// All arguments must outlive the object.
     StorageShell(boost::asio::io_context& io, const Config& config, CoreFeed& feed);
 
-    /// Opens and locks the data directory, and reads the checkpoint and the log.
-    Result<void> open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers);
+    /// Opens and locks the data directory, and reads the checkpoint and the log. With a preload, an error may mean only
+    /// that this is outdated.
+    Result<void> open(const RecoveryCallbacks& callbacks, const storage::CheckpointTriggers& triggers,
+                      HotStart hot = {});
     /// Starts the threads of the storage. From now on the core gets inputs from here.
     void start();
 
@@ -85,6 +88,8 @@ public:
     [[nodiscard]] LogHolds& log_holds() { return log_holds_; }
     /// Also for images up to this zxid that the core still holds back for the log.
     void hurry_checkpoint(Zxid up_to) { zxid_hurried_ = up_to, storage_.checkpoint->hurry(); }
+    /// The installation of a snapshot replaces it.
+    [[nodiscard]] storage::Checkpoint& checkpoint() const { return *storage_.checkpoint; }
     void set_spare_memory(std::uint64_t bytes) { storage_.checkpoint->set_spare_memory(bytes); }
     /// See core::Backpressure.
     [[nodiscard]] int pressure_percent() const { return pressure_percent_; }
@@ -110,7 +115,7 @@ public:
 
     /// Makes all appended records durable and reports that to the core. Records that are appended later are ignored.
     void stop_log();
-    /// Writes the last batch of the checkpoint.
+    /// Writes the last batch of the checkpoint, unless that is held.
     void stop_checkpoint();
     /// After both: closes all files and unlocks the directory. No other call may follow.
     void close() { const auto closed = std::move(storage_); }

@@ -153,8 +153,10 @@ Life::End Life::serve_once() {
     std::optional<server::ServiceManager::Patience> patience(std::in_place, options_.service_manager);
     Result<std::unique_ptr<server::Runtime>> runtime;
     const auto open = [&] {
-        using enum server::Runtime::Start;
-        runtime = server::Runtime::open(config_, repairs_, inheritance_.handover.listening.empty() ? kCold : kHot);
+        std::optional<server::HotStart> hot;
+        if (!inheritance_.handover.listening.empty())
+            hot = server::HotStart{inheritance_.handover.zxid, std::move(inheritance_.preloaded)};
+        runtime = server::Runtime::open(config_, repairs_, std::move(hot));
         return runtime ? Result<void>() : std::unexpected(runtime.error());
     };
     server::SpaceWait wait(config_, options_.service_manager);
@@ -224,13 +226,14 @@ void Life::greet(std::uint16_t port, const admin::Admin& admin) {
 }
 
 Life::End Life::hand_over(server::takeover::Succession succession) {
-    auto& [successor, handover] = succession;
+    auto& [successor, handover, free_memory] = succession;
     if (stops_()) return successor.refuse("it was told to stop"), kExitNormal;
     const server::ServiceManager::Patience patience(options_.service_manager);
     options_.service_manager.status("another process takes over");
     if (const auto replaced = successor.hand_over(handover, config_.take_over_timeout, stops_); !replaced) {
         if (stops_()) return spdlog::info("{}", replaced.error().where), kExitNormal;
         spdlog::error("this process goes on: {}", replaced.error().where);
+        if (free_memory) free_memory();
         server::takeover::await_free_data(config_, stops_);
         inheritance_ = {std::move(handover)};
         return std::nullopt;
@@ -239,6 +242,8 @@ Life::End Life::hand_over(server::takeover::Succession succession) {
     options_.service_manager.pass_to(successor.process());
     spdlog::info("another process has taken this server's place");
     if (stops_()) successor.stop();
+    // At the exit, the kernel frees the tree much sooner than its destructor would.
+    [[gnu::used]] static const auto* const left_to_exit = new auto(std::move(free_memory));
     return kExitNormal;
 }
 

@@ -17,20 +17,24 @@ using std::chrono::steady_clock;
 
 constexpr milliseconds kSlowClientsPatience{200};  // all other clients wait meanwhile
 
-Departure::Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server)
+Departure::Departure(Successor successor, bool preloaded, const Config& config, const core::Core& core,
+                     net::ClientServer& server)
     : successor_(std::move(successor)),
       config_(config),
       core_(core),
       server_(server),
-      zxid_asked_(core.zxid_applied()),
+      preloaded_(preloaded),
+      zxid_awaited_(preloaded ? core.status().zxid_proposed : core.zxid_applied()),
       deadline_(steady_clock::now() + step_timeout(config)) {}
 
 Departure::State Departure::advance(Zxid checkpointed, const std::string& objection) {
     if (successor_.has_ended()) return refuse("the new process has ended");
     if (!objection.empty()) return refuse(objection);
     if (listening_.empty()) {
-        if (checkpointed < zxid_asked_)
-            return steady_clock::now() < deadline_ ? State::kWaiting : refuse("its checkpoint is not written in time");
+        if ((preloaded_ ? core_.zxid_applied() : checkpointed) < zxid_awaited_) {
+            if (steady_clock::now() < deadline_) return State::kWaiting;
+            return refuse(preloaded_ ? "requests stay in flight" : "its checkpoint is not written in time");
+        }
         if (listening_ = server_.pause(); listening_.empty()) return refuse("it has no descriptor left");
         deadline_ = steady_clock::now() + step_timeout(config_);
         slow_clients_until_ = steady_clock::now() + kSlowClientsPatience;

@@ -1,6 +1,7 @@
 // The running server's steps in a take-over (protocol.hpp), up to the moment at which it closes its data.
 //
 // Steps     1. It writes its checkpoint while it still serves. That shortens the pause, and shows that the disk works.
+//              After a preload it waits instead until it has applied all that the successor may have read in the log.
 //           2. It reads no more requests, and answers those in flight. Clients for which requests or events
 //              still wait after a moment have to reconnect.
 //           After either step it can still refuse, and then serves as before.
@@ -14,6 +15,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 namespace zabd::server::takeover {
@@ -21,14 +23,19 @@ namespace zabd::server::takeover {
 struct Succession {
     Successor successor;
     Handover handover;
+    /// After a preload there is room for both trees, so clients need not wait while this process frees its own. Call
+    /// this before the process loads it again. Empty: it is freed.
+    std::move_only_function<void()> free_memory{};
 };
 
 class Departure {
 public:
     enum class State : std::uint8_t { kWaiting, kDeclined, kQuiet };
 
-    /// The references must outlive the object. The caller has asked for a checkpoint of all that is applied.
-    Departure(Successor successor, const Config& config, const core::Core& core, net::ClientServer& server);
+    /// The references must outlive the object. Unless the successor has `preloaded`, the caller has asked for a
+    /// checkpoint of all that is applied.
+    Departure(Successor successor, bool preloaded, const Config& config, const core::Core& core,
+              net::ClientServer& server);
 
     /// Call it whenever something has happened, as long as it returns kWaiting. `checkpointed`: how far the checkpoint
     /// has come. `objection`: why the server cannot be replaced now; empty: it can.
@@ -47,7 +54,8 @@ private:
     const Config& config_;
     const core::Core& core_;
     net::ClientServer& server_;
-    Zxid zxid_asked_;                                 // applied when the successor asked
+    bool preloaded_;
+    Zxid zxid_awaited_;                               // in the first step
     net::ListeningSockets listening_;                 // empty before the second step
     std::chrono::steady_clock::time_point deadline_;  // of the step
     std::chrono::steady_clock::time_point slow_clients_until_;

@@ -1,6 +1,7 @@
 #include "server/takeover/predecessor.hpp"
 
 #include "base/text.hpp"
+#include "server/allocator.hpp"
 #include "server/takeover/processes.hpp"
 #include "server/takeover/protocol.hpp"
 #include "storage/data_dir_check.hpp"
@@ -18,6 +19,10 @@ namespace {
 
 std::unexpected<Error> goes_on(std::string_view why) {
     return failure(ErrorKind::kIo, fmt::format("the running server goes on: {}", why));
+}
+
+std::unexpected<Error> refuses(std::string_view why) {
+    return failure(ErrorKind::kIo, "the running server refuses: " + printable(why));
 }
 
 /// `holder`: see storage::lock_holder().
@@ -55,9 +60,83 @@ LocalLink::Outcome fetch_more_sockets(LocalLink& link, net::ListeningSockets& li
     return {};
 }
 
+/// The new process's side of a PreloadLease, which lasts no longer than this object.
+class Preloader {
+public:
+    Preloader(const Config& config, const std::function<bool()>& stops) : config_(config), stops_(stops) {}
+
+    /// nullptr: this process has to do without.
+    std::unique_ptr<PreloadedState> run() {
+        const auto holder = storage::lock_holder(config_.data_dir);
+        if (holder) link_ = LocalLink::connect(kPreloadSocket, config_.data_dir);
+        if (!holder || !link_ || !check_peer(link_->peer(), *holder)) return link_.reset(), nullptr;
+        link_->limit_waiting(kSteps * step_timeout(config_), stops_);
+        auto preloaded = load();
+        if (preloaded) return std::make_unique<PreloadedState>(std::move(*preloaded));
+        release_free_memory();
+        if (!refusal() && !stops_())
+            spdlog::info("no preload, so clients wait for a full start: {}", preloaded.error().where);
+        link_.reset();
+        return nullptr;
+    }
+
+    /// Why the running server does not want to be replaced at all, if it has said so.
+    const std::optional<std::string>& refusal() {
+        (void)check_lease();
+        return refusal_;
+    }
+
+private:
+    Result<PreloadedState> load() {
+        if (auto granted = receive_grant(); !granted) return std::unexpected(granted.error());
+        const auto began = std::chrono::steady_clock::now();
+        auto loader = std::make_unique<StateLoader>(config_.frame_bytes_max);
+        auto files = storage::preload({config_.data_dir, config_.log_dir},
+                                      {.state = loader->visitor(),
+                                       .on_state = std::bind_front(&StateLoader::end_checkpoint, loader.get()),
+                                       .on_record = std::bind_front(&StateLoader::apply, loader.get()),
+                                       .check_cancelled = [this] { return check_lease(); }});
+        if (!files) return std::unexpected(files.error());
+        spdlog::info("preloaded zxid={} checkpoint_zxid={} took_ms={}", hex(loader->zxid()),
+                     hex(files->checkpoint.zxid), (std::chrono::steady_clock::now() - began) / milliseconds{1});
+        return PreloadedState{std::move(*files), std::move(loader)};
+    }
+
+    Result<void> check_lease() {
+        if (stops_()) return failure(ErrorKind::kIo, "told to stop");
+        return link_ && link_->closed_by_peer() ? receive_grant() : Result<void>();
+    }
+
+    Result<void> receive_grant() {
+        const auto message = link_ ? receive_message(*link_) : std::unexpected(LocalLink::Failure::kClosed);
+        if (!message) return failure(ErrorKind::kIo, "the running server does not answer");
+        if (message->kind == kPreloadGranted) return {};
+        if (message->kind == kRefused) refusal_ = message->text;
+        return failure(ErrorKind::kIo, "the running server denies it: " + printable(message->text));
+    }
+
+    const Config& config_;
+    const std::function<bool()>& stops_;
+    std::optional<LocalLink> link_;
+    std::optional<std::string> refusal_;
+};
+
 }  // namespace
 
 Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const std::function<bool()>& stops) {
+    Preloader preloader(config, stops);
+    auto preloaded = preloader.run();
+    if (stops()) return std::nullopt;
+    if (const auto& why = preloader.refusal()) return refuses(*why);
+    auto inheritance = ask_for_clients(config, stops);
+    // A server that is told to stop between the two connections can refuse only on the first.
+    if (const auto& why = preloader.refusal()) return refuses(*why);
+    if (inheritance && *inheritance) (*inheritance)->preloaded = std::move(preloaded);
+    return inheritance;
+}
+
+Result<std::optional<Inheritance>> Predecessor::ask_for_clients(const Config& config,
+                                                                const std::function<bool()>& stops) {
     const auto holder = storage::lock_holder(config.data_dir);
     if (!holder) return spdlog::info("no server runs with this data directory: starting one"), std::nullopt;
     if (const auto why = why_irreplaceable(*holder); !why.empty()) return goes_on(why);  // 0.2.0 would agree
@@ -71,8 +150,7 @@ Result<std::optional<Inheritance>> Predecessor::ask(const Config& config, const 
     const auto timeout = kSteps * step_timeout(config);
     link->limit_waiting(timeout, stops);
     auto message = receive_message(*link);
-    if (message && message->kind != kHandover)
-        return failure(ErrorKind::kIo, "the running server refuses: " + printable(message->text));
+    if (message && message->kind != kHandover) return refuses(message->text);
     if (message) {
         auto handover = decode_handover(message->text, std::move(message->descriptors));
         if (!handover) return std::unexpected(handover.error());

@@ -6,6 +6,7 @@
 #include "base/result.hpp"
 #include "server/config/config.hpp"
 #include "server/local_socket.hpp"
+#include "server/state_loader.hpp"
 #include "server/takeover/handover.hpp"
 
 #include <functional>
@@ -17,9 +18,9 @@ struct Inheritance;
 
 class Predecessor {
 public:
-    /// Blocks until the running server has closed its data and sent its clients. nullopt: there is nothing to take
-    /// over, so this process starts as any other, unless `stops` has returned true. After an error the running server
-    /// goes on.
+    /// Preloads if it may, and blocks until the running server has closed its data and sent its clients. nullopt: there
+    /// is nothing to take over, so this process starts as any other, unless `stops` has returned true. After an error
+    /// the running server goes on.
     static Result<std::optional<Inheritance>> ask(const Config& config, const std::function<bool()>& stops);
 
     [[nodiscard]] bool has_ended() const { return link_.closed_by_peer(); }
@@ -28,6 +29,7 @@ public:
 
 private:
     explicit Predecessor(LocalLink link) : link_(std::move(link)) {}
+    static Result<std::optional<Inheritance>> ask_for_clients(const Config& config, const std::function<bool()>& stops);
 
     LocalLink link_;
 };
@@ -35,6 +37,7 @@ private:
 struct Inheritance {
     Handover handover;
     std::optional<Predecessor> predecessor{};  // nullopt: the handover is this process's own, or empty
+    std::unique_ptr<PreloadedState> preloaded{};
 };
 
 /// A process that has just ended, or one that looks at the lock, may hold it for a moment.

@@ -15,11 +15,11 @@
 namespace zabd::server::takeover {
 
 Result<void> TakeoverShell::inherit(Inheritance taken, const std::function<void(const core::Input&)>& step) {
-    auto& [handover, predecessor] = taken;
+    auto& handover = taken.handover;
     ZABD_ASSERT(!handover.listening.empty());
     const auto handed = handover.clients.size();
-    if (predecessor) {
-        auto arrival = Arrival::begin(std::move(*predecessor), handover, parts_.config, parts_.server);
+    if (taken.predecessor) {
+        auto arrival = Arrival::begin(std::move(*taken.predecessor), handover, parts_.config, parts_.server);
         if (!arrival) return std::unexpected(arrival.error());
         arrival_ = std::move(*arrival);
     }
@@ -43,6 +43,7 @@ void TakeoverShell::start() {
 
 void TakeoverShell::on_batch_end() {
     if (arrival_) boost::asio::post(parts_.io, [this] { advance_arrival(); });
+    if (preload_) boost::asio::post(parts_.io, [this] { advance_preload(); });
     if (departure_) boost::asio::post(parts_.io, [this] { advance_departure(); });
 }
 
@@ -58,6 +59,8 @@ void TakeoverShell::end(Result<void> outcome) {
 
 void TakeoverShell::cancel() {
     ended_ = true;
+    if (preload_) preload_->cancel();
+    preload_.reset();
     if (departure_) departure_->cancel();
     departure_.reset();
 }
@@ -76,6 +79,9 @@ void TakeoverShell::become_ready() {
                                 [this](LocalLink link) { on_successor(Successor(std::move(link))); });
     if (door) door_ = std::move(*door);
     if (!door) spdlog::warn("no other process can take this server's place while it runs: {}", door.error().where);
+    preload_door_ = LocalDoor::open(parts_.io, kPreloadSocket, parts_.config.data_dir, [this](LocalLink link) {
+                        on_preloader(Successor(std::move(link)));
+                    }).value_or(nullptr);
     parts_.on_ready();
 }
 
@@ -96,21 +102,41 @@ std::string TakeoverShell::why_not_now() const {
     return parts_.objection();
 }
 
-void TakeoverShell::on_successor(Successor successor) {
+std::string TakeoverShell::why_refused(const Successor& successor) {
     ZABD_ASSERT(!arrival_);
+    advance_preload();  // its process may just have given up
     for (const auto& why : {successor.objection(), why_irreplaceable()})
-        if (!why.empty()) return successor.refuse(why);
-    if (ended_) return successor.refuse("it is stopping");
-    if (departure_) return successor.refuse("another process is taking over");
+        if (!why.empty()) return why;
+    if (ended_) return "it is stopping";
+    if (departure_ || (preload_ && preload_->process() != successor.process())) return "another process is taking over";
     if (!parts_.service_manager.would_follow(successor.process()))
-        return successor.refuse("it is a service, which ends with its own processes. Send SIGUSR2 to the running one");
-    if (const auto could = parts_.check_reopening(); !could)
-        return successor.refuse("it could not go on if this process failed: " + could.error().where);
-    spdlog::info("process={} asks to take this server's place", successor.process());
-    departure_.emplace(std::move(successor), parts_.config, parts_.core, parts_.server);
+        return "it is a service, which ends with its own processes. Send SIGUSR2 to the running one";
+    const auto could = parts_.check_reopening();
+    return could ? "" : "it could not go on if this process failed: " + could.error().where;
+}
+
+void TakeoverShell::on_preloader(Successor successor) {
+    if (const auto why = why_refused(successor); !why.empty()) return successor.refuse(why);
+    if (const auto why = why_not_now(); !why.empty()) return successor.deny_preload(why);
+    if (!parts_.memory.fits_twice(parts_.config.log_segment_bytes))
+        return successor.deny_preload("its memory has no room for a second process");
+    parts_.reloads.extend_deadline(successor.process());
     parts_.feed.give(core::FlushImages{});
     parts_.feed.settle();
-    parts_.storage.hurry_checkpoint(parts_.core.zxid_applied());
+    preload_.emplace(std::move(successor), parts_.config, parts_.storage, parts_.memory);
+}
+
+void TakeoverShell::advance_preload() {
+    if (preload_ && !ended_ && !preload_->advance(why_not_now())) preload_.reset();
+}
+
+void TakeoverShell::on_successor(Successor successor) {
+    if (const auto why = why_refused(successor); !why.empty()) return successor.refuse(why);
+    spdlog::info("process={} asks to take this server's place", successor.process());
+    departure_.emplace(std::move(successor), has_preload(), parts_.config, parts_.core, parts_.server);
+    parts_.feed.give(core::FlushImages{});
+    parts_.feed.settle();
+    if (!has_preload()) parts_.storage.hurry_checkpoint(parts_.core.zxid_applied());
 }
 
 void TakeoverShell::advance_departure() {

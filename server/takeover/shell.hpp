@@ -1,15 +1,17 @@
 // A runtime's part in take-overs (protocol.hpp): first as the new process, later as the running one.
 //
 // States    arriving, if there is a predecessor; then it waits for successors; departing, while one takes over. A
-//           departure may be refused, and another one may follow.
+//           departure may be refused, and another one may follow. A preload begins before its departure.
 // Threads   the io thread only.
 #pragma once
 
 #include "server/local_socket.hpp"
+#include "server/reload_signals.hpp"
 #include "server/service_manager.hpp"
 #include "server/storage_shell.hpp"
 #include "server/takeover/arrival.hpp"
 #include "server/takeover/departure.hpp"
+#include "server/takeover/preload_lease.hpp"
 
 #include <functional>
 #include <memory>
@@ -28,10 +30,12 @@ public:
         CoreFeed& feed;
         net::ClientServer& server;
         StorageShell& storage;
+        MemoryShell& memory;
+        ReloadSignals& reloads;
         const ServiceManager& service_manager;
         /// A reason of the runtime's own why it cannot be replaced now. Empty: none.
         std::function<std::string()> objection;
-        /// Asked once for each successor: whether this process could open everything again if that one fails.
+        /// Asked for each successor: whether this process could open everything again if that one fails.
         std::function<Result<void>()> check_reopening;
         /// The ports are this process's. If it has taken over, it also serves.
         std::function<void()> on_ready;
@@ -53,20 +57,25 @@ public:
     /// The clients and the service are still the predecessor's.
     [[nodiscard]] bool arrives() const { return arrival_.has_value(); }
     [[nodiscard]] bool departs() const { return departure_.has_value(); }
+    [[nodiscard]] bool has_preload() const { return preload_.has_value(); }
     /// Why no process can ever take this one's place. Empty: one can.
     [[nodiscard]] std::string why_irreplaceable() const;
 
     /// The server stops: no step follows, and successors are refused.
     void cancel();
     /// When the runtime's loop has ended. No successor is heard any more.
-    void close_door() { door_.reset(); }
+    void close_door() { door_.reset(), preload_door_.reset(); }
     /// When the log is closed. nullopt: no process takes over.
     [[nodiscard]] std::optional<Succession> finish();
 
 private:
     void become_ready();
+    /// Empty: it is not refused.
+    [[nodiscard]] std::string why_refused(const Successor& successor);
+    void on_preloader(Successor successor);
     void on_successor(Successor successor);
     void advance_arrival();
+    void advance_preload();
     void advance_departure();
     void end(Result<void> outcome);
     [[nodiscard]] bool serves() const;
@@ -74,7 +83,9 @@ private:
 
     Parts parts_;
     std::unique_ptr<LocalDoor> door_;
+    std::unique_ptr<LocalDoor> preload_door_;
     std::optional<Arrival> arrival_;
+    std::optional<PreloadLease> preload_;
     std::optional<Departure> departure_;
     bool ended_ = false;
 };

@@ -1,7 +1,6 @@
 #include "server/takeover/successor.hpp"
 
 #include "base/assert.hpp"
-#include "server/takeover/protocol.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -19,8 +18,8 @@ std::string Successor::objection() const {
     return {};
 }
 
-void Successor::refuse(const std::string& why) {
-    if (link_.send({&kRefused, 1})) (void)link_.send_text(why);
+void Successor::tell(char kind, const std::string& text) {
+    if (link_.send({&kind, 1})) (void)link_.send_text(text);
 }
 
 Result<void> Successor::hand_over(Handover& handover, std::chrono::milliseconds timeout, std::function<bool()> stops) {

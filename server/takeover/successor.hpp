@@ -4,6 +4,7 @@
 #include "base/result.hpp"
 #include "server/local_socket.hpp"
 #include "server/takeover/handover.hpp"
+#include "server/takeover/protocol.hpp"
 
 #include <chrono>
 #include <csignal>
@@ -21,7 +22,9 @@ public:
     /// Why it must not get the clients, whatever this server does now. Empty: it may.
     [[nodiscard]] std::string objection() const;
 
-    void refuse(const std::string& why);
+    void refuse(const std::string& why) { tell(kRefused, why); }
+    void grant_preload() { tell(kPreloadGranted, ""); }
+    void deny_preload(const std::string& why) { tell(kPreloadDenied, why); }
     /// Blocks until the successor serves; this process must then end. After `timeout`, or as soon as `stops` returns
     /// true, it kills the successor. After an error `handover` has the clients with which this process may go on.
     Result<void> hand_over(Handover& handover, std::chrono::milliseconds timeout, std::function<bool()> stops);
@@ -29,6 +32,7 @@ public:
     void stop() const { signal(SIGTERM); }
 
 private:
+    void tell(char kind, const std::string& text);
     LocalLink::Outcome send(const Handover& handover);
     LocalLink::Outcome await_confirmation(const Handover& handover);
     void signal(int number) const;

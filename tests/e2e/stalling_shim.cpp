@@ -1,8 +1,10 @@
 // To be preloaded into a server: one kind of call hangs. The file that ZABD_STALL_FILE names says which, as long as it
 // exists: the call, and a part of the path of its file, as in "fsync /archive". A call that begins to hang creates a
-// file with ".reached" after that name. Of the calls on sockets, only those on Unix stream sockets count.
+// file with ".reached" after that name. Of the calls on sockets, only those on Unix stream sockets count. For send()
+// the second word is a part of the bytes, and for connect() a part of the address.
 #include "tests/e2e/shim.hpp"
 
+#include <fcntl.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 
@@ -16,21 +18,23 @@ namespace {
 
 using zabd::shim::next_of;
 
-bool is_ordered(const char* file, std::string_view call, int descriptor) {
+bool is_ordered(const char* file, std::string_view call, std::string_view subject) {
     std::string ordered, part;
     std::ifstream(file) >> ordered >> part;
-    return ordered == call && zabd::shim::path_of(descriptor).contains(part);
+    return ordered == call && subject.contains(part);
 }
 
-void stall(std::string_view call, int descriptor) {
+void stall(std::string_view call, std::string_view subject) {
     const char* file = std::getenv("ZABD_STALL_FILE");
     const int errno_before = errno;
-    if (file != nullptr && is_ordered(file, call, descriptor)) {
+    if (file != nullptr && is_ordered(file, call, subject)) {
         std::ofstream(std::string(file) + ".reached").close();
-        while (is_ordered(file, call, descriptor)) ::usleep(10'000);
+        while (is_ordered(file, call, subject)) ::usleep(10'000);
     }
     errno = errno_before;
 }
+
+void stall(std::string_view call, int descriptor) { stall(call, zabd::shim::path_of(descriptor)); }
 
 int option_of(int socket, int name) {
     int value = 0;
@@ -39,8 +43,8 @@ int option_of(int socket, int name) {
     return value;
 }
 
-void stall_if_local(std::string_view call, int socket) {
-    if (option_of(socket, SO_DOMAIN) == AF_UNIX && option_of(socket, SO_TYPE) == SOCK_STREAM) stall(call, socket);
+void stall_if_local(std::string_view call, int socket, std::string_view subject = {}) {
+    if (option_of(socket, SO_DOMAIN) == AF_UNIX && option_of(socket, SO_TYPE) == SOCK_STREAM) stall(call, subject);
 }
 
 }  // namespace
@@ -62,9 +66,20 @@ int flock(int descriptor, int how) noexcept {
     return stall("flock", descriptor), next(descriptor, how);
 }
 
+int posix_fadvise(int descriptor, off_t offset, off_t bytes, int advice) noexcept {
+    static auto* const next = next_of<int(int, off_t, off_t, int)>("posix_fadvise");
+    return stall("posix_fadvise", descriptor), next(descriptor, offset, bytes, advice);
+}
+
+int connect(int socket, const sockaddr* address, socklen_t size) {
+    static auto* const next = next_of<int(int, const sockaddr*, socklen_t)>("connect");
+    stall_if_local("connect", socket, {reinterpret_cast<const char*>(address), size});
+    return next(socket, address, size);
+}
+
 ssize_t send(int socket, const void* bytes, size_t size, int flags) {
     static auto* const next = next_of<ssize_t(int, const void*, size_t, int)>("send");
-    return stall_if_local("send", socket), next(socket, bytes, size, flags);
+    return stall_if_local("send", socket, {static_cast<const char*>(bytes), size}), next(socket, bytes, size, flags);
 }
 
 ssize_t sendmsg(int socket, const msghdr* message, int flags) {

@@ -96,7 +96,9 @@ class Stall:
         server.add_environment(LD_PRELOAD=os.environ["ZABD_STALLING_SHIM"], ZABD_STALL_FILE=str(self._file))
 
     def at(self, call: str) -> None:
-        self._file.write_text(call)
+        staged = self._file.with_suffix(".next")     # a process that hangs must not see an empty file
+        staged.write_text(call)
+        staged.replace(self._file)
 
     def await_reached(self) -> None:
         eventually(pathlib.Path(f"{self._file}.reached").exists)

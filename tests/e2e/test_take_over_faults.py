@@ -19,7 +19,7 @@ from writers import lost
 # Who is at which call (stalling_shim.cpp).
 STEPS = {
     "writing-the-checkpoint": ("old", "fdatasync data.mdb"),
-    "closed": ("old", "send"),
+    "closed": ("old", "send h"),
     "sending-sockets": ("old", "sendmsg"),
     "receiving-sockets": ("new", "recvmsg"),
     "opening-the-data": ("new", "fdatasync"),

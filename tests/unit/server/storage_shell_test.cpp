@@ -4,6 +4,7 @@
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
 #include "tests/waiting.hpp"
+#include "wire/txns.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -24,7 +25,8 @@ Bytes text(const std::string& value) { return Bytes::copy_of(value); }
 /// A storage whose core is this test: what it is told is kept.
 class Disk final : public CoreFeed {
 public:
-    explicit Disk(const std::filesystem::path& directory, bool member = false) : config_(config_in(directory, member)) {
+    explicit Disk(const std::filesystem::path& directory, bool member = false, Zxid committed = {})
+        : config_(config_in(directory, member)) {
         spdlog::set_level(spdlog::level::off);
         const auto on_state = [this](core::Recovered found) {
             recovered.emplace(std::move(found));
@@ -32,7 +34,7 @@ public:
         };
         const auto on_record = [this](core::LogRecovered record) { records.push_back(record.zxid); };
         const auto open = [&] {
-            return shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint);
+            return shell.open({.on_state = on_state, .on_record = on_record}, config_.checkpoint, {committed});
         };
         auto opened = open();
         if (member && !opened && opened.error().code == ErrorKind::kDamaged) {  // as Runtime::open() does
@@ -105,6 +107,12 @@ private:
 public:
     StorageShell shell{io_, config_, *this};  // below what it uses
 };
+
+LogRecord session_opened_at(Zxid zxid) {
+    const wire::TxnHeader header{
+        .session = static_cast<SessionId>(zxid.value), .zxid = zxid, .type = wire::OpCode::kCreateSession};
+    return {zxid, text(wire::encoded(header) + wire::encoded(wire::CreateSessionTxn{4000}))};
+}
 
 /// The images of a state with the node /a.
 StateImages images_of_one_node(Zxid zxid) {
@@ -208,4 +216,31 @@ TEST_CASE("a member whose log is damaged begins anew, without a history", "[serv
     CHECK(disk.recovered->fresh);
     CHECK_FALSE(disk.recovered->hard_state.has_history);
     CHECK(disk.recovered->hard_state.accepted_epoch == 4);
+}
+
+TEST_CASE("a hot start applies what is committed, and the next checkpoint has that", "[server][preload]") {
+    const storage::TemporaryDirectory directory;
+    {
+        Disk disk(directory.path(), true);
+        for (const auto zxid : {Zxid::of(1, 1), Zxid::of(2, 1), Zxid::of(3, 1), Zxid::of(3, 2)})
+            disk.carry_out(core::AppendToLog{zxid, session_opened_at(zxid).txn});
+    }
+    CHECK(Disk(directory.path(), true, Zxid::of(1, 1)).records.size() == 3);
+    for (const auto committed : {Zxid::of(3, 1), Zxid{}}) {
+        const Disk disk(directory.path(), true, committed);
+        CHECK(disk.recovered->zxid == Zxid::of(3, 1));
+        CHECK(disk.recovered->sessions.size() == 3);
+        CHECK(disk.recovered->epoch_ends == std::vector{Zxid::of(1, 1), Zxid::of(2, 1)});
+        CHECK(disk.records == std::vector{Zxid::of(3, 2)});
+    }
+}
+
+TEST_CASE("a preload that has applied more than the old process is refused", "[server][preload]") {
+    const storage::TemporaryDirectory directory;
+    auto preloaded = std::make_unique<PreloadedState>();
+    preloaded->loader = std::make_unique<StateLoader>(1 << 20);
+    for (const auto zxid : {Zxid::of(1, 1), Zxid::of(1, 2)}) preloaded->loader->apply(session_opened_at(zxid));
+    const auto opened = Disk(directory.path()).shell.open({}, {}, {Zxid::of(1, 1), std::move(preloaded)});
+    REQUIRE_FALSE(opened);
+    CHECK(opened.error().where == "zxid=0x100000002 is not known to be committed");
 }
