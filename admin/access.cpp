@@ -130,6 +130,8 @@ AccessRole anonymous_role_of(const server::Config& config) {
 
 }  // namespace
 
+void Access::follow(const server::Config& config) { anonymous_role_ = anonymous_role_of(config); }
+
 Access::Access(const server::Config& config)
     : config_(config.admin),
       proxies_(config.admin.trusted_proxies),

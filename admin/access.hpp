@@ -44,6 +44,8 @@ public:
     static constexpr std::chrono::milliseconds kForgetAfter{60'000};
 
     explicit Access(const server::Config& config);
+    /// After a reconfig, which may have closed the last port for anonymous clients.
+    void follow(const server::Config& config);
 
     [[nodiscard]] const TrustedProxies& proxies() const { return proxies_; }
     /// Refuses requests with a foreign Host header, and requests made by another site's page. nullopt: accepted.

@@ -238,7 +238,10 @@ struct Admin::Impl final : public server::RuntimeObserver {
     void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {
-        asio::post(io, [this, members] { config.set_members(members); });
+        asio::post(io, [this, members] {
+            config.set_members(members);
+            access.follow(config);
+        });
     }
     void on_message(wire::MemberMessage message) override { member_queries.receive(std::move(message)); }
     void on_hangup() override { audit->reopen(); }

@@ -81,8 +81,8 @@ public:
     /// Frees the tree of a core that gets no more inputs, but that others still refer to.
     void abandon();
 
-    /// Without the warnings that need files or a date.
-    [[nodiscard]] wire::HealthRecord health() const;
+    /// Without the warnings that need files or a date. Nodes are named as by Inspector::public_path().
+    [[nodiscard]] wire::HealthRecord health(bool admits_anonymous = false) const;
     /// All figures, in O(1).
     [[nodiscard]] Status status() const;
     // Some of them, for callers that need them at every turn.

@@ -79,7 +79,7 @@ void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto
 
 }  // namespace
 
-HealthRecord Core::health() const {
+HealthRecord Core::health(bool admits_anonymous) const {
     const auto& pipeline = impl_->pipeline_;
     const auto& zab = pipeline.zab();
     const auto figures = status();
@@ -97,10 +97,8 @@ HealthRecord Core::health() const {
     if (figures.digest_mismatches != 0)
         record.warnings.push_back({wire::WarningKind::kDamage,
                                    "the tree has differed from that of a ZooKeeper leader. See this server's log"});
-    // As far as an unauthenticated client could find the node.
-    add_node_warnings(record, pipeline.state().tree, [this](const std::string& path) {
-        const bool may_list = impl_->options_.enforced_schemes.empty() && is_whole();
-        const auto shown = may_list ? inspect().shown_path(path, {}) : std::string(kHiddenRest);
+    add_node_warnings(record, pipeline.state().tree, [&](const std::string& path) {
+        const auto shown = inspect().public_path(path, admits_anonymous);
         if (!shown.ends_with(kHiddenRest)) return printable(shown);
         return printable(shown.substr(0, shown.size() - kHiddenRest.size())) + "/...";
     });

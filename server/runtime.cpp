@@ -92,7 +92,7 @@ private:
         [[nodiscard]] const core::Core& core() const override { return *impl_.core_; }
         [[nodiscard]] ServerFigures figures() const override { return impl_.figures(); }
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
-            auto record = core().health();
+            auto record = core().health(!impl_.config_.requires_authentication());
             impl_.health_.complete(record, figures(), age_max);
             return record;
         }

@@ -86,9 +86,8 @@ std::string prometheus_text(const server::Metrics& metrics) {
 }  // namespace
 
 asio::awaitable<http::Response> metrics_reply(Services& services) {
-    // With TLS a certificate may be all that protects the tree, and a scraper may have none.
-    auto query = [may_name = !services.config.serves_tls()](server::QueryContext& context) {
-        return context.core().inspect().namespace_loads(may_name);
+    auto query = [admits_anonymous = !services.config.requires_authentication()](server::QueryContext& context) {
+        return context.core().inspect().namespace_loads(admits_anonymous);
     };
     auto namespaces = co_await ask(services.queries, query);
     const auto state = co_await state_of(services);

@@ -48,6 +48,11 @@ std::string Inspector::shown_path(std::string_view path, znode::Identities who) 
     return core::shown_path(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), path);
 }
 
+std::string Inspector::public_path(std::string_view path, bool admits_anonymous) const {
+    const bool may_list = admits_anonymous && core_.is_whole() && core_.residence() == Residence::kInMemory;
+    return may_list ? shown_path(path, {}) : std::string(kHiddenRest);
+}
+
 NamedNodes<znode::Ephemerals::Key> Inspector::ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                std::size_t max, znode::Identities who) const {
     return core::ephemerals_named(WalkContext::of(core_.impl_->pipeline_, core_.impl_->options_, who), test, from, max);
@@ -66,10 +71,9 @@ std::optional<WallTime> Inspector::first_in_line_since(std::string_view path) co
 
 PathLoads Inspector::path_loads() const { return core_.impl_->clients_.loads().paths(); }
 
-NamespaceLoads Inspector::namespace_loads(bool may_name) const {
+NamespaceLoads Inspector::namespace_loads(bool admits_anonymous) const {
     constexpr std::string_view kAnyChild = "/zookeeper";
-    const bool named = may_name && core_.impl_->options_.enforced_schemes.empty() &&
-                       core_.residence() == Residence::kInMemory && shown_path(kAnyChild, {}) != kHiddenRest;
+    const bool named = public_path(kAnyChild, admits_anonymous) != kHiddenRest;
     return core_.impl_->clients_.loads().namespaces().all(named);
 }
 

@@ -103,6 +103,8 @@ public:
     /// The path as far as the identities could find it by listing nodes, and then kHiddenRest. That also stands for
     /// what is below a missing node, which may have had an ACL that hid it.
     [[nodiscard]] std::string shown_path(std::string_view path, znode::Identities who) const;
+    /// The same for texts that need no credentials. `admits_anonymous`: a client port lets in clients that have none.
+    [[nodiscard]] std::string public_path(std::string_view path, bool admits_anonymous) const;
     /// Ephemerals with such a name that a walk would list. Looks at `max` of all ephemerals.
     [[nodiscard]] NamedNodes<znode::Ephemerals::Key> ephemerals_named(NameTest test, znode::Ephemerals::Key from,
                                                                       std::size_t max, znode::Identities who) const;
@@ -126,8 +128,8 @@ public:
     [[nodiscard]] WatchesAnswer watches_page(WatchCursor from, std::size_t max, std::size_t bytes_max = SIZE_MAX) const;
     [[nodiscard]] std::vector<LearnerView> learners() const;
     [[nodiscard]] PathLoads path_loads() const;
-    /// They have names only if `may_name`, and if an unauthenticated client could list the root.
-    [[nodiscard]] NamespaceLoads namespace_loads(bool may_name) const;
+    /// They have names only if public_path() shows the children of the root.
+    [[nodiscard]] NamespaceLoads namespace_loads(bool admits_anonymous) const;
     /// The period before this one, and this one so far.
     [[nodiscard]] std::array<PeriodLoads, 2> client_loads() const;
     /// Secret: a client that knows the password can take over the session.

@@ -232,7 +232,8 @@ def test_namespaces_are_named_only_if_anybody_could_list_them(
             link.result(Op.CREATE, wire.create(path))
         link.call(Op.EXISTS, wire.exists("/missing/a"))
         link.result(Op.SET_ACL, wire.set_acl("/", [(31, "ip", "127.0.0.1")] if guard == "acl" else wire.OPEN_ACL))
-        assert writes_by_namespace(server) == ({"(other)": 6} if guard else {"app": 2, "(other)": 4})
+        hidden = guard and guard != "tls"       # the plain port beside it lets anybody list them
+        assert writes_by_namespace(server) == ({"(other)": 6} if hidden else {"app": 2, "(other)": 4})
 
 
 def test_namespaces_are_bounded_and_deleted_ones_make_room(tmp_path: pathlib.Path) -> None:
