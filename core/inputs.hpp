@@ -179,6 +179,12 @@ struct ElectionFrame {
     ServerId from{};
     std::string_view payload;
 };
+/// Answers CheckLine, with its link and number.
+struct LineChecked {
+    LinkId link{};
+    std::uint64_t number = 0;
+    std::string_view objection{};  // empty: none
+};
 
 using zab::DialFailed;
 using zab::ElectionLink;
@@ -204,6 +210,6 @@ using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFul
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
-                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown>;
+                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown, LineChecked>;
 
 }  // namespace zabd::core

@@ -74,7 +74,6 @@ struct Options {
     std::size_t voters_min = 2;      // after a reconfig
     bool standalone_enabled = true;  // false: a single voter is an ensemble
     bool multi_address = false;      // a reconfig may give a server several addresses
-    Bytes listeners{};               // core/ensemble/listeners.hpp, encoded. Null: not known
     /// False: sessions that began on this server cannot create ephemerals, like ZooKeeper's local ones without upgrades.
     bool own_sessions_make_ephemerals = true;
     wire::ZookeeperDialect zookeeper;  // holds while a ZooKeeper server is a member

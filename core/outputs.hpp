@@ -83,6 +83,12 @@ struct SendElection {
     std::size_t size = 0;
     bool if_idle = false;  // instead: only if there is a link on which nothing waits
 };
+/// Asks whether this server could serve with its line among these members. Answered by LineChecked, at any later time.
+struct CheckLine {
+    LinkId link{};  // to the leader that asks; kNone: this server leads
+    std::uint64_t number = 0;
+    std::string members;
+};
 
 using zab::CloseLink;
 using zab::DialLeader;
@@ -168,7 +174,7 @@ using Output = std::variant<SendToClient, CloseClient, PauseClient, AwaitSent, C
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
                             SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            LookupAnswered, DistrustData, Event, LimitHit, Audited>;
+                            LookupAnswered, DistrustData, Event, LimitHit, Audited, CheckLine>;
 
 struct Outputs {
     std::vector<Output> items;

@@ -29,7 +29,6 @@ zab::Options zab_options(const Options& options, const session::Table& sessions)
             .reconfigurable = options.reconfig_enabled && !options.config_text.empty(),
             .standalone_enabled = options.standalone_enabled,
             .multi_address = options.multi_address,
-            .listeners = options.listeners,
             .zookeeper = options.zookeeper,
             .priority = options.leader_priority,
             .repairs = options.repairs,

@@ -58,6 +58,9 @@ public:
     void submit(const Asker& asker, const Proposer::Operation& operation, Outputs& out);
     /// This server has lost the leadership: forget its proposals in flight. They may still be committed, or not.
     void discard_proposals() { proposer_.discard(); }
+    /// Meanwhile may_prepare() is false.
+    void pause_proposals(bool paused) { proposals_paused_ = paused; }
+    [[nodiscard]] bool may_reconfig(const Asker& asker) { return proposer_.may_reconfig(asker); }
     [[nodiscard]] const Proposer& proposer() const { return proposer_; }
 
     // --- the log ---
@@ -112,7 +115,7 @@ public:
     }
 
     // --- what clients' requests ask of proposer() and machine() ---
-    [[nodiscard]] bool may_prepare() const { return proposer_.may_prepare(); }
+    [[nodiscard]] bool may_prepare() const { return !proposals_paused_ && proposer_.may_prepare(); }
     [[nodiscard]] bool accepts(SessionId session) const { return proposer_.accepts(session); }
     [[nodiscard]] bool knows(SessionId session) const { return proposer_.knows(session); }
     [[nodiscard]] const Proposals& in_flight() const { return proposer_.in_flight(); }
@@ -156,6 +159,7 @@ private:
     std::vector<zab::Output> zab_outputs_;  // outputs of zab that are being carried out
     bool carrying_out_ = false;
     bool abandoned_ = false;
+    bool proposals_paused_ = false;
     Unapplied unapplied_;           // while the state is not whole, the first one is half applied
     std::size_t prefetched_ = 0;    // so many of them have their nodes in the cache
     bool deliveries_held_ = false;  // as zab was last told

@@ -84,6 +84,7 @@ public:
     [[nodiscard]] bool accepts(SessionId session) const;
     /// The session is open or a proposal in flight opens it, even if another proposal closes it.
     [[nodiscard]] bool knows(SessionId session) const;
+    [[nodiscard]] bool may_reconfig(const Asker& asker) { return preparer_.may_reconfig(asker.identities); }
     [[nodiscard]] const Proposals& in_flight() const { return in_flight_; }
     [[nodiscard]] const znode::Overlay& overlay() const { return preparer_.overlay(); }
     /// How many transactions were prepared since the start.

@@ -1,15 +1,46 @@
 #include "server/members_shell.hpp"
 
+#include "server/config/listeners.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <fmt/ranges.h>
 #include <spdlog/spdlog.h>
 
+#include <system_error>
 #include <utility>
 
 namespace zabd::server {
 
-MembersShell::MembersShell(Config& config) : config_(config) {
+MembersShell::MembersShell(boost::asio::io_context& io, Config& config, CoreFeed& feed)
+    : io_(io), config_(config), feed_(feed) {
     if (config.ensemble && wire::version_in(config.ensemble->config_text) == Zxid{})
         voters_of_file_ = config.ensemble->membership.voters();
+}
+
+void MembersShell::carry_out(const core::CheckLine& check) {
+    const auto members = zab::Configuration::parse(check.members);
+    if (!members) return answer(check, members.error().where);
+    if (checking_.exchange(true)) return answer(check, "the check of an earlier line still runs. Try again");
+    auto next = config_;
+    next.set_members(*members);
+    try {
+        check_ = std::async(std::launch::async, [this, check, running = config_, next = std::move(next)] {
+            const auto possible = check_move(running, next);
+            checking_ = false;
+            answer(check, possible ? "" : possible.error().where);
+        });
+    } catch (const std::system_error& error) {
+        checking_ = false;
+        answer(check, std::string("there is no thread to check the line: ") + error.what());
+    }
+}
+
+void MembersShell::answer(const core::CheckLine& check, std::string objection) {
+    boost::asio::post(io_, [this, link = check.link, number = check.number, objection = std::move(objection)] {
+        feed_.give(core::LineChecked{link, number, objection});
+        feed_.settle();
+    });
 }
 
 bool MembersShell::follow(const zab::Members& members, PeerShell& peers) {

@@ -1,30 +1,42 @@
-// Carries out a change of the members: in the configuration, the links and ZooKeeper's files.
+// Checks a change of the members, and carries it out: in the configuration, the links and ZooKeeper's files.
 //
 // Threads   the io thread only. Other threads must not read the members or the client port of the configuration.
+//           A check runs on a thread of its own, for which the destructor waits.
 #pragma once
 
 #include "server/members_export.hpp"
 #include "server/peer_shell.hpp"
 #include "zab/members.hpp"
 
+#include <atomic>
+#include <future>
 #include <optional>
 #include <set>
+#include <string>
 
 namespace zabd::server {
 
 class MembersShell {
 public:
-    /// The configuration must outlive the object.
-    explicit MembersShell(Config& config);
+    /// The arguments must outlive the object.
+    MembersShell(boost::asio::io_context& io, Config& config, CoreFeed& feed);
 
+    void carry_out(const core::CheckLine& check);
     /// Returns whether the committed members have another version than at the last call.
     bool follow(const zab::Members& members, PeerShell& peers);
 
 private:
+    /// From any thread.
+    void answer(const core::CheckLine& check, std::string objection);
+
+    boost::asio::io_context& io_;
     Config& config_;
+    CoreFeed& feed_;
     std::optional<MembersExport> export_;  // has a thread, which servers with fixed members do not need
     std::optional<Zxid> version_;
     std::set<ServerId> voters_of_file_;  // until they were compared; empty: it is a dynamic file, with a version
+    std::atomic<bool> checking_ = false;
+    std::future<void> check_;
 };
 
 }  // namespace zabd::server

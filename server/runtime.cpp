@@ -142,6 +142,7 @@ private:
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
+    void carry_out(core::CheckLine& output) { members_.carry_out(output); }
     void move_client_ports();
     void join_ensemble();
     void carry_out(core::Audited& output) {
@@ -180,7 +181,7 @@ private:
     ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
-    MembersShell members_{config_};
+    MembersShell members_{io_, config_, *this};
     ClientPorts client_ports_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;

@@ -12,8 +12,8 @@ using Status = StreamDecoder::Status;
 bool known_type(std::int32_t type) {
     return (type >= static_cast<std::int32_t>(PacketType::kRequest) &&
             type <= static_cast<std::int32_t>(PacketType::kInformAndActivate)) ||
-           type == static_cast<std::int32_t>(PacketType::kAlive) ||
-           type == static_cast<std::int32_t>(PacketType::kMembers);
+           (type >= static_cast<std::int32_t>(PacketType::kAlive) &&
+            type <= static_cast<std::int32_t>(PacketType::kLineChecked));
 }
 
 /// Fields of an encoded packet, with views into its bytes.

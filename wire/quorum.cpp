@@ -20,7 +20,7 @@ constexpr std::int32_t kFlagReconfigures = 256;
 constexpr std::int32_t kFlagRecorded = 512;
 constexpr std::int32_t kFlagMultiAddress = 1024;
 constexpr std::int32_t kFlagTimelines = 2048;
-constexpr std::int32_t kFlagListeners = 4096;
+constexpr std::int32_t kFlagChecksLines = 4096;
 constexpr std::int32_t kProtocolOldest = 1;
 constexpr std::int32_t kLearnerInfoBytes = 20;  // server, protocol, version of the members
 
@@ -81,18 +81,16 @@ Bytes encoded_info(const LearnerInfo& info) {
     encoder.put_int(info.protocol);
     encoder.put_long(info.config_version);
     if (info.zabd) {
-        const bool tells_listeners = info.recorded && !info.listeners.null();
         put_extension(encoder, kFlagZabd | (info.no_history ? kFlagNoHistory : 0) |
                                    (info.provisional ? kFlagProvisional : 0) | (info.mixed ? kFlagMixed : 0) |
                                    (info.intact ? kFlagIntact : 0) | (info.knows_alive ? kFlagKnowsAlive : 0) |
                                    (info.reconfigures ? kFlagReconfigures : 0) | (info.recorded ? kFlagRecorded : 0) |
                                    (info.multi_address ? kFlagMultiAddress : 0) |
-                                   (tells_listeners ? kFlagListeners : 0) |
+                                   (info.checks_lines ? kFlagChecksLines : 0) |
                                    (info.keeps_timelines ? kFlagTimelines : 0) | info.priority << kPriorityShift);
         if (info.ensemble != 0 || info.recorded) encoder.put_long(static_cast<std::int64_t>(info.ensemble));
         if (info.recorded) encode(out, *info.recorded);
-        if (tells_listeners || (info.recorded && info.history != HistoryId::kNone)) encode(encoder, info.history);
-        if (tells_listeners) encoder.put_counted(info.listeners.view());
+        if (info.recorded && info.history != HistoryId::kNone) encode(encoder, info.history);
     }
     return Bytes::copy_of(out);
 }
@@ -131,16 +129,13 @@ std::optional<LearnerInfo> decode_learner_info(std::string_view data) {
     info.reconfigures = (flags & kFlagReconfigures) != 0;
     info.multi_address = (flags & kFlagMultiAddress) != 0;
     info.keeps_timelines = (flags & kFlagTimelines) != 0;
+    info.checks_lines = (flags & kFlagChecksLines) != 0;
     info.priority = static_cast<std::uint8_t>(flags >> kPriorityShift);
     if (info.zabd && in.rest().size() >= sizeof info.ensemble)
         info.ensemble = static_cast<std::uint64_t>(in.get_long());
     if ((flags & kFlagRecorded) == 0) return info;
     info.recorded = decode_recorded_epochs(in.rest());
     info.history = decoded_after_epochs<HistoryId>(in.rest());
-    if ((flags & kFlagListeners) == 0) return info;
-    (void)in.get_long();  // the epochs
-    (void)in.get_long();  // the history
-    if (const auto listeners = in.get_counted(); listeners && !in.failed()) info.listeners = Bytes::copy_of(*listeners);
     return info;
 }
 

@@ -42,8 +42,10 @@ enum class PacketType : std::int32_t {
     kLeaderInfo = 17,
     kAckEpoch = 18,
     kInformAndActivate = 19,
-    kAlive = 0x7a616264,    // between zabd servers: the sender is alive
-    kMembers = 0x7a616265,  // to a zabd learner that reconfigures: the committed members, as text
+    kAlive = 0x7a616264,        // between zabd servers: the sender is alive
+    kMembers = 0x7a616265,      // to a zabd learner that reconfigures: the committed members, as text
+    kCheckLine = 0x7a616266,    // to a learner that checks lines: the next members, as text. The zxid numbers the check
+    kLineChecked = 0x7a616267,  // its answer, with that number: an objection, or nothing
 };
 
 struct QuorumPacket {
@@ -92,8 +94,7 @@ struct LearnerInfo {
     std::optional<RecordedEpochs> recorded{};
     HistoryId history{};  // sent only with `recorded`. None: it takes its leader's
     bool keeps_timelines = false;
-    /// Its ports, as the core encodes them; sent only with `recorded`. If present, it reads lines with secure ports.
-    Bytes listeners{};
+    bool checks_lines = false;  // it answers CHECKLINE, and reads lines with secure ports
 };
 /// LEADERINFO.
 struct LeaderInfo {

@@ -56,7 +56,6 @@ struct Options {
     bool reconfigurable = false;     // the members may change. The first ones are those of `config_text`
     bool standalone_enabled = true;  // false: a single voter is an ensemble, and elects itself
     bool multi_address = false;      // this server takes lines with several addresses
-    Bytes listeners{};               // for its leader: see wire::LearnerInfo
     wire::ZookeeperDialect zookeeper{};
     std::uint8_t priority = 0;  // of the voters that are up to date, one with the highest shall lead
     bool repairs = true;  // damaged files, or a tree that differs from the majority's, are a reason for DistrustData
@@ -91,7 +90,8 @@ struct LearnerStatus {
     Zxid acked{};                // durable in its log. Observers do not report this: last one sent
     bool multi_address = false;  // it takes lines with several addresses, or is ZooKeeper, which does not say
     Millis lag{0};
-    Bytes listeners{};  // see wire::LearnerInfo
+    LinkId link{};
+    bool checks_lines = false;  // see wire::LearnerInfo
     bool votes = false;
     Summary ack_ms{};   // of one proposal at a time, from sending it
     Summary backlog{};  // records that it had not acknowledged then

@@ -504,12 +504,18 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     return std::move(prepared);
 }
 
+bool Preparer::may_reconfig(Identities who) {
+    const auto node = overlay_.find(HashedPath(kConfigPath));
+    WriteContext context;
+    context.identities = who;
+    return node && Checker(state_, overlay_, options_, context).may(wire::kWrite, *node);
+}
+
 void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {
     const HashedPath path(kConfigPath);
     auto node = overlay_.find(path);
     if (!node) return prepare_error(ErrorCode::kNoNode, context, txn);
-    if (!Checker(state_, overlay_, options_, context).may(wire::kWrite, *node))
-        return prepare_error(ErrorCode::kNoAuth, context, txn);
+    if (!may_reconfig(context.identities)) return prepare_error(ErrorCode::kNoAuth, context, txn);
     node->version = -1;
     node->data_bytes = static_cast<std::int64_t>(members.size());
     put_header(OpCode::kReconfig, context, txn);

@@ -27,22 +27,25 @@ LeaderRequests::LeaderRequests(const CoreContext& core, const ClientsSide& clien
       attachments_(attachments),
       syncs_(syncs),
       local_sessions_(core.options.tick * core.options.sync_limit),
-      reconfigs_(core),
+      reconfigs_(core, peers),
       queues_(core.options) {}
 
 // --- for our own clients ---------------------------------------------------------------------------------------------
 
-void LeaderRequests::submit(const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
+void LeaderRequests::submit(LinkId origin, const Asker& asker, OpCode op, std::string_view body, Outputs& out) {
     ZABD_ASSERT(role_.serving() && role_.leads());
     auto& pipeline = core_.pipeline;
     switch (op) {
         case OpCode::kCreateSession:
-            return pipeline.submit(asker, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())},
-                                   out);
-        case OpCode::kCloseSession: return pipeline.submit(asker, Proposer::CloseSession{}, out);
-        case OpCode::kReconfig: return reconfigs_.propose(asker, body, out);
-        default: return pipeline.submit(asker, Proposer::Write{op, body}, out);
+            pipeline.submit(asker, Proposer::CreateSession{Millis(wire::decoded<std::int32_t>(body).value())}, out);
+            break;
+        case OpCode::kCloseSession: pipeline.submit(asker, Proposer::CloseSession{}, out); break;
+        case OpCode::kReconfig:
+            if (!reconfigs_.propose(origin, asker, body, out)) return;
+            break;
+        default: pipeline.submit(asker, Proposer::Write{op, body}, out);
     }
+    charge(origin);
 }
 
 /// By the size of the transaction, which may be far larger than its request.
@@ -83,6 +86,7 @@ void LeaderRequests::on(const zab::LearnerChanged& changed) {
     learners_.remove(changed.link);
     sessions_.miss(changed.link);
     queues_.remove(changed.link);
+    reconfigs_.forget(changed.link);
 }
 
 void LeaderRequests::note_session_end(SessionId session) {
@@ -106,6 +110,8 @@ void LeaderRequests::forget_learners() {
 void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
     ZABD_ASSERT(from.link != LinkId::kNone);
     if (from.packet.type == PacketType::kPing) return handle_touches(from);
+    if (from.packet.type == PacketType::kLineChecked)
+        return on(LineChecked{from.link, from.packet.zxid.value, from.packet.data.view()});
     if (!learners_.contains(from.link)) return;
     const bool has_space = core_.pipeline.ask_for_log_space(from.packet.data.size());
     if (has_space && queues_.may_bypass(from.link) && role_.takes_writes() && core_.work.may_continue(Chore::kLearners))
@@ -119,6 +125,7 @@ void LeaderRequests::on(zab::PacketForCore&& from, Outputs& out) {
 }
 
 void LeaderRequests::handle_deferred(Outputs& out) {
+    if (reconfigs_.is_checked() && role_.available()) charge(reconfigs_.propose_checked(out));
     while (has_deferred() && core_.work.may_continue(Chore::kLearners)) handle_question(queues_.take_next(), out);
 }
 
@@ -191,8 +198,7 @@ void LeaderRequests::handle_forwarded(const zab::PacketForCore& from, Outputs& o
             const Millis timeout(wire::decoded<std::int32_t>(request->body).value());
             sessions_.expect_through(from.link, request->session, timeout);
         }
-        submit(asker, request->op, request->body, out);
-        return charge(from.link);
+        return submit(from.link, asker, request->op, request->body, out);
     }
     if (error == ErrorCode::kSystemError) {
         ++core_.status.writes_refused;

@@ -42,14 +42,14 @@ public:
 
     // --- for our own clients; they require that this server leads ---
     void propose(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out) {
-        submit(asker, op, body, out);
-        charge(LinkId::kNone);
+        submit(LinkId::kNone, asker, op, body, out);
     }
     [[nodiscard]] const WriteWindow& window() const { return queues_.window_of(LinkId::kNone); }
     /// `question` is an encoded wire::Revalidation. The answer goes to SharedSessions.
     void ask_validity(Bytes question, Outputs& out);
     /// Asks the quorum to confirm the next group of syncs, unless there is none or a question is on its way.
     void ask_sync(Outputs& out);
+    void on(const LineChecked& checked) { reconfigs_.on(checked); }
 
     // --- from zab ---
     void on(const zab::LearnerChanged& changed);
@@ -77,7 +77,7 @@ public:
     [[nodiscard]] std::size_t syncs_queued() const { return learners_.syncs_queued(); }
 
 private:
-    void submit(const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
+    void submit(LinkId origin, const Asker& asker, wire::OpCode op, std::string_view body, Outputs& out);
     /// The last proposal counts for this member's window.
     void charge(LinkId link);
     void handle_question(const zab::PacketForCore& from, Outputs& out);

@@ -2,18 +2,14 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
-#include "wire/jute.hpp"
 
 #include <algorithm>
-#include <cstddef>
 #include <iterator>
 #include <tuple>
 #include <utility>
 
 namespace zabd::core {
 namespace {
-
-constexpr std::size_t kHttpListenersMax = 16;  // in a table from another server
 
 /// As far as that shows without a name server.
 bool collide(const Listener& one, const Listener& other) {
@@ -38,34 +34,6 @@ void follow_endpoint(const std::optional<wire::Endpoint>& before, const std::opt
         listener.address = address_to_bind(*after);
 }
 
-struct ListenerRecord {
-    Listener listener;
-    std::int32_t port = listener.port;
-
-    static void fields(auto& self, auto&& visit) {
-        visit(self.listener.kind, self.listener.address, self.port, self.listener.wanted, self.listener.required);
-    }
-    [[nodiscard]] Listener value() const {
-        auto whole = listener;
-        whole.port = static_cast<std::uint16_t>(port);
-        return whole;
-    }
-};
-
-struct ListenersRecord {
-    ListenerRecord client, secure_client;
-    std::vector<ListenerRecord> http;
-    std::string line;
-    std::int32_t observer_port = 0;
-    bool members_on_all_addresses = false;
-    bool has_client_tls = false;
-
-    static void fields(auto& self, auto&& visit) {
-        visit(self.client, self.secure_client, self.http, self.line, self.observer_port, self.members_on_all_addresses,
-              self.has_client_tls);
-    }
-};
-
 }  // namespace
 
 std::string Listener::name() const {
@@ -79,7 +47,7 @@ std::string Listener::name() const {
         case Kind::kMetrics: return "metricsProvider.httpPort";
         case Kind::kObservers: return "observerMasterPort";
     }
-    return "port";  // of a later release
+    std::unreachable();
 }
 
 void Listeners::follow(const wire::EnsembleServer& next) {
@@ -143,32 +111,6 @@ std::string Listeners::objection_to(const wire::EnsembleServer& next) const {
     for (const auto& listener : after.all())
         if (auto why = after.why_closed(listener); !why.empty() && std::ranges::count(known, why) == 0) return why;
     return {};
-}
-
-Bytes Listeners::encoded() const {
-    ListenersRecord record{{client},
-                           {secure_client},
-                           {},
-                           line ? wire::server_line(ServerId{}, *line) : "",
-                           observer_port,
-                           members_on_all_addresses,
-                           has_client_tls};
-    for (const auto& listener : http) record.http.push_back({listener});
-    return Bytes::copy_of(wire::encoded(record));
-}
-
-std::optional<Listeners> Listeners::decode(std::string_view bytes) {
-    const auto record = wire::decoded<ListenersRecord>(bytes);
-    if (!record || record->http.size() > kHttpListenersMax) return std::nullopt;
-    Listeners table{.client = record->client.value(),
-                    .secure_client = record->secure_client.value(),
-                    .observer_port = static_cast<std::uint16_t>(record->observer_port),
-                    .members_on_all_addresses = record->members_on_all_addresses,
-                    .has_client_tls = record->has_client_tls};
-    for (const auto& listener : record->http) table.http.push_back(listener.value());
-    if (const auto lines = wire::readable_server_lines(record->line); !lines.servers.empty())
-        table.line = lines.servers.begin()->second;
-    return table;
 }
 
 }  // namespace zabd::core

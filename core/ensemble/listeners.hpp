@@ -1,25 +1,23 @@
 // The ports on which one server listens, what its server line makes of them, and which of them collide.
 //
-// A server opens its ports by this table (server/config/listeners.hpp). It also tells its leader, which judges a
-// reconfig by the same rules.
+// A server opens its ports by this table (server/config/listeners.hpp). A leader applies the same rules to each line
+// of a reconfig.
 //
 // Lines     A client port follows when the line names another one than before. One that the line no longer names stays,
 //           unless it could not be opened. The plain port also closes when only a secure one is left in the line.
 #pragma once
 
-#include "base/bytes.hpp"
 #include "wire/server_lines.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace zabd::core {
 
 struct Listener {
-    /// Of two that collide, the earlier kind gets the port. The numbers go over the wire.
+    /// Of two that collide, the earlier kind gets the port.
     enum class Kind : std::uint8_t {
         kElection,
         kQuorum,
@@ -60,11 +58,6 @@ struct Listeners {
     [[nodiscard]] std::string why_closed(const Listener& listener) const;
     /// Why the line would close a port; empty: it would not, or only one that is closed already.
     [[nodiscard]] std::string objection_to(const wire::EnsembleServer& next) const;
-
-    /// For wire::LearnerInfo. Later releases may append to it.
-    [[nodiscard]] Bytes encoded() const;
-    [[nodiscard]] static std::optional<Listeners> decode(std::string_view bytes);
-    friend bool operator==(const Listeners&, const Listeners&) = default;
 };
 
 }  // namespace zabd::core

@@ -50,6 +50,12 @@ void Member::on(const Inherited& inherited, Outputs& out) {
     role_.inherit(inherited.recorded.last);  // even if a process that failed to take over has joined a later epoch
 }
 
+void Member::on(const LineChecked& checked, Outputs& out) {
+    const auto& [link, number, objection] = checked;
+    if (link == LinkId::kNone) return leader_requests_.on(checked);
+    peers_.send(link, {wire::PacketType::kLineChecked, Zxid{number}, Bytes::copy_of(objection)}, out);
+}
+
 void Member::carry_out(zab::SendPacket& send, Outputs& out) {
     peers_.send(send.link, send.packet, out);
     const auto type = send.packet.type;
@@ -65,6 +71,10 @@ void Member::carry_out(zab::AnswerPing& ping, Outputs& out) {
 }
 
 void Member::carry_out(zab::PacketForCore& from, Outputs& out) {
+    if (const auto& packet = from.packet; packet.type == wire::PacketType::kCheckLine) {
+        out.items.emplace_back(CheckLine{from.link, packet.zxid.value, std::string(packet.data.view())});
+        return;
+    }
     if (from.link == role_.leader_link()) return forwarding_.handle_answer(from.packet, out);
     leader_requests_.on(std::move(from), out);
 }

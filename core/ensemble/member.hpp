@@ -51,6 +51,7 @@ public:
     void on(const FilesChecked& checked, Outputs&) { election_messages_.on(checked); }
     void on(const Backpressure& pressure, Outputs&) { pressure_percent_ = pressure.percent, update_windows(); }
     void on(const Inherited& inherited, Outputs& out);
+    void on(const LineChecked& checked, Outputs& out);
 
     // --- outputs of zab, but for the pipeline's share and RoleChanged ---
     void carry_out(zab::DialLeader& dial, Outputs& out) { out.items.emplace_back(dial); }

@@ -23,7 +23,11 @@ struct ReconfigRefusal {
 std::vector<zab::LearnerStatus> connected_servers(const CoreContext& core) {
     auto servers = core.zab().learners();
     const auto& own = core.options;
-    servers.push_back({.server = own.server, .multi_address = own.multi_address, .listeners = own.listeners});
+    servers.push_back({.server = own.server,
+                       .up_to_date = true,
+                       .multi_address = own.multi_address,
+                       .link = LinkId::kNone,
+                       .checks_lines = true});
     return servers;
 }
 
@@ -45,26 +49,46 @@ std::string why_unreadable(const CoreContext& core, const wire::EnsembleLines& n
                    " is not connected, and might run a version that cannot read it";
     }
     for (const auto& one : connected)  // also those that join or leave get the lines
-        if (first_secure_port && one.listeners.null())
+        if (first_secure_port && !one.checks_lines)
             return "a line has a secure client port, but " + zab::server_name(one.server) +
                    " is ZooKeeper or an older version. Set secureClientPort in zoo.cfg instead";
     return "";
 }
 
-/// Why a server could not open its ports with its line in `next`; empty: all can. Of a server that is away, or does not
-/// tell its listeners, only the line is known.
-std::string why_ports_close(const CoreContext& core, const wire::EnsembleLines& next) {
+/// As far as the lines show it, which is all that is known of a server that cannot be asked. Empty: none do.
+std::string why_ports_collide(const CoreContext& core, const wire::EnsembleLines& next) {
     const auto& members = core.zab().members().committed().lines.servers;
-    const auto connected = connected_servers(core);
     for (const auto& [server, line] : next.servers) {
-        const auto found = std::ranges::find(connected, server, &zab::LearnerStatus::server);
-        auto listeners =
-            Listeners::decode(found == connected.end() ? "" : found->listeners.view()).value_or(Listeners{});
-        if (members.contains(server)) listeners.follow(members.at(server));  // it has told those of its start
+        Listeners listeners;
+        if (members.contains(server)) listeners.follow(members.at(server));
         if (const auto why = listeners.objection_to(line); !why.empty())
             return "at " + zab::server_name(server) + ", " + why;
     }
     return "";
+}
+
+/// For the log. printable() would cut off the remedy after a long file name.
+std::string objection_text(std::string_view received) {
+    constexpr std::size_t kBytesMax = 1000;
+    std::string text(received.substr(0, kBytesMax));
+    std::ranges::replace_if(text, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+    return text;
+}
+
+/// Those that join or get other addresses, and can be asked.
+std::map<LinkId, ServerId> servers_to_check(const CoreContext& core, const wire::EnsembleLines& next) {
+    const auto& members = core.zab().members().committed().lines.servers;
+    const auto stays = [](wire::EnsembleServer before, const wire::EnsembleServer& after) {
+        before.observer = after.observer;
+        return before == after;
+    };
+    std::map<LinkId, ServerId> servers;
+    for (const auto& one : connected_servers(core)) {
+        if (!one.up_to_date || !one.checks_lines || !next.servers.contains(one.server)) continue;
+        if (!members.contains(one.server) || !stays(members.at(one.server), next.servers.at(one.server)))
+            servers[one.link] = one.server;
+    }
+    return servers;
 }
 
 std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContext& core, std::string_view body,
@@ -90,7 +114,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
         return refuse(next.error().code == ErrorKind::kMalformed ? kMarshallingError : kBadArguments,
                       next.error().where);
     if (auto why = why_unreadable(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
-    if (auto why = why_ports_close(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
+    if (auto why = why_ports_collide(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)
         return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
     if (const auto why = zab.why_unable(next->membership); !why.empty())
@@ -100,9 +124,65 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
 
 }  // namespace
 
-void Reconfigs::propose(const Asker& asker, std::string_view body, Outputs& out) {
+bool Reconfigs::propose(LinkId origin, const Asker& asker, std::string_view body, Outputs& out) {
+    ZABD_ASSERT(!waiting_);
+    const auto next = next_members(core_, body, in_progress_);
+    std::map<LinkId, ServerId> servers;
+    // A client without permission must not hold up writes, nor make members try addresses.
+    if (next && core_.pipeline.may_reconfig(asker)) servers = servers_to_check(core_, next->lines);
+    if (servers.empty()) return decide(asker, body, {}, out), true;
+
+    ++check_number_;
+    for (const auto& [link, server] : servers) {
+        if (link == LinkId::kNone) {
+            out.items.emplace_back(CheckLine{link, check_number_, next->text});
+        } else {
+            peers_.send(link, {wire::PacketType::kCheckLine, Zxid{check_number_}, Bytes::copy_of(next->text)}, out);
+        }
+    }
+    waiting_ = Waiting{.origin = origin,
+                       .session = asker.session,
+                       .xid = asker.xid,
+                       .identities = {asker.identities.begin(), asker.identities.end()},
+                       .body = std::string(body),
+                       .unanswered = std::move(servers),
+                       .deadline = core_.zab().lived() + kCheckTimeout};
+    core_.pipeline.pause_proposals(true);
+    return false;
+}
+
+void Reconfigs::on(const LineChecked& checked) {
+    if (!waiting_ || checked.number != check_number_) return;
+    const auto asked = waiting_->unanswered.extract(checked.link);
+    if (!asked || checked.objection.empty()) return;
+    waiting_->objection = "at " + zab::server_name(asked.mapped()) + ", " + objection_text(checked.objection);
+    waiting_->unanswered.clear();
+}
+
+LinkId Reconfigs::propose_checked(Outputs& out) {
+    ZABD_ASSERT(is_checked());
+    auto request = end_waiting().value();
+    if (!request.unanswered.empty())
+        request.objection = zab::server_name(request.unanswered.begin()->second) +
+                            " has not checked its new line in time. Check its name server, and try again";
+    decide({request.session, request.xid, request.identities, core_.now.wall}, request.body, request.objection, out);
+    return request.origin;
+}
+
+void Reconfigs::forget(LinkId origin) {
+    if (waiting_ && waiting_->origin == origin) end_waiting();
+}
+
+std::optional<Reconfigs::Waiting> Reconfigs::end_waiting() {
+    core_.pipeline.pause_proposals(false);
+    return std::exchange(waiting_, std::nullopt);
+}
+
+/// By the learners as they are now: some may have left during the checks.
+void Reconfigs::decide(const Asker& asker, std::string_view body, const std::string& objection, Outputs& out) {
     ZABD_ASSERT(core_.zab().accepts());
     auto next = next_members(core_, body, in_progress_);
+    if (next && !objection.empty()) next = std::unexpected(ReconfigRefusal{wire::ErrorCode::kBadArguments, objection});
     if (next) {
         core_.pipeline.submit(asker, Proposer::Reconfig{next->text}, out);
         in_progress_ = core_.zab().members().proposed().has_value();

@@ -1,31 +1,69 @@
 // The leader's answer to reconfig requests. It makes ZooKeeper's checks, in ZooKeeper's order. It also refuses
-// lines that a server could not read, or with which it could not open its ports.
+// lines that a server could not read, or with which it could not serve.
 //
 // Contract  Each request becomes one transaction: the new members, or an error.
-// In turn   Nothing is proposed while the members change, so other requests wait meanwhile. A reconfig among them was
-//           asked for during the change, and gets ReconfigInProgress even though the change is committed by now.
+// Checks    Only a server itself knows its other ports, its addresses and its certificate. So each synchronised one whose
+//           addresses change is asked first (CheckLine). An objection refuses the request, and so does silence.
+// In turn   Nothing is proposed during the checks and the change, so other requests wait meanwhile. A reconfig among
+//           them was asked for during the change, and gets ReconfigInProgress even though that is committed by now.
 #pragma once
 
 #include "core/context.hpp"
+#include "core/ensemble/peers.hpp"
 #include "core/outputs.hpp"
 #include "core/proposer.hpp"
 
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace zabd::core {
 
 class Reconfigs {
 public:
-    explicit Reconfigs(const CoreContext& core) : core_(core) {}
+    static constexpr Millis kCheckTimeout{3000};
 
-    /// Requires that this server leads and may propose.
-    void propose(const Asker& asker, std::string_view body, Outputs& out);
+    /// `peers` outlives this.
+    Reconfigs(const CoreContext& core, Peers& peers) : core_(core), peers_(peers) {}
+
+    /// Requires that this server leads and may propose. `origin`: the learner that has forwarded the request, if any.
+    /// False: the request waits for checks.
+    bool propose(LinkId origin, const Asker& asker, std::string_view body, Outputs& out);
+    void on(const LineChecked& checked);
+    [[nodiscard]] bool is_checked() const {
+        return waiting_ && (waiting_->unanswered.empty() || core_.zab().lived() >= waiting_->deadline) &&
+               core_.pipeline.proposer().may_prepare();
+    }
+    /// Requires is_checked(), and that zab accepts proposals. Returns the request's origin.
+    LinkId propose_checked(Outputs& out);
+
     /// Call it when all requests are handled that waited while nothing could be proposed.
     void note_requests_handled() { in_progress_ = in_progress_ && core_.zab().members().proposed(); }
-    void stop_serving() { in_progress_ = false; }
+    /// The learner is gone, and takes its request for lost.
+    void forget(LinkId origin);
+    void stop_serving() { in_progress_ = false, end_waiting(); }
 
 private:
+    struct Waiting {
+        LinkId origin;
+        SessionId session;
+        Xid xid;
+        std::vector<wire::Id> identities;
+        std::string body;
+        std::map<LinkId, ServerId> unanswered;
+        Instant deadline;
+        std::string objection{};
+    };
+    void decide(const Asker& asker, std::string_view body, const std::string& objection, Outputs& out);
+    std::optional<Waiting> end_waiting();
+
     CoreContext core_;
+    Peers& peers_;
+    std::optional<Waiting> waiting_;
+    std::uint64_t check_number_ = 0;
     bool in_progress_ = false;  // requests that are handled now came before the last reconfig was committed
 };
 

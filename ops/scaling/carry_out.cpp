@@ -193,8 +193,9 @@ asio::awaitable<std::optional<Zxid>> take(const Step& step, Zxid version, client
             throw Obstacle("a single participant needs standaloneEnabled=false");
         if (error == client::Errc::kBadArguments && !step.joining.empty())
             throw Obstacle(
-                "the leader refuses the line, and its log says why. Its ports must not collide, and the first line "
-                "with a secure port needs all members connected and upgraded");
+                "the leader refuses the line, and its log says why. The server must be able to open its ports, "
+                "and have a certificate for its host. The first line with a secure port needs all members "
+                "connected and upgraded");
         if (client::may_have_been_applied(error)) {
             const auto members = co_await read_members(session);
             if (members.lines.servers == step.after.lines.servers) co_return members.version();

@@ -1,6 +1,5 @@
 #include "server/config/derived_options.hpp"
 
-#include "server/config/listeners.hpp"
 #include "storage/log/format.hpp"
 
 #include <spdlog/spdlog.h>
@@ -70,7 +69,6 @@ core::Options core_options(const Config& config, WallTime start) {
                          .request_bytes_max = config.zookeeper_frame_bytes_max,
                          .txn_bytes_max = config.zookeeper_frame_bytes_max + config.zookeeper_txn_bytes_extra};
     options.multi_address = config.multi_address;
-    if (config.reconfig_enabled) options.listeners = listening_addresses(config).encoded();
     options.own_sessions_make_ephemerals = !config.ensemble || !config.local_sessions || config.local_sessions_upgrade;
     options.linearizable_reads = config.linearizable_reads;
     options.audit = config.audit.enabled;

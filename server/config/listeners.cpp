@@ -2,6 +2,7 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "net/listening_sockets.hpp"
 #include "tls/endpoint.hpp"
 #include "tls/self_test.hpp"
 
@@ -69,6 +70,21 @@ Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::
             flaws.push_back({std::move(id), listener.name() + ": " + text});
     }
     return {};
+}
+
+/// As at a start, a port with several addresses needs one of them.
+Result<void> check_binding(Listener::Kind kind, const std::vector<core::Listener>& before,
+                           const std::vector<core::Listener>& after) {
+    Result<void> outcome;
+    for (const auto& listener : after) {
+        if (listener.kind != kind) continue;
+        if (std::ranges::count(before, listener) != 0) return {};
+        const auto possible = net::check_listening(listener.address, listener.port);
+        const bool ours = possible.in_use && std::ranges::count(before, listener.port, &core::Listener::port) != 0;
+        if (possible.error.empty() || ours) return {};
+        outcome = failure(ErrorKind::kIo, listener.name() + ": " + possible.error);
+    }
+    return outcome;
 }
 
 }  // namespace
@@ -141,6 +157,18 @@ Result<std::vector<Flaw>> check_listeners(const Config& config) {
     if (config.client_tls_ready == true)  // a start opens these stores even without a secure port
         if (auto usable = tls::check(config.client_tls); !usable) return std::unexpected(usable.error());
     return flaws;
+}
+
+Result<void> check_move(const Config& running, const Config& next) {
+    const auto before = listening_addresses(running).all(), after = listening_addresses(next).all();
+    const auto known = check_listeners(running).value_or(std::vector<Flaw>());
+    const auto flaws = check_listeners(next);
+    if (!flaws) return std::unexpected(flaws.error());
+    for (const auto& flaw : *flaws)
+        if (std::ranges::count(known, flaw.text, &Flaw::text) == 0) return failure(ErrorKind::kBadConfig, flaw.text);
+    for (const auto& listener : after)
+        if (auto bound = check_binding(listener.kind, before, after); !bound) return bound;
+    return {};
 }
 
 }  // namespace zabd::server

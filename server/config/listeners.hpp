@@ -1,7 +1,7 @@
 // The table of a configuration's listeners: address, TLS and who may read; and its validation for a start, a hot
-// restart and `zabd --check`. The rules for addresses are in core/ensemble/listeners.hpp, where a reconfig meets them.
+// restart, a reconfig and `zabd --check`. The rules for addresses are in core/ensemble/listeners.hpp.
 //
-// Effects   check_listeners() reads the stores. Nothing here opens a port or looks up a name.
+// Effects   check_listeners() reads the stores. check_move() also looks up names, and binds ports for a moment.
 // Threads   any.
 #pragma once
 
@@ -39,5 +39,7 @@ struct Listener : core::Listener {
 
 /// An error: the server cannot start.
 Result<std::vector<Flaw>> check_listeners(const Config& config);
+/// Whether a server that runs with `running` can go on with `next`. Only what is new counts against that.
+Result<void> check_move(const Config& running, const Config& next);
 
 }  // namespace zabd::server

@@ -113,6 +113,13 @@ void Server::carry_out(const core::MembersChanged&) {
         deadlocked_ = true;
 }
 
+void Server::carry_out(const core::CheckLine& output) {
+    constexpr Duration kCheckTime = milliseconds(20);
+    after(kCheckTime, [this, checked = core::LineChecked{output.link, output.number}] {
+        input([this, checked] { step(checked); });
+    });
+}
+
 void Server::carry_out(core::SendElection& output) {
     if (deadlocked_) return;
     auto payload = outputs_.bytes.substr(output.begin, output.size);

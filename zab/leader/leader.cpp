@@ -130,6 +130,7 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
             [[fallthrough]];
         case PacketType::kRequest:
         case PacketType::kRevalidate:
+        case PacketType::kLineChecked:
             if (learner.up_to_date()) out.emplace_back(PacketForCore{learner.link(), learner.server(), packet});
             return;
         default:

@@ -238,7 +238,8 @@ LearnerStatus LearnerHandler::status() const {
             .acked = feed_.observes() ? feed_.cursor() : feed_.acked(),
             .multi_address = info_.multi_address || !info_.zabd,
             .lag = lag_.current(),
-            .listeners = info_.listeners,
+            .link = link(),
+            .checks_lines = info_.checks_lines,
             .votes = votes_,
             .ack_ms = ack_ms_,
             .backlog = backlog_};

@@ -82,6 +82,7 @@ void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out
         case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return intake_.follow_alive(out);
         case PacketType::kRevalidate:
         case PacketType::kSync:
+        case PacketType::kCheckLine:
             if (intake_.up_to_date()) out.emplace_back(PacketForCore{link(), leader(), packet});
             return;
         default:

@@ -8,9 +8,9 @@ namespace zabd::core::test {
 
 TEST_CASE("a reconfig that is refused becomes a transaction with the first error", "[core][reconfig]") {
     MemberParts parts;
-    Reconfigs reconfigs(parts.core);
+    Reconfigs reconfigs(parts.core, parts.peers);
     const auto result = [&](std::string_view body) {
-        reconfigs.propose({.session = SessionId{7}}, body, parts.out);
+        reconfigs.propose(LinkId::kNone, {.session = SessionId{7}}, body, parts.out);
         parts.commit();
         return parts.last_result();
     };

@@ -2,7 +2,6 @@
 
 #include "tests/catch.hpp"
 #include "tests/unit/storage/temporary_directory.hpp"
-#include "wire/quorum.hpp"
 
 #include <fstream>
 #include <string>
@@ -117,18 +116,6 @@ TEST_CASE("a member without stores objects to a secure port, and survives one", 
     const auto imposed = config_with_line("a:1:2;;4", "", "100000007");
     CHECK(check_listeners(imposed).value().at(0).text.ends_with(why));
     CHECK(ports_to_open(imposed).empty());
-}
-
-TEST_CASE("a learner tells its leader its listeners", "[server][listeners]") {
-    const auto table = listening_addresses(
-        config_with_line("a:1:2;;[::1]:4", kListenerStores + kListenerMetrics + "observerMasterPort=9"));
-    const auto sent = wire::encoded_info(
-        wire::LearnerInfo{.zabd = true, .recorded = wire::RecordedEpochs{}, .listeners = table.encoded()});
-    const auto bytes = wire::decode_learner_info(sent.view()).value().listeners;
-    CHECK((core::Listeners::decode(bytes.view()) == table));
-    CHECK((core::Listeners::decode(std::string(bytes.view()) + "later") == table));
-    for (std::size_t size = 0; size < bytes.view().size(); ++size)
-        CHECK_FALSE(core::Listeners::decode(bytes.view().substr(0, size)).has_value());
 }
 
 }  // namespace zabd::server
