@@ -178,6 +178,7 @@ struct PeerClosed {
 struct ElectionFrame {
     ServerId from{};
     std::string_view payload;
+    bool stranger = false;  // see zab::ElectionMessage
 };
 /// Answers CheckLine, with its link and number.
 struct LineChecked {

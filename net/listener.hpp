@@ -35,6 +35,7 @@ struct Accepted {
     std::uint16_t port = 0;
     std::shared_ptr<tls::Stream> tls{};  // null: plain TCP
     std::string unread{};                // bytes that were taken from the socket, but are for its next owner
+    bool stranger = false;               // see peer_links.hpp
 };
 
 struct LocalEnd {

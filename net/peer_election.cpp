@@ -7,6 +7,7 @@
 #include "net/peer_dial.hpp"
 #include "net/peer_socket.hpp"
 #include "net/peer_timer.hpp"
+#include "tls/stream.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/frame.hpp"
 #include "wire/jute.hpp"
@@ -59,6 +60,8 @@ struct PeerElection::Impl {
     void follow_options();
     Peer& peer_at(const PeerAddress& address);
     void admit(const wire::Hello& received, const std::string& from);
+    [[nodiscard]] Peer* peer_for(const wire::Hello& received, const std::string& from);
+    [[nodiscard]] Peer* stranger_for(const wire::Hello& received, const Incoming& one);
     void accept(const Accepted& accepted);
     void on_hello(Incoming& incoming, const wire::Hello& hello, const std::string& rest);
     void drop(Incoming& incoming);
@@ -73,7 +76,8 @@ struct PeerElection::Impl {
     const std::function<bool()> reachable;
     std::string hello;
     std::map<std::int64_t, std::unique_ptr<Peer>> peers;  // by server id; without this server
-    std::list<Incoming> incoming;                         // oldest first
+    std::map<std::int64_t, std::unique_ptr<Peer>> strangers;
+    std::list<Incoming> incoming;  // oldest first
 };
 
 /// Asks a server with a larger id to dial back. With TLS the connection must stay until that has happened: there is
@@ -96,9 +100,10 @@ private:
 /// The connection to one other server, including its attempts and the pauses between them.
 class PeerElection::Impl::Peer final : public PeerSocketEvents {
 public:
-    Peer(Impl& mesh, const PeerAddress& address)
+    Peer(Impl& mesh, const PeerAddress& address, bool stranger = false)
         : mesh_(mesh),
           address_(address),
+          stranger_(stranger),
           we_have_larger_id_(mesh.options.self > address.server),
           splitter_(mesh.options.frame_bytes_max),
           pause_timer_(mesh.io),
@@ -141,6 +146,7 @@ private:
 
     Impl& mesh_;
     PeerAddress address_;
+    const bool stranger_;
     const bool we_have_larger_id_;
     std::unique_ptr<Asking> asking_;
     std::unique_ptr<PeerSocket> link_;
@@ -164,12 +170,15 @@ public:
           socket_(std::make_unique<PeerSocket>(mesh.io, accepted, *this)),
           address_(accepted.address),
           from_(host_port_text(accepted.address, accepted.port)),
+          stranger_(accepted.stranger ? accepted.tls : nullptr),
           deadline_(mesh.io) {
         deadline_.start(mesh.options.hello_timeout, [this] { mesh_.drop(*this); });
     }
 
     [[nodiscard]] std::unique_ptr<PeerSocket> release_socket() { return std::move(socket_); }
     [[nodiscard]] const std::string& address() const { return address_; }
+    /// Null unless the caller is a stranger.
+    [[nodiscard]] const tls::Stream* stranger() const { return stranger_.get(); }
     /// `who` names what the connection claims to be, `why` the reason for refusing it.
     void warn(PeerWarning::Kind kind, const std::string& who, const std::string& why) const {
         mesh_.events.on_peer_warning(
@@ -185,6 +194,7 @@ private:
     std::unique_ptr<PeerSocket> socket_;
     const std::string address_;
     const std::string from_;  // address and port
+    const std::shared_ptr<const tls::Stream> stranger_;
     PeerTimer deadline_;
     std::string bytes_;
 };
@@ -293,7 +303,7 @@ void PeerElection::Impl::Peer::connect_later() {
 
 void PeerElection::Impl::Peer::report(bool up) {
     mesh_.schedule_turn();
-    mesh_.events.on_election_link(address_.server, up);
+    if (!stranger_) mesh_.events.on_election_link(address_.server, up);
 }
 
 void PeerElection::Impl::Peer::handle_input(std::string_view bytes) {
@@ -302,7 +312,11 @@ void PeerElection::Impl::Peer::handle_input(std::string_view bytes) {
     while (const auto frame = splitter_.next()) {
         if (frame->empty()) return link_->break_off();
         pause_ = mesh_.options.redial_min;
-        mesh_.events.on_election_frame(address_.server, *frame);
+        if (stranger_) {
+            mesh_.events.on_stranger_frame(address_.server, *frame);
+        } else {
+            mesh_.events.on_election_frame(address_.server, *frame);
+        }
     }
     if (splitter_.failed()) link_->break_off();
 }
@@ -350,6 +364,7 @@ PeerElection::Impl::Impl(asio::io_context& io_context, const PeerLinksOptions& m
 
 /// Servers that have left stay as guests.
 void PeerElection::Impl::follow_options() {
+    if (options.peers.size() > 1) strangers.clear();  // one that has become a member calls again
     for (const auto& address : options.peers) {
         const auto id = static_cast<std::int64_t>(address.server);
         if (address.server == options.self) {
@@ -381,6 +396,28 @@ void PeerElection::Impl::admit(const wire::Hello& received, const std::string& f
         peer_at(address).move_to(address);
 }
 
+PeerElection::Impl::Peer* PeerElection::Impl::peer_for(const wire::Hello& received, const std::string& from) {
+    // A server without peers must hear of an ensemble that has it as a member.
+    if (options.admits_guests || options.peers.size() == 1) admit(received, from);
+    const auto found = peers.find(received.server);
+    return found == peers.end() ? nullptr : found->second.get();
+}
+
+/// Its certificate must be for the host at which it says that it listens.
+PeerElection::Impl::Peer* PeerElection::Impl::stranger_for(const wire::Hello& received, const Incoming& one) {
+    const auto server = server_id(received.server);
+    auto endpoints = endpoints_in(received, one.address());
+    std::erase_if(endpoints,
+                  [&](const wire::Endpoint& at) { return !one.stranger()->host_mismatch({at.host}).empty(); });
+    std::erase_if(strangers, [](const auto& entry) { return entry.second->idle(); });
+    if (!server || endpoints.empty() || options.peers.size() > 1 || strangers.size() >= options.incoming_max)
+        return nullptr;
+    auto& stranger = strangers[received.server];
+    if (!stranger)
+        stranger = std::make_unique<Peer>(*this, PeerAddress{.server = *server, .election = endpoints}, true);
+    return stranger.get();
+}
+
 PeerElection::Impl::~Impl() = default;
 
 void PeerElection::Impl::accept(const Accepted& accepted) {
@@ -399,20 +436,18 @@ void PeerElection::Impl::on_hello(Incoming& one, const wire::Hello& received, co
                  "this server has the same id: check the myid files of both");
         return drop(one);
     }
-    // A server without peers must hear of an ensemble that has it as a member.
-    if (options.admits_guests || options.peers.size() == 1) admit(received, one.address());
-    const auto found = peers.find(received.server);
-    if (found == peers.end()) {
+    auto* peer = one.stranger() ? stranger_for(received, one) : peer_for(received, one.address());
+    if (peer == nullptr) {
         one.warn(PeerWarning::Kind::kNotConfigured, "server=" + std::to_string(received.server),
                  "it is not in the configuration");
         return drop(one);
     }
-    found->second->note_address(one.address());
+    peer->note_address(one.address());
     auto socket = one.release_socket();
     drop(one);
-    if (received.server > self) return found->second->adopt(std::move(socket), rest);
+    if (received.server > self) return peer->adopt(std::move(socket), rest);
     socket.reset();
-    found->second->call_back();
+    peer->call_back();
 }
 
 PeerElection::PeerElection(asio::io_context& io, const PeerLinksOptions& options, KnownAddresses& known,

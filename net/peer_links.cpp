@@ -9,6 +9,7 @@
 #include "net/peer_login.hpp"
 #include "net/peer_quorum.hpp"
 #include "tls/endpoint.hpp"
+#include "tls/stream.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -62,8 +63,7 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
             shaking_hands.pop_front();
         }
         shaking_hands.push_back(accepted.descriptor);
-        tls::HandshakeOptions wanted{
-            .timeout = options.hello_timeout, .plain_too = tls.accepts_plain, .hosts = options.hosts()};
+        tls::HandshakeOptions wanted{.timeout = options.hello_timeout, .plain_too = tls.accepts_plain};
         tls.endpoint->accept(accepted.descriptor, std::move(wanted),
                              [weak = weak_from_this(), &io = io, accepted, to](const tls::Handshake& handshake) {
                                  boost::asio::post(io, [weak, accepted, to, handshake] {
@@ -77,9 +77,12 @@ struct PeerLinks::Impl : std::enable_shared_from_this<Impl> {
     void on_handshake(Accepted accepted, const tls::Handshake& handshake, PeerPort to) {
         std::erase(shaking_hands, accepted.descriptor);
         accepted.tls = handshake.stream;
-        if (handshake.plain || handshake.stream) return check_login(accepted, to);
+        const auto error = accepted.tls ? accepted.tls->host_mismatch(options.hosts()) : handshake.error;
+        if (!error.empty()) warn(accepted, "TLS: " + printable(error));
+        accepted.stranger = accepted.tls && !error.empty();
+        const bool hears_strangers = to == PeerPort::kElection && options.peers.size() == 1;
+        if (accepted.stranger ? hears_strangers : handshake.plain || accepted.tls) return check_login(accepted, to);
         ::close(accepted.descriptor);
-        if (!handshake.error.empty()) warn(accepted, "TLS: " + printable(handshake.error));
     }
 
     void check_login(const Accepted& accepted, PeerPort to) {

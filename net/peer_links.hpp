@@ -7,6 +7,8 @@
 //           vote. Only servers of the configuration are accepted and dialled. Frames that are posted wait behind these
 //           messages, in order, and are lost with their connection.
 // Guests    With admits_guests, or without peers, up to incoming_max other servers get a connection when they ask.
+// Strangers have a trusted certificate for none of our hosts, and are refused. But a server without peers must hear of
+//           an ensemble that has it as a member. It reads a stranger's election frames, and sends it none.
 // Quorum    A learner dials the quorum port of its leader. Bytes are passed on uninterpreted.
 // Observers ZooKeeper's dial observer_port of any voter. A learner relays them to its leader (observer_relays.hpp). For
 //           every other server that port is a second quorum port.
@@ -119,6 +121,7 @@ struct PeerWarning {
 class PeerEvents {
 public:
     virtual void on_election_frame(ServerId from, std::string_view payload) = 0;
+    virtual void on_stranger_frame(ServerId /*from*/, std::string_view /*payload*/) {}
     /// `up` is true for every new connection, and false whenever one breaks or an attempt fails.
     virtual void on_election_link(ServerId peer, bool up) = 0;
     virtual void on_peer_opened(LinkId link, bool dialled) = 0;

@@ -204,6 +204,10 @@ void PeerShell::on_election_frame(ServerId from, std::string_view payload) {
     if (!messages_.on_frame(from, payload)) feed_.give(core::ElectionFrame{from, payload});
 }
 
+void PeerShell::on_stranger_frame(ServerId from, std::string_view payload) {
+    feed_.give(core::ElectionFrame{.from = from, .payload = payload, .stranger = true});
+}
+
 void PeerShell::on_election_link(ServerId peer, bool up) {
     if (up) obstacles_.erase(std::to_string(static_cast<int>(peer)));
     messages_.on_link(peer, up);

@@ -58,6 +58,7 @@ public:
 private:
     // net::PeerEvents
     void on_election_frame(ServerId from, std::string_view payload) override;
+    void on_stranger_frame(ServerId from, std::string_view payload) override;
     void on_election_link(ServerId peer, bool up) override;
     void on_peer_opened(LinkId link, bool dialled) override;
     void on_peer_unreachable() override;

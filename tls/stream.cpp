@@ -44,8 +44,7 @@ Stream::Stream(std::shared_ptr<const Context> context, int socket, Side side, st
         ::SSL_set_verify(connection, SSL_VERIFY_PEER, nullptr);  // whatever we ask of clients
         if (!is_ip_address(hosts.front())) ::SSL_set_tlsext_host_name(connection, hosts.front().data());
     }
-    const auto& options = context_->options();
-    if (side == Side::kServer ? options.checks_client_host : options.checks_server_host) hosts_ = std::move(hosts);
+    hosts_ = std::move(hosts);
 }
 
 Stream::~Stream() = default;
@@ -71,12 +70,20 @@ Stream::Progress Stream::check_peer() {
     const auto& subject = peer_subject_.front();
     if (::X509_cmp_current_time(::X509_get0_notAfter(certificate)) < 0)
         return failure_ = "the certificate " + subject + " is refused: certificate has expired", Progress::kFailed;
-    const auto hosts = std::exchange(hosts_, {});
-    if (hosts.empty() || std::ranges::any_of(hosts, [&](const auto& host) { return is_for_host(certificate, host); }))
-        return Progress::kDone;
-    failure_ = "the certificate " + subject +
-               (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
-    return Progress::kFailed;
+    failure_ = host_mismatch(std::exchange(hosts_, {}));
+    return failure_.empty() ? Progress::kDone : Progress::kFailed;
+}
+
+std::string Stream::host_mismatch(const std::vector<std::string>& hosts) const {
+    const auto& options = context_->options();
+    const bool checks =
+        ::SSL_is_server(connection_.get()) == 1 ? options.checks_client_host : options.checks_server_host;
+    auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
+    if (!checks || certificate == nullptr || hosts.empty() ||
+        std::ranges::any_of(hosts, [&](const auto& host) { return is_for_host(certificate, host); }))
+        return {};
+    return "the certificate " + peer_subject_.front() +
+           (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
 }
 
 boost::system::error_code Stream::last_error() {

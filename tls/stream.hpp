@@ -45,6 +45,8 @@ public:
 
     /// The subject of the peer's certificate in all its spellings (subject.hpp). None: it has shown no certificate.
     [[nodiscard]] const std::vector<std::string>& peer_subject() const { return peer_subject_; }
+    /// After the handshake: why it would have failed with these `hosts`. Empty: it would not.
+    [[nodiscard]] std::string host_mismatch(const std::vector<std::string>& hosts) const;
 
 private:
     struct Free {

@@ -141,6 +141,8 @@ struct SnapshotInstalled {
 struct ElectionMessage {
     ServerId from{};
     wire::Notification notification;
+    /// The sender has not proved that it is a member. It can only claim a sole voter (self_check.hpp).
+    bool stranger = false;
 };
 /// The election connection to a voter: `up` = true when there is one, false when dialling was refused or it broke.
 struct ElectionLink {

@@ -260,6 +260,7 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
     self_check.on(message, out);
+    if (message.stranger) return;
     if (self_check.distrusts() || compare_members(message, out)) return;
     voter.on(now, message, out);
     inquiry.on(now, message);

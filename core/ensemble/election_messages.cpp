@@ -11,15 +11,15 @@ namespace zabd::core {
 
 void ElectionMessages::on(const ElectionFrame& frame, Outputs& out) {
     auto payload = frame.payload;
-    if (payload.starts_with(wire::kHeartbeatMark))
+    if (!frame.stranger && payload.starts_with(wire::kHeartbeatMark))
         return core_.pipeline.step_zab(zab::HeartbeatReceived{frame.from, payload.substr(wire::kHeartbeatMark.size())},
                                        out);
-    if (const auto report = wire::cut_report(payload))
+    if (const auto report = wire::cut_report(payload); report && !frame.stranger)
         core_.pipeline.step_zab(zab::ReportReceived{frame.from, *report}, out);
     auto notification = wire::decode_notification(payload);
     if (!notification) return;
     if (!notification->too_old())
-        return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification)}, out);
+        return core_.pipeline.step_zab(zab::ElectionMessage{frame.from, std::move(*notification), frame.stranger}, out);
     out.items.emplace_back(Event{Event::Kind::kPeerRefused, SessionId::kNone, core_.zxid_applied(),
                                  zab::server_name(frame.from) + " " + zab::kTooOld});
 }
