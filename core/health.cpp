@@ -6,6 +6,8 @@
 #include "zab/history.hpp"
 #include "znode/sequence_counter.hpp"
 
+#include <algorithm>
+#include <set>
 #include <string>
 
 namespace zabd::core {
@@ -20,6 +22,8 @@ constexpr std::size_t kSmallNodeBytes =
     znode::heap_bytes(kSmallWriteBytes) + znode::kNodeBytes + sizeof(znode::NodeDetails) + znode::kOwnedNodeBytes + 64;
 /// Longer than the slowest syncs with which an ensemble still works.
 constexpr Millis kWriteStallMax{5000};
+/// The same if a full disk explains it.
+constexpr Millis kFullDiskStallMax{300};
 constexpr std::size_t kLongListsNamed = 3;
 constexpr auto kFullDiskText = "the disk is full. Free at least one log segment (preAllocSize)";
 
@@ -33,12 +37,25 @@ std::string unserved_text(const Status& status, const zab::Participant& zab) {
     return why.starts_with("no leader") ? "there is " + why : "there is no leader: " + why;
 }
 
+/// A learner takes proposals without asking for room, so its full disk stalls writes instead of refusing them.
+bool depends_on_full_disk(const zab::Participant& zab) {
+    if (zab.role() != zab::Role::kLeading) return zab.disk_full();
+    const auto learners = zab.learners();
+    std::set with_room{zab.leader().value()};
+    for (const auto& learner : learners)
+        if (learner.votes && !learner.disk_full) with_room.insert(learner.server);
+    return std::ranges::any_of(learners, &zab::LearnerStatus::disk_full) &&
+           !zab.members().joint().has_quorum(with_room);
+}
+
 std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const Pipeline& pipeline, const Member& member,
                                                    Millis stalled) {
     using enum wire::RefusalKind;
     if (!status.serving || status.state == ServerState::kLooking || status.state == ServerState::kReadOnly)
         return {{kNotServing, unserved_text(status, pipeline.zab())}};
     if (!member.has_room_for(wire::OpCode::kSetData, kSmallWriteBytes)) return {{kDisk, kFullDiskText}};
+    if (stalled > kFullDiskStallMax && depends_on_full_disk(pipeline.zab()))
+        return {{kStalled, "writes wait for a full disk. Free at least one log segment (preAllocSize) on each member"}};
     if (stalled > kWriteStallMax)
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
@@ -57,6 +74,7 @@ void add_members(HealthRecord& record, const zab::Participant& zab) {
                 {learner.server, zab::records_between(learner.acked, zab.zxid_proposed()), learner.lag});
     }
     for (const auto& [server, zxid] : zab.review().differing()) record.differing.insert(server);
+    record.unheard = zab.unheard();
 }
 
 void add_node_warnings(HealthRecord& record, const znode::Tree& tree, const auto& shown) {

@@ -122,8 +122,16 @@ bool Survey::is_green(const std::optional<zab::Membership>& members) const {
 std::vector<std::string> Survey::warnings() const {
     std::map<std::pair<wire::WarningKind, std::string>, std::set<std::string>> names_by_warning;
     for (const auto& server : asked_) {
-        if (const auto* record = record_of(server))
-            for (const auto& [kind, text] : record->warnings) names_by_warning[{kind, text}].insert(server.name);
+        const auto* record = record_of(server);
+        if (record == nullptr) continue;
+        for (const auto& [kind, text] : record->warnings) names_by_warning[{kind, text}].insert(server.name);
+        for (const auto voter : record->unheard) {
+            if (health_of(voter) != MemberHealth::kServes) continue;  // the verdict names it
+            const auto text =
+                "no election link to server " + std::to_string(std::to_underlying(voter)) +
+                ", so the next election may fail. Check the firewall for the election ports, and the logs";
+            names_by_warning[{wire::WarningKind::kPort, text}].insert(server.name);
+        }
     }
     std::vector<std::string> lines;
     for (const auto& [warning, names] : names_by_warning) {

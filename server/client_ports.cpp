@@ -34,6 +34,11 @@ void ClientPorts::follow_config() {
 
 bool ClientPorts::must_move() const { return std::ranges::any_of(ports_, &Port::must_move); }
 
+bool ClientPorts::lacks_port() const {
+    const auto stays_closed = [](const Listener& one) { return one.is_for_clients() && !one.why_closed.empty(); };
+    return std::ranges::any_of(ports_, &Port::failed) || std::ranges::any_of(listeners_of(config_), stays_closed);
+}
+
 void ClientPorts::move(net::ClientServer& server) {
     for (auto& port : ports_) {
         if (!port.open || !port.must_move()) continue;

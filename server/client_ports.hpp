@@ -23,6 +23,8 @@ public:
     void follow_config();
     /// The server does not listen where its line says.
     [[nodiscard]] bool must_move() const;
+    /// A port that is configured could not be opened.
+    [[nodiscard]] bool lacks_port() const;
     /// Call it while must_move().
     void move(net::ClientServer& server);
 

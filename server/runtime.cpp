@@ -94,6 +94,7 @@ private:
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
             auto record = core().health(!impl_.config_.requires_authentication());
             impl_.health_.complete(record, figures(), age_max);
+            impl_.warn_of_ports(record);
             return record;
         }
         void give(const core::Input& input) override {
@@ -155,6 +156,7 @@ private:
     void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
+    void warn_of_ports(wire::HealthRecord& record);
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
@@ -334,6 +336,16 @@ void Runtime::Impl::warn_of_own_name() {
         recurring_.warn(Recurring::kOwnName, "",
                         [&] { return obstacle + ". This member joins when that has changed"; });
     }
+}
+
+void Runtime::Impl::warn_of_ports(wire::HealthRecord& record) {
+    const auto warn = [&](const std::string& port) {
+        record.warnings.push_back(
+            {wire::WarningKind::kPort,
+             port + " is not listening. See this server's log: free the port, or correct the line"});
+    };
+    if (client_ports_.lacks_port() || !clients_.server().obstacle().empty()) warn("a client port");
+    if (peers_ && !peers_->obstacle().empty()) warn("its quorum or election port");
 }
 
 void Runtime::Impl::start_ticking() {

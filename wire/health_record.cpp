@@ -66,6 +66,7 @@ void parse_health_field(std::string_view name, std::string_view value, HealthRec
         record.learners.push_back({cut_server_id(value), cut_health_number<std::uint64_t>(value),
                                    Millis(cut_health_number<Millis::rep>(value))});
     if (name == "Differs from") record.differing = parse_id_list(value);
+    if (name == "Unheard") record.unheard = parse_id_list(value);
     if (name == "Warning") record.warnings.push_back(parse_finding<WarningKind>(kWarningNames, value));
     if (name == "Checking") record.checking = true;
     if (name == "Writes" && value != kWritesAccepted) record.refusal = parse_finding<RefusalKind>(kRefusalNames, value);
@@ -109,6 +110,7 @@ std::string health_lines(const HealthRecord& record) {
     for (const auto& [id, lag_txns, lag] : record.learners)
         add("Learner", id_list({id}) + " " + std::to_string(lag_txns) + " " + std::to_string(lag.count()));
     add("Differs from", id_list(record.differing));
+    add("Unheard", id_list(record.unheard));
     for (const auto& warning : record.warnings) add("Warning", finding_text(warning));
     if (record.checking) add("Checking", "files");
     add("Writes", record.refusal ? finding_text(*record.refusal) : std::string(kWritesAccepted));

@@ -33,10 +33,12 @@ enum class WarningKind : std::uint8_t {
     kArchive,
     kDamage,
     kRestart,
+    kPort,
     kOther,
 };
-inline constexpr std::array<std::string_view, 9> kWarningNames{
-    "disk_full", "disk_space", "memory", "sequence", "child_list", "certificate", "archive", "damage", "restart"};
+inline constexpr std::array<std::string_view, 10> kWarningNames{"disk_full",  "disk_space",  "memory",  "sequence",
+                                                                "child_list", "certificate", "archive", "damage",
+                                                                "restart",    "port"};
 
 [[nodiscard]] std::string_view kind_name(RefusalKind kind);
 [[nodiscard]] std::string_view kind_name(WarningKind kind);
@@ -67,6 +69,7 @@ struct HealthRecord {
     Millis lag{0};                     // see zab::Lag
     std::vector<Learner> learners{};   // of a leader: those that are synchronised
     std::set<ServerId> differing{};    // members that had another digest at the same zxid
+    std::set<ServerId> unheard{};      // voters that do not answer on the election port
     std::optional<Refusal> refusal{};  // nullopt: it takes writes
     std::vector<Warning> warnings{};   // what will hurt next
     bool checking = false;             // the warnings about files are being renewed: ask again for these

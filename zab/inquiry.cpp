@@ -10,6 +10,7 @@ namespace zabd::zab {
 namespace {
 
 constexpr Millis kCallPause{1000};  // between two calls of a leader to absent members
+constexpr std::uint64_t kSilentRoundsPerCall = 6;
 
 }  // namespace
 
@@ -74,6 +75,23 @@ void Inquiry::call_absent_members(Instant now, const Learners& learners, Outputs
     if (now < call_at_) return;
     call_at_ = now + std::min(kCallPause, replica_.ticks(1));
     tell(learners.absent(), {}, out);
+}
+
+/// ZooKeeper sends no reports, and answers only servers that look for a leader.
+void Inquiry::call_silent_voters(bool serving, Outputs& out) {
+    auto before = std::exchange(silent_rounds_, {});
+    if (!serving || replica_.hard_state().mixed() || !replica_.members().joint().votes(replica_.options().self)) return;
+    for (const auto voter : voter_.election().other_voters()) {
+        const auto rounds = silent_rounds_[voter] = before[voter] + 1;
+        if (rounds % kSilentRoundsPerCall == 0) tell({voter}, {.asks = true}, out);
+    }
+}
+
+std::set<ServerId> Inquiry::unheard() const {
+    std::set<ServerId> voters;
+    for (const auto& [voter, rounds] : silent_rounds_)
+        if (rounds >= 2 * kSilentRoundsPerCall) voters.insert(voter);
+    return voters;
 }
 
 Inquiry::Verdict Inquiry::check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out) {

@@ -5,6 +5,8 @@
 // Silence   A learner that misses its leader and a leader that misses its quorum ask the voters. They leave their role
 //           if a quorum has given the leader up, or has been answering for Options::silence (missed_leader.hpp).
 // Absent    A leader tells absent members where it is, because one that was away may know none of the others any more.
+// Unheard   Voters that serve send each other reports. If those of one stay out, we call it, which also renews a broken
+//           link. So a blocked election port shows before an election needs it.
 // ZooKeeper ends an election, or repeats its vote, only after a silence. So one that looks for a leader hears none of this
 //           from a voter. It gets answers to its own notifications.
 #pragma once
@@ -19,6 +21,8 @@
 #include "zab/learner/learner.hpp"
 #include "zab/replica.hpp"
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,6 +46,12 @@ public:
     [[nodiscard]] std::optional<std::string> check(Instant now, const Leader& leader, Outputs& out);
     [[nodiscard]] std::optional<std::string> check(Instant now, Learner& learner, Outputs& out);
 
+    /// A notification or a report has come.
+    void hear(ServerId server) { silent_rounds_.erase(server); }
+    /// In each kReviewRound.
+    void call_silent_voters(bool serving, Outputs& out);
+    [[nodiscard]] std::set<ServerId> unheard() const;
+
     /// By its last message.
     [[nodiscard]] bool is_zabd(ServerId server) const { return backing_.is_zabd(server); }
 
@@ -58,6 +68,7 @@ private:
     MissedLeader missed_leader_;
     Backing backing_;
     Instant call_at_{};
+    std::map<ServerId, std::uint64_t> silent_rounds_;
     std::set<ServerId> looking_zookeepers_;  // by the last message on the present link
 };
 

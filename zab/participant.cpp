@@ -65,10 +65,13 @@ struct Participant::Impl {
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const ElectionMessage& message, Outputs& out);
     void on(const ElectionLink& link, Outputs& out);
-    void on(const ReportReceived& received, Outputs& out) { self_check.on(received, out); }
+    void on(const ReportReceived& received, Outputs& out) { inquiry.hear(received.from), self_check.on(received, out); }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
-    void on(const OwnData& own, Outputs& out) { self_check.on(now, own, serving, out); }
+    void on(const OwnData& own, Outputs& out) {
+        self_check.on(now, own, serving, out);
+        inquiry.call_silent_voters(serving && !partitioned(), out);
+    }
 
     // --- roles ---
     [[nodiscard]] bool partitioned() const {
@@ -261,6 +264,7 @@ void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
     self_check.on(message, out);
     if (message.stranger) return;
+    inquiry.hear(message.from);
     if (self_check.distrusts() || compare_members(message, out)) return;
     voter.on(now, message, out);
     inquiry.on(now, message);
@@ -431,6 +435,7 @@ bool Participant::stays_out() const {
 }
 
 bool Participant::partitioned() const { return impl_->partitioned(); }
+std::set<ServerId> Participant::unheard() const { return impl_->inquiry.unheard(); }
 
 Instant Participant::lived() const { return impl_->replica.lived(); }
 bool Participant::lagging() const { return impl_->lagging; }

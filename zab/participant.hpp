@@ -93,6 +93,7 @@ struct LearnerStatus {
     LinkId link{};
     bool checks_lines = false;  // see wire::LearnerInfo
     bool votes = false;
+    bool disk_full = false;
     Summary ack_ms{};   // of one proposal at a time, from sending it
     Summary backlog{};  // records that it had not acknowledged then
 };
@@ -122,6 +123,8 @@ public:
     [[nodiscard]] bool hears_quorum() const;
     /// We keep our role, but miss our leader or our quorum.
     [[nodiscard]] bool partitioned() const;
+    /// Voters that do not answer on the election port, while we serve.
+    [[nodiscard]] std::set<ServerId> unheard() const;
     /// See Replica::lived().
     [[nodiscard]] Instant lived() const;
     /// Our own.

@@ -182,6 +182,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} would not start, or not work, after a restart"
           description: Its log and zabd --check say why.
+      - alert: ZabdPortNotListening
+        expr: zabd_warnings{kind="port"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A port of {{ $labels.instance }} is not listening"
+          description: Its log says why. Free the port, or correct the server line.
 
   - name: zabd-integrity
     rules:

@@ -241,6 +241,7 @@ LearnerStatus LearnerHandler::status() const {
             .link = link(),
             .checks_lines = info_.checks_lines,
             .votes = votes_,
+            .disk_full = pulse().disk_full(),
             .ack_ms = ack_ms_,
             .backlog = backlog_};
 }
