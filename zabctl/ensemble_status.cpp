@@ -10,16 +10,26 @@ namespace {
 
 namespace asio = boost::asio;
 
+bool is_at(const wire::EnsembleServer& member, const client::Host& host) {
+    return host == ops::client_host(member, true) || host == ops::client_host(member);
+}
+
 /// Only if neither the server's id nor the member's client port is known does the host alone decide.
 std::optional<ServerId> member_id(const ServerStatus& server, const wire::EnsembleLines& members) {
     if (server.probe.answer && server.probe.answer->id) return server.probe.answer->id;
     std::vector<ServerId> fitting;
     for (const auto& [id, member] : members.servers) {
-        const auto secure = ops::client_host(member, true);
-        if (secure ? server.host == secure || server.host == ops::client_host(member) : server.host.name == member.host)
+        if (ops::client_host(member, true) ? is_at(member, server.host) : server.host.name == member.host)
             fitting.push_back(id);
     }
     return fitting.size() == 1 ? std::optional(fitting.front()) : std::nullopt;
+}
+
+/// Whether the server at a member's address has proved to be another than the named one that has the member's id.
+bool is_another(const ops::Probe& member, const ops::Probe& named) {
+    if (!member.answer || !named.answer) return false;
+    const auto &one = *member.answer, &other = *named.answer;
+    return one.role != other.role || (one.health && other.health && one.health->history != other.health->history);
 }
 
 asio::awaitable<std::vector<ServerStatus>> ask_hosts(Context& context, std::vector<client::Host> hosts) {
@@ -50,10 +60,17 @@ asio::awaitable<void> ask_others(Context& context, const wire::EnsembleLines& me
     for (const auto& member : members.servers) {
         if (tls && !member.second.secure_client) continue;
         const auto host = ops::client_host(member.second, tls);
-        const auto is_it = [&](const auto& one) { return one.host == host || member_id(one, members) == member.first; };
+        const auto is_it = [&](const auto& one) { return is_at(member.second, one.host); };
         if (host && !wire::is_wildcard(host->name) && std::ranges::none_of(servers, is_it)) hosts.push_back(*host);
     }
     auto others = co_await ask_hosts(context, std::move(hosts));
+    // A named server may be a member under another name, or a copy of it.
+    std::erase_if(others, [&](const ServerStatus& other) {
+        const auto id = member_id(other, members);
+        return id && std::ranges::any_of(servers, [&](const ServerStatus& named) {
+                   return member_id(named, members) == id && !is_another(other.probe, named.probe);
+               });
+    });
     std::ranges::move(others, std::back_inserter(servers));
 }
 
@@ -67,8 +84,14 @@ std::vector<client::Host> client_hosts(const wire::EnsembleLines& members, bool 
 ops::Survey survey_of(const wire::EnsembleLines& members, const std::vector<ServerStatus>& servers) {
     std::vector<ops::Survey::Server> asked;
     asked.reserve(servers.size());
-    for (const auto& server : servers)
-        asked.push_back({text_of(server.host), member_id(server, members), server.probe.answer});
+    for (const auto& server : servers) {
+        auto id = member_id(server, members);
+        const auto is_original = [&](const ServerStatus& one) {
+            return is_at(members.servers.at(*id), one.host) && is_another(one.probe, server.probe);
+        };
+        if (id && members.servers.contains(*id) && std::ranges::any_of(servers, is_original)) id.reset();
+        asked.push_back({text_of(server.host), id, server.probe.answer});
+    }
     return ops::Survey(std::move(asked));
 }
 

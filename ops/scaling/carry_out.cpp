@@ -44,10 +44,18 @@ std::optional<client::Tls> tls_for(const wire::EnsembleServer& server, const Opt
 }
 
 asio::awaitable<Probe> probe_of(const wire::EnsembleServer& server, const Options& options) {
-    return probe(host_of(server, options), kAnswerMax, tls_for(server, options));
+    return probe_health(host_of(server, options), kAnswerMax, tls_for(server, options));
 }
 
 bool serves(const Probe& found) { return found.answer && found.answer->in_quorum(); }
+
+/// By its health record, why a vote of this server would be of no use; empty: nothing says so. A tree that cannot grow
+/// is no reason: a larger server may be the remedy.
+std::string why_unfit(const Probe& found) {
+    if (!found.answer || !found.answer->health) return {};
+    const auto& refusal = found.answer->health->refusal;
+    return refusal && refusal->kind != wire::RefusalKind::kMemory ? refusal->text : "";
+}
 
 /// `expected`, unless the server tells another id.
 ServerId id_of(const Probe& found, ServerId expected) {
@@ -120,8 +128,7 @@ asio::awaitable<std::set<ServerId>> voters_away(const wire::EnsembleLines& membe
     std::vector<Survey::Server> asked;
     for (const auto& entry : members.servers) {
         if (entry.second.observer || !client_host(entry.second, options.tls.has_value())) continue;
-        auto question = probe_health(host_of(entry.second, options), kAnswerMax, tls_for(entry.second, options));
-        const auto found = co_await std::move(question);
+        const auto found = co_await probe_of(entry.second, options);
         const bool is_it = serves(found) && id_of(found, entry.first) == entry.first;
         asked.push_back({server_key(entry.first), entry.first, is_it ? found.answer : std::nullopt});
     }
@@ -158,7 +165,8 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
     for (auto report_at = began + kReportEvery;;) {
         const auto found = co_await probe_of(newcomer.server, options);
         const auto zxid = serves(found) ? found.answer->zxid.value_or(Zxid{}) : Zxid{};
-        if (serves(found) && zxid >= version) co_return options.report(name + " has synchronised");
+        const auto why = why_unfit(found);
+        if (serves(found) && why.empty() && zxid >= version) co_return options.report(name + " has synchronised");
         if (Clock::now() - began >= options.patience)
             throw Obstacle(name +
                            " has not synchronised, and stays an observer. Its log says why. Ask for the same "
@@ -166,7 +174,8 @@ asio::awaitable<void> wait_until_synchronised(const Newcomer& newcomer, Zxid ver
         if (Clock::now() >= report_at) {
             report_at += kReportEvery;
             options.report("waiting for " + name +
-                           (serves(found) ? ", which is at " + hex(zxid) : ", which does not serve yet"));
+                           (serves(found) ? ", which is at " + hex(zxid) : ", which does not serve yet") +
+                           (why.empty() ? "" : ": " + why));
         }
         co_await pause_a_little();
     }
