@@ -106,8 +106,10 @@ server::ConfigReading config_of(Arguments& arguments, const server::GetEnvironme
         address = std::move(*host);
     }
     const auto scripts = arguments.run_scripts ? server::Scripts::kRun : server::Scripts::kRead;
-    if (arguments.take_over && !arguments.file.empty())
-        if (auto become = server::takeover::become_script_user(arguments.file, arguments.overrides, scripts); !become)
+    const bool serves = !arguments.check && !arguments.status;
+    if ((arguments.take_over || !serves) && !arguments.file.empty())
+        if (auto become = server::takeover::become_script_user(arguments.file, arguments.overrides, scripts, serves);
+            !become)
             return {std::unexpected(std::move(become.error())), {}};
     auto reading = arguments.file.empty()
                        ? server::ConfigReading{embedded_config(arguments.overrides), {}}
