@@ -17,9 +17,7 @@ using wire::HealthRecord;
 
 /// A server takes writes if it would admit one of this size.
 constexpr std::size_t kSmallWriteBytes = 1024;
-/// What a create with so many bytes of data needs in memory, with room for a name.
-constexpr std::size_t kSmallNodeBytes =
-    znode::heap_bytes(kSmallWriteBytes) + znode::kNodeBytes + sizeof(znode::NodeDetails) + znode::kOwnedNodeBytes + 64;
+constexpr std::size_t kSmallNameBytes = 64;
 /// Longer than the slowest syncs with which an ensemble still works.
 constexpr Millis kWriteStallMax{5000};
 /// The same if a full disk explains it.
@@ -59,7 +57,8 @@ std::optional<HealthRecord::Refusal> write_refusal(const Status& status, const P
     if (stalled > kWriteStallMax)
         return {{kStalled, "no write has completed for " + std::to_string(stalled.count() / 1000) +
                                " s. Check the disks of the members, and the network"}};
-    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) < kSmallNodeBytes)
+    if (pipeline.proposer().state_room().left(pipeline.state_bytes()) <
+        znode::new_node_bytes(kSmallNameBytes, kSmallWriteBytes))
         return {{kMemory, "the tree has no memory to grow. Delete nodes, or raise zabd.memoryMaxMiB"}};
     return std::nullopt;
 }

@@ -3,6 +3,7 @@
 #include "base/text.hpp"
 #include "sasl/principal.hpp"
 #include "server/config/derived_options.hpp"
+#include "server/config/listeners.hpp"
 #include "server/process.hpp"
 
 #include <utility>
@@ -39,8 +40,7 @@ Result<void> SecurityShell::open() {
 
 void SecurityShell::follow_own_line() {
     if (!quorum_tls_) return;
-    tls::Purpose purpose{.between_members = true};
-    for (const auto& address : config_.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
+    auto purpose = quorum_purpose(config_);
     quorum_tls_->set_purpose(purpose);
     // Files that both ports share are refused for both: the members' test is the stricter one.
     const auto &clients = config_.client_tls, &members = config_.quorum_tls;

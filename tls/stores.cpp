@@ -35,14 +35,6 @@ Result<std::string> read(const fs::path& file) {
     return refused(file, "cannot be read by this user, or does not exist");
 }
 
-/// Of a file only the first line counts, as people end it with a line break.
-Result<std::string> password_of(const Store& store) {
-    if (store.password_file.empty()) return store.password;
-    auto text = read(store.password_file);
-    if (text) text->resize(std::min(text->find_first_of("\r\n"), text->size()));
-    return text;
-}
-
 Result<StoreContents> read_contents(const fs::path& file, const Store& store) {
     const auto bytes = read(file);
     if (!bytes) return std::unexpected(bytes.error());
@@ -96,6 +88,14 @@ std::vector<Identity> identities_in(const StoreContents& contents) {
 }
 
 }  // namespace
+
+/// Of a file only the first line counts, as people end it with a line break.
+Result<std::string> password_of(const Store& store) {
+    if (store.password_file.empty()) return store.password;
+    auto text = read(store.password_file);
+    if (text) text->resize(std::min(text->find_first_of("\r\n"), text->size()));
+    return text;
+}
 
 Result<std::vector<Identity>> load_identities(const Store& store) {
     const bool folder = is_folder(store);

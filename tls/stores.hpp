@@ -23,6 +23,7 @@ struct Trusted {
     std::vector<Certificate> left_out{};      // authorities that are in the file, but not as trusted entries
 };
 
+[[nodiscard]] Result<std::string> password_of(const Store& store);
 /// One for each certificate that belongs to a key of the store. Never empty.
 [[nodiscard]] Result<std::vector<Identity>> load_identities(const Store& store);
 [[nodiscard]] Result<Trusted> load_trusted(const Store& store);

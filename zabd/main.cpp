@@ -14,7 +14,6 @@
 
 #include <spdlog/spdlog.h>
 
-#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -63,8 +62,7 @@ int print_check(const server::Config& config) {
     if (const auto mounted = check_mounts(config); !mounted) return fail(mounted.error(), kExitUnexpected);
     const auto check = check_start(config);
     for (const auto& obstacle : check.obstacles) spdlog::warn("a start now would report: {}", obstacle);
-    for (const auto& flaw : check.flaws)
-        if (std::ranges::count(config.warnings, flaw) == 0) spdlog::warn("{}", flaw);
+    warn(check.flaws);
     if (!check.data) return fail(check.data.error(), kExitNoData);
     if (!check.listening) return fail(check.listening.error(), kExitUnexpected);
     if (spdlog::should_log(spdlog::level::info)) std::fputs(listeners_text(current_config(config)).c_str(), stdout);

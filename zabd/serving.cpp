@@ -125,8 +125,7 @@ Life::End Life::check_config() {
     auto flaws = check_ports(current_config(config_));
     if (!flaws) return fail(flaws.error(), kExitUnexpected);
     flaws_ = std::move(*flaws);
-    for (const auto& flaw : flaws_)
-        if (std::ranges::count(config_.warnings, flaw.text) == 0) spdlog::warn("{}", flaw.text);
+    for (const auto& flaw : flaws_) spdlog::warn("{}", flaw.text);
     return std::nullopt;
 }
 

@@ -31,6 +31,11 @@ inline constexpr std::size_t kOwnedNodeBytes = 64;
     return bytes == 0 ? 0 : 16 + bytes + bytes / 8;
 }
 
+/// What a create needs at most, without an ACL of its own.
+[[nodiscard]] constexpr std::uint64_t new_node_bytes(std::uint64_t name_bytes, std::uint64_t data_bytes) {
+    return kNodeBytes + sizeof(NodeDetails) + kOwnedNodeBytes + name_bytes + heap_bytes(data_bytes);
+}
+
 class Inventory {
 public:
     void add(const Node& node, Slot slot, std::string_view path);

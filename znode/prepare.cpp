@@ -268,8 +268,8 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
 
     const auto data_bytes = request.data.value_or("").size();
-    const auto node_bytes = kNodeBytes + sizeof(NodeDetails) + kOwnedNodeBytes + base_name(path.path).size();
-    if (!grow(path.path, node_bytes + heap_bytes(data_bytes) + (open(*acl) ? 0 : AclTable::memory_bytes_of(*acl))))
+    const auto node_bytes = new_node_bytes(base_name(path.path).size(), data_bytes);
+    if (!grow(path.path, node_bytes + (open(*acl) ? 0 : AclTable::memory_bytes_of(*acl))))
         return ErrorCode::kSystemError;
 
     PendingNode node;

@@ -9,6 +9,7 @@
 #include "admin/reply.hpp"
 #include "admin/services.hpp"
 #include "ops/survey.hpp"
+#include "server/config/listeners.hpp"
 #include "server/config/server_list.hpp"
 #include "server/monitor/monitor.hpp"
 #include "server/version.hpp"
@@ -94,18 +95,18 @@ void set_lag(json& row, ServerId id, const ops::Survey& survey) {
 /// What the configuration says of each server.
 json configured_rows(const server::Config& config) {
     auto rows = json::array();
-    const auto own_port = config.has_plain_port ? config.client_port : config.secure_port.value_or(0);
+    const auto own = main_client_listener(config).value_or(server::Listener{});
     if (!config.ensemble) {
         wire::EnsembleServer server;
-        server.host = config.client_address;
-        rows.push_back(blank_row(ServerId{}, server, {server.host, own_port}));
+        server.host = own.address;
+        rows.push_back(blank_row(ServerId{}, server, {server.host, own.port}));
         rows[0]["quorum_port"] = rows[0]["election_port"] = nullptr;
         return rows;
     }
     const auto known = client_endpoints(*config.ensemble, config.client_port);
     for (const auto& [id, server] : config.ensemble->servers) {
         const auto& secure = server.secure_client;
-        rows.push_back(blank_row(id, server, client_endpoint(server, secure ? secure->port : own_port)));
+        rows.push_back(blank_row(id, server, client_endpoint(server, secure ? secure->port : own.port)));
         if (id != config.ensemble->self && !known.contains(id) && !secure) rows.back()["client_port"] = nullptr;
     }
     return rows;

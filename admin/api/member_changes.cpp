@@ -3,9 +3,9 @@
 #include "admin/caller_sessions.hpp"
 #include "admin/reply.hpp"
 #include "ops/scaling/carry_out.hpp"
+#include "tls/stores.hpp"
 #include "znode/path.hpp"
 
-#include <fstream>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -18,16 +18,11 @@ constexpr client::Millis kNewcomerPatience{20'000};  // proxies end requests tha
 /// To ask other servers at their secure ports, this server shows its own certificate.
 std::optional<client::Tls> own_client_tls(const server::Config& config) {
     if (!config.secure_port) return std::nullopt;
-    const auto password_of = [](const auto& store) {
-        auto password = store.password;
-        if (!store.password_file.empty()) std::getline(std::ifstream(store.password_file), password);
-        return password;
-    };
     const auto& own = config.client_tls;
     return client::Tls{.ca = own.trust_store.location,
                        .certificate = own.key_store.location,
-                       .password = password_of(own.key_store),
-                       .ca_password = password_of(own.trust_store),
+                       .password = tls::password_of(own.key_store).value_or(""),
+                       .ca_password = tls::password_of(own.trust_store).value_or(""),
                        .check_server_name = own.checks_server_host};
 }
 

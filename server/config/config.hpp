@@ -218,7 +218,7 @@ struct Config {
     bool log_as_json = false;
     std::vector<Setting> settings;      // all keys that have an effect
     std::vector<std::string> warnings;  // to log after the log is set up
-    std::vector<Flaw> closed_ports;     // that the file names, but whose keys are incomplete. Also in `warnings`
+    std::vector<Flaw> closed_ports;     // that the file names, but whose keys are incomplete
 
     [[nodiscard]] bool serves_tls() const { return client_tls_ready.value_or(secure_port || client_port_unified); }
     [[nodiscard]] bool serves_only_tls() const { return !has_plain_port; }

@@ -45,8 +45,7 @@ struct ConfigDraft {
 
     /// Says that the port of this key stays closed. `name` is the file's.
     void note_closed(const std::string& key, const std::string& name, const std::string& why) {
-        config.warnings.push_back(place(key, name) + ": " + key + " stays closed: " + why);
-        config.closed_ports.push_back({key, config.warnings.back()});
+        config.closed_ports.push_back({key, place(key, name) + ": " + key + " stays closed: " + why});
     }
     /// For messages: the place of a key, such as "zoo.cfg:12", or `otherwise` if the key is not set.
     [[nodiscard]] std::string place(std::string_view key, const std::string& otherwise) const {

@@ -4,7 +4,6 @@
 #include "base/text.hpp"
 #include "net/listening_sockets.hpp"
 #include "tls/endpoint.hpp"
-#include "tls/self_test.hpp"
 
 #include <fmt/format.h>
 
@@ -59,10 +58,8 @@ bool is_imposed(const Config& config, std::uint16_t port) {
 Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::vector<Flaw>& flaws) {
     using enum Listener::Kind;
     if (!listener.tls || listener.kind == kElection || listener.kind == kObservers) return {};  // as the quorum port
-    tls::Purpose purpose{.between_members = listener.kind == kQuorum};
-    if (purpose.between_members)
-        for (const auto& address : config.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
-    const auto found = tls::self_test(*listener.tls, purpose);
+    const auto found =
+        tls::self_test(*listener.tls, listener.kind == kQuorum ? quorum_purpose(config) : tls::Purpose());
     if (!found) return failure(found.error().code, std::string(listener.prefix) + found.error().where);
     for (const auto& [kind, text] : *found) {
         auto id = fmt::format("{} TLS {}", listener.name(), static_cast<int>(kind));
@@ -131,6 +128,12 @@ std::optional<Listener> listener_to_open(const Config& config, Listener::Kind ki
 std::optional<Listener> main_client_listener(const Config& config) {
     if (auto plain = listener_to_open(config, Listener::Kind::kClient)) return plain;
     return listener_to_open(config, Listener::Kind::kSecureClient);
+}
+
+tls::Purpose quorum_purpose(const Config& config) {
+    tls::Purpose purpose{.between_members = true};
+    for (const auto& address : config.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
+    return purpose;
 }
 
 std::string listeners_text(const Config& config) {

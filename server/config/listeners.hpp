@@ -8,6 +8,7 @@
 #include "base/result.hpp"
 #include "core/ensemble/listeners.hpp"
 #include "server/config/config.hpp"
+#include "tls/self_test.hpp"
 
 #include <optional>
 #include <string>
@@ -34,6 +35,8 @@ struct Listener : core::Listener {
 [[nodiscard]] std::optional<Listener> listener_to_open(const Config& config, Listener::Kind kind);
 /// The plain client port, or else the secure one.
 [[nodiscard]] std::optional<Listener> main_client_listener(const Config& config);
+/// What the stores for the members' ports must be good for. Requires an ensemble.
+[[nodiscard]] tls::Purpose quorum_purpose(const Config& config);
 /// A line for each listener.
 [[nodiscard]] std::string listeners_text(const Config& config);
 

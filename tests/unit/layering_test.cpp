@@ -74,7 +74,7 @@ const std::map<std::string, Folder> kFolders{
     {"admin/api",
      {.pure = false,
       .may_include = {"base", "znode", "zab", "core", "server", "server/config", "recipes", "client", "admin/http",
-                      "admin", "backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree"}}},
+                      "admin", "backup", "wire", "ops", "ops/past", "ops/scaling", "ops/subtree", "tls"}}},
     {"zabd",
      {.pure = false,
       .may_include = {"base", "storage", "net", "server", "server/config", "server/convert", "server/takeover",
