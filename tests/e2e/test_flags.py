@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import pathlib
-import shutil
 import subprocess
 
 import pytest
@@ -73,8 +72,8 @@ def test_a_script_that_this_user_cannot_read_stops_the_start(login, tmp_path):
     powerless = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", harness.zabd_binary(), "--check"]
     written(tmp_path / "java.env", "[ -r $ZOOCFGDIR/secure.env ] && . $ZOOCFGDIR/secure.env 2>/dev/null\n")
     for name in ("secure.env", "zookeeper-env.sh"):
-        shutil.chown(written(tmp_path / name, f"JVMFLAGS='{login}'\n"), "nobody")
-        (tmp_path / name).chmod(0o600)
+        written(tmp_path / name, f"JVMFLAGS='{login}'\n")
+        (tmp_path / name).chmod(0)
         for mode in ([], ["--run-scripts"]):
             done = subprocess.run([*powerless, *mode, server.config_file], capture_output=True, text=True,
                                   timeout=SECONDS)

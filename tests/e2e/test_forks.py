@@ -1,9 +1,12 @@
 """Data that went on by themselves cannot pass for the ensemble's history (hazard Z-52)."""
 
+import pathlib
+
 import pytest
 
 import harness
 from backups import create
+from certificates import Authority
 from ensemble import Ensemble
 from every_kind import tree_of
 from starts import put_back
@@ -72,10 +75,25 @@ def test_a_majority_that_was_rolled_back_does_not_take_the_third_member_along(tm
             assert "/tuesday" in tree_of(alone)
 
 
-@pytest.mark.parametrize("reconfig", ["true", "false"])
+class OnThreeHosts(Ensemble):
+    """With quorum TLS. Each certificate is only for its member's host."""
+
+    def __init__(self, directory: pathlib.Path, **cfg: str) -> None:
+        super().__init__(directory, sslQuorum="true", **cfg)
+        authority = Authority(directory, "members")
+        for number, member in self.members.items():
+            own = authority.issue(f"member{number}", hosts=[f"127.0.0.{number}"])
+            member.write_config(**{"ssl.quorum.keyStore.location": own.pem,
+                                   "ssl.quorum.trustStore.location": authority.certificate})
+
+    def _server_line(self, number: int, quorum_port: int, election_port: int, client_port: int) -> str:
+        return f"127.0.0.{number}:{quorum_port}:{election_port};{harness.HOST}:{client_port}"
+
+
+@pytest.mark.parametrize("kind, reconfig", [(Ensemble, "true"), (Ensemble, "false"), (OnThreeHosts, "true")])
 @pytest.mark.parametrize("emptied", [1, 3])
-def test_a_fresh_sole_voter_stops_when_its_ensemble_claims_it(reconfig, emptied, tmp_path):
-    with Ensemble(tmp_path, reconfigEnabled=reconfig, standaloneEnabled="false") as ensemble:
+def test_a_fresh_sole_voter_stops_when_its_ensemble_claims_it(kind, reconfig, emptied, tmp_path):
+    with kind(tmp_path, reconfigEnabled=reconfig, standaloneEnabled="false") as ensemble:
         others, member = ensemble.others(emptied), ensemble[emptied]
         create(member, "/app")
         ensemble.kill_all()

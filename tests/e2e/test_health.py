@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import types
 from typing import Any
 
 import pytest
@@ -54,6 +55,16 @@ def test_two_leaders_are_red(tmp_path: pathlib.Path) -> None:
         assert shown["health"]["level"] == "critical"
     finally:
         ensemble.kill_all()
+
+
+def test_a_copy_does_not_stand_in_for_its_member(tmp_path: pathlib.Path) -> None:
+    with Ensemble(tmp_path / "real") as real, Ensemble(tmp_path / "copy", voters=2) as copy:
+        copy.kill(2)
+        eventually(lambda: copy.mode(1) is None)
+        result = status([real[2], copy[1]])
+        assert result.returncode == 1 and real[1].address in result.stdout, result.stdout
+        alias = types.SimpleNamespace(host="localhost", port=real[1].port)
+        eventually(lambda: (told := status([alias])).returncode == 0 and real[1].address not in told.stdout)
 
 
 def test_hung_disks_and_a_lost_quorum_are_red_while_they_last(tmp_path: pathlib.Path) -> None:

@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import socket
 
 import pytest
 
@@ -10,9 +11,11 @@ import harness
 import releases
 import wire
 from backups import zabd
-from changing import CONFIG, ChangingEnsemble, new_line
+from bulk import in_multis
+from changing import CONFIG, ChangingEnsemble, as_observer, new_line
 from mixed import SUPER_AUTH, ZABD
 from secured import Certificates, context, secure_session, secure_settings, zabctl
+from status_judge import status
 from successions import begin_by_command, listening
 from waiting import SECONDS, eventually
 from wire import Err, Op
@@ -117,13 +120,75 @@ def test_no_reconfig_keeps_a_member_from_starting(certificates: Certificates, tm
         ensemble.launch(away)
         await_tls(member, certificates, secure[away])
 
-        assert ensemble.reconfig(leader, joining=with_ports(lines[away], ensemble[other].port)) == Err.OK
+        ensemble.stop(away)
+        eventually(lambda: ensemble.reconfig(leader, joining=with_ports(lines[away], ensemble[other].port)) == Err.OK)
+        ensemble.launch(away)
         ensemble.await_files(away)
         ensemble.stop(away)
         ensemble.launch(away)       # although another process has its port
         await_tls(member, certificates, secure[away])
+        assert "a client port is not listening" in over_tls(certificates, secure[away], "status", "--named")[1]
         assert ensemble.reconfig(leader, joining=lines[away]) == Err.OK
         ensemble.await_all_in()
+
+
+def test_a_member_refuses_a_line_that_it_could_not_serve_with(certificates: Certificates, tmp_path: pathlib.Path):
+    with (ChangingEnsemble(tmp_path, THREE, sslQuorum="true", **stores(certificates, "ssl.quorum")) as ensemble,
+          socket.create_server((harness.HOST, 0)) as holder):
+        lines, leader, follower = ensemble.lines(), ensemble.leader(), ensemble.followers()[0]
+        held = holder.getsockname()[1]
+        for number in (leader, follower):
+            line = lines[number]
+            quorum, election = line.split(":")[1:3]
+            for why, bad in {"quorum port: .*is not for the host": line.replace(harness.HOST, "127.0.0.2", 1),
+                             "clientPort: .*Cannot assign": line.replace(f";{harness.HOST}", ";192.0.2.1"),
+                             "clientPort: .*in use": with_ports(line, held),
+                             "election port: .*in use": line.replace(f":{election}:", f":{held}:"),
+                             "quorum port: .*in use": (busy := line.replace(f":{quorum}:", f":{held}:"))}.items():
+                assert ensemble.reconfig(joining=bad) == Err.BAD_ARGUMENTS
+                ensemble[leader].await_in_log(f"at server={number}, {why}")
+        assert ensemble.lines() == lines
+
+        ensemble.stop(follower)
+        eventually(lambda: ensemble.reconfig(joining=busy) == Err.OK)
+        ensemble.launch(follower)
+        eventually(lambda: "its quorum or election port is not listening" in status([ensemble[leader]]).stdout)
+        holder.close()
+        eventually(lambda: "not listening" not in ensemble[follower].word("hlth"))
+
+
+def test_a_sole_voter_tells_another_host_nothing_until_it_is_added(certificates: Certificates, tmp_path: pathlib.Path):
+    own = certificates.authority.issue("listeners-stranger", hosts=["127.0.0.2"])
+    with ChangingEnsemble(tmp_path, {1: ZABD}, sslQuorum="true", **stores(certificates, "ssl.quorum")) as ensemble:
+        line = ensemble.newcomer(2, starts=False).replace(harness.HOST, "127.0.0.2", 1)
+        ensemble[2].write_config(**{"server.2": as_observer(line).split("=")[1],
+                                    "ssl.quorum.keyStore.location": own.pem})
+        ensemble.launch(2)
+        ensemble[1].await_in_log("CN=listeners-stranger is not for the host")
+        assert "is server.2: check myid" in ensemble.zabctl("members", "add", line.replace(".2=", ".3="), code=1)
+        assert "not heard: server=1" in ensemble[2].word("hlth")
+        ensemble.zabctl("members", "add", line)
+        assert ensemble.lines()[2] == line
+
+
+def test_no_path_is_public_once_only_certificates_admit_clients(certificates: Certificates, tmp_path: pathlib.Path):
+    port, http_port = harness.free_port(), harness.free_port()
+    ensemble = ChangingEnsemble(tmp_path, {1: ZABD}, **stores(certificates), **admin.admin_config(http_port, False))
+
+    def shown() -> list[bool]:
+        return [b"payroll" in admin.http(http_port, "GET", path, token=None).body
+                for path in ("/api/v1/ensemble", "/metrics", "/api/v1/tree/payroll")]
+
+    with ensemble:
+        with wire.open_session(ensemble[1]) as link:
+            link.result(Op.CREATE, wire.create("/payroll"))
+            in_multis(link, Op.CREATE, [wire.create(f"/payroll/{number:01020}") for number in range(768)])
+        eventually(lambda: all(shown()), shown)
+        assert ensemble.reconfig(joining=with_ports(ensemble.lines()[1], ensemble[1].port, port)) == Err.OK
+        line = with_ports(ensemble.lines()[1], None, port)
+        assert over_tls(certificates, port, "reconfig", "--add", line)[0] == 0
+        eventually(lambda: not any(shown()), shown)
+        assert "the child list of /... takes" in over_tls(certificates, port, "status")[1]
 
 
 def test_a_member_moves_to_tls_by_its_line(certificates: Certificates, tmp_path: pathlib.Path):

@@ -353,6 +353,10 @@ def test_root_runs_the_scripts_as_the_servers_user(somebodys):
     server._command = [program, "--run-scripts"]
     server.replace()
     assert (server.data_dir / "ran-as").read_text() == "54321\n"
+    for option in ("--check", "--status"):
+        (server.data_dir / "ran-as").unlink()
+        zabd(option, "--run-scripts", server.config_file)
+        assert (server.data_dir / "ran-as").read_text() == "54321\n"
     os.chown(server.data_dir / "zabd/lock", 54322, 0)
     assert "a process of another user" in zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
 
@@ -370,6 +374,18 @@ def test_without_a_server_root_runs_no_script_that_others_can_change(somebodys, 
     os.chown(server.directory / theirs, 54321, 0)
     refusal = zabd("--take-over", "--run-scripts", server.config_file, code=2).stderr
     assert f"{server.directory / theirs}: another user than root can change it" in refusal
+
+
+@needs_root
+def test_without_a_server_roots_check_runs_scripts_as_their_owner(somebodys):
+    server, _ = somebodys
+    server.write_config()
+    script = written(server.directory / "java.env", f"id -un >{server.data_dir}/ran-as\n")
+    shutil.chown(script, "nobody")
+    zabd("--check", "--run-scripts", server.config_file)
+    assert (server.data_dir / "ran-as").read_text() == "nobody\n"
+    os.chown(server.config_file, 54321, 0)
+    assert "runs no script as root" in zabd("--check", "--run-scripts", server.config_file, code=2).stderr
 
 
 def name_of_socket(server):

@@ -543,6 +543,7 @@ private:
     void carry_out(const core::OpenSnapshot& open, const std::string&) { opening_.push_back(open.link); }
     void carry_out(const core::StreamSnapshot& stream, const std::string&) { streaming_.push_back(stream.link); }
     void carry_out(const core::DistrustData&, const std::string&) {}  // a voter's report is believed
+    void carry_out(const core::CheckLine&, const std::string&) {}
     void carry_out(const auto&, const std::string&) { fatal("no other output is for peers"); }
 
     ServerId self_;

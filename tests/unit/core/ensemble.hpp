@@ -15,6 +15,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace zabd::core::test {
 
@@ -111,6 +112,8 @@ public:
         running_ = false;
         run();
     }
+    /// What this server was asked. The test answers.
+    [[nodiscard]] const std::vector<CheckLine>& line_checks(Number n) { return line_checks_[n]; }
     [[nodiscard]] bool same_state() const {
         std::set<std::pair<std::uint64_t, std::size_t>> states;
         for (const auto& [n, server] : servers_) {
@@ -235,6 +238,8 @@ private:
         if (cuts_snapshots_) return;
         due_.push_back({from, [link = stream.link](Server& server) { server.step(SnapshotStreamed{link}); }});
     }
+    void carry_out(Number from, CheckLine& check, const std::string&) { line_checks_[from].push_back(check); }
+    void carry_out(Number, MembersChanged&, const std::string&) {}
     void carry_out(Number, auto&, const std::string&) { fatal("no other output is for peers"); }
 
     Now now_{Instant(Millis(1'000'000)), WallTime{1'700'000'000'000}};
@@ -245,6 +250,7 @@ private:
     std::set<Number> isolated_;
     std::set<std::pair<Number, Number>> delayed_;
     std::set<std::pair<Number, Number>> election_links_;  // that the first of the two knows to be up
+    std::map<Number, std::vector<CheckLine>> line_checks_;
     bool running_ = false;
     bool cuts_snapshots_ = false;
 };

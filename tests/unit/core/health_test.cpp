@@ -1,6 +1,6 @@
 // The health record says that writes fail just when they do.
 #include "tests/catch.hpp"
-#include "tests/unit/core/server.hpp"
+#include "tests/unit/core/ensemble.hpp"
 
 #include <string>
 
@@ -56,6 +56,40 @@ TEST_CASE("a hung disk shows in the health record once a write has waited for it
     server.set_disk_syncs(true);
     wait(1);
     CHECK(refusal_name(server) == "none");
+}
+
+TEST_CASE("full disks of followers show as soon as a write waits for them", "[core][health]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    auto& leader = ensemble[ensemble.leader()];
+    const auto session = leader.connect();
+    const auto after_filling = [&](Ensemble::Number follower) {
+        ensemble[follower].step(DiskFull{true});
+        ensemble[follower].set_disk_syncs(false);
+        leader.ask(session, follower, wire::OpCode::kCreate, Server::create_request("/a"));
+        ensemble.pass(Millis(400));
+        return refusal_name(leader);
+    };
+    const auto first = ensemble.follower(), second = ensemble.follower(first);
+    CHECK(after_filling(first) == "none");
+    CHECK(after_filling(second) == "stalled");
+    CHECK(refusal_name(ensemble[second]) == "stalled");
+}
+
+TEST_CASE("a voter is unheard while its election link is blocked", "[core][health]") {
+    Ensemble ensemble(3);
+    REQUIRE(ensemble.elect());
+    const auto one = ensemble.follower(), other = ensemble.follower(one);
+    const auto other_id = ensemble[other].core().health().id;
+    const auto unheard_later = [&] { return ensemble.pass(Millis(7000)), ensemble[one].core().health().unheard; };
+    ensemble[one].step(ElectionLink{other_id, false});  // a link that only breaks is renewed
+    ensemble[other].step(ElectionLink{ensemble[one].core().health().id, false});
+    CHECK(unheard_later().empty());
+    ensemble.delay(other, one, true);
+    CHECK(unheard_later() == std::set{other_id});
+    CHECK(wire::parse_health_lines(health_lines(ensemble[one].core().health())).value().unheard.contains(other_id));
+    ensemble.delay(other, one, false);
+    CHECK(unheard_later().empty());
 }
 
 }  // namespace

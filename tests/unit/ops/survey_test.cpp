@@ -26,6 +26,14 @@ Survey surveyed(const std::vector<wire::HealthRecord>& records) {
     return Survey(asked);
 }
 
+TEST_CASE("an unheard voter is worth a warning only if it serves", "[ops][health]") {
+    auto leader = sound_record(1);
+    leader.unheard = {ServerId{3}};
+    CHECK(surveyed({leader, sound_record(2)}).warnings().at(0).starts_with("a: no election link to server 3"));
+    leader.learners.pop_back();
+    CHECK(surveyed({leader, sound_record(2)}).warnings().empty());
+}
+
 TEST_CASE("a survey is green only if all take writes and agree", "[ops][health]") {
     using Records = std::vector<wire::HealthRecord>;
     struct Case {

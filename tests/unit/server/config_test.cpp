@@ -258,8 +258,6 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
         {"authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider",
          "zoo.cfg:3: authProvider.1=org.apache.zookeeper.server.auth.KeyAuthenticationProvider has no effect: zabd "
          "does not support this scheme yet, so no client will match ACLs that use it"},
-        {"secureClientPort=2281",
-         "zoo.cfg:3: secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and certificate"},
         {"4lw.commands.whitelist=stat, rouk,mntr conf,*",
          "zoo.cfg:3: 4lw.commands.whitelist=stat, rouk,mntr conf,* has words that do not exist: 'rouk' 'mntr conf'"},
         {"admin.portUnification=true\nssl.quorum.keyStore.location=/none",
@@ -287,6 +285,11 @@ TEST_CASE("S-03: keys without effect, forceSync=no among them, are warned about 
     }));
     CAPTURE(c.line);
     CHECK(parsed(c.line).warnings == Strings{c.warning});
+}
+
+TEST_CASE("a secure port without a key store stays closed", "[server][config]") {
+    CHECK(parsed("secureClientPort=2281").closed_ports.at(0).text ==
+          "zoo.cfg:3: secureClientPort stays closed: it needs ssl.keyStore.location, the server's key and certificate");
 }
 
 TEST_CASE("values that ask for what zabd does anyway pass without a word", "[server][config]") {
