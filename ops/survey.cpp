@@ -110,7 +110,12 @@ EnsembleHealth Survey::verdict(const std::optional<zab::Membership>& members) co
     constexpr auto kCritical = EnsembleHealth::Level::kCritical;
     if (auto text = disagreement(); !text.empty()) return {kCritical, std::move(text)};
     if (const auto why = common_refusal(); !why.empty()) return {kCritical, "writes fail: " + why};
-    return members ? ensemble_health(*members, health_of(*members)) : EnsembleHealth();
+    if (!members) return {};
+    auto health = ensemble_health(*members, health_of(*members));
+    const auto outsider =
+        std::ranges::find_if(asked_, [](const Server& one) { return one.answer && !takes_writes(one); });
+    if (health.level != EnsembleHealth::Level::kOk || outsider == asked_.end()) return health;
+    return {EnsembleHealth::Level::kWarning, health.text + ", but " + outsider->name + " does not"};
 }
 
 bool Survey::is_green(const std::optional<zab::Membership>& members) const {

@@ -63,6 +63,7 @@ def test_a_copy_does_not_stand_in_for_its_member(tmp_path: pathlib.Path) -> None
         eventually(lambda: copy.mode(1) is None)
         result = status([real[2], copy[1]])
         assert result.returncode == 1 and real[1].address in result.stdout, result.stdout
+        eventually(lambda: f"but {copy[1].address} does not" in status([real[2], copy[1]]).stdout)
         alias = types.SimpleNamespace(host="localhost", port=real[1].port)
         eventually(lambda: (told := status([alias])).returncode == 0 and real[1].address not in told.stdout)
 
