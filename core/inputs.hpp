@@ -178,6 +178,13 @@ struct PeerClosed {
 struct ElectionFrame {
     ServerId from{};
     std::string_view payload;
+    bool stranger = false;  // see zab::ElectionMessage
+};
+/// Answers CheckLine, with its link and number.
+struct LineChecked {
+    LinkId link{};
+    std::uint64_t number = 0;
+    std::string_view objection{};  // empty: none
 };
 
 using zab::DialFailed;
@@ -204,6 +211,6 @@ using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFul
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
-                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown>;
+                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown, LineChecked>;
 
 }  // namespace zabd::core

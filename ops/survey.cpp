@@ -110,7 +110,12 @@ EnsembleHealth Survey::verdict(const std::optional<zab::Membership>& members) co
     constexpr auto kCritical = EnsembleHealth::Level::kCritical;
     if (auto text = disagreement(); !text.empty()) return {kCritical, std::move(text)};
     if (const auto why = common_refusal(); !why.empty()) return {kCritical, "writes fail: " + why};
-    return members ? ensemble_health(*members, health_of(*members)) : EnsembleHealth();
+    if (!members) return {};
+    auto health = ensemble_health(*members, health_of(*members));
+    const auto outsider =
+        std::ranges::find_if(asked_, [](const Server& one) { return one.answer && !takes_writes(one); });
+    if (health.level != EnsembleHealth::Level::kOk || outsider == asked_.end()) return health;
+    return {EnsembleHealth::Level::kWarning, health.text + ", but " + outsider->name + " does not"};
 }
 
 bool Survey::is_green(const std::optional<zab::Membership>& members) const {
@@ -122,8 +127,16 @@ bool Survey::is_green(const std::optional<zab::Membership>& members) const {
 std::vector<std::string> Survey::warnings() const {
     std::map<std::pair<wire::WarningKind, std::string>, std::set<std::string>> names_by_warning;
     for (const auto& server : asked_) {
-        if (const auto* record = record_of(server))
-            for (const auto& [kind, text] : record->warnings) names_by_warning[{kind, text}].insert(server.name);
+        const auto* record = record_of(server);
+        if (record == nullptr) continue;
+        for (const auto& [kind, text] : record->warnings) names_by_warning[{kind, text}].insert(server.name);
+        for (const auto voter : record->unheard) {
+            if (health_of(voter) != MemberHealth::kServes) continue;  // the verdict names it
+            const auto text =
+                "no election link to server " + std::to_string(std::to_underlying(voter)) +
+                ", so the next election may fail. Check the firewall for the election ports, and the logs";
+            names_by_warning[{wire::WarningKind::kPort, text}].insert(server.name);
+        }
     }
     std::vector<std::string> lines;
     for (const auto& [warning, names] : names_by_warning) {

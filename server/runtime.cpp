@@ -92,8 +92,9 @@ private:
         [[nodiscard]] const core::Core& core() const override { return *impl_.core_; }
         [[nodiscard]] ServerFigures figures() const override { return impl_.figures(); }
         [[nodiscard]] wire::HealthRecord health(Millis age_max) const override {
-            auto record = core().health();
+            auto record = core().health(!impl_.config_.requires_authentication());
             impl_.health_.complete(record, figures(), age_max);
+            impl_.warn_of_ports(record);
             return record;
         }
         void give(const core::Input& input) override {
@@ -142,6 +143,7 @@ private:
     void carry_out(core::AppendToLog& output);
     void carry_out(core::Event& output);
     void carry_out(core::MembersChanged& output);
+    void carry_out(core::CheckLine& output) { members_.carry_out(output); }
     void move_client_ports();
     void join_ensemble();
     void carry_out(core::Audited& output) {
@@ -154,6 +156,7 @@ private:
     void end_without_closing_clients();
     void start_ticking();
     void warn_of_own_name();
+    void warn_of_ports(wire::HealthRecord& record);
     void reset_statistics(bool connections_only);
     [[nodiscard]] ServerFigures figures() const;
     [[nodiscard]] bool found_damage() const { return upkeep_->found_damage() || !storage_.checkpoint_damage().empty(); }
@@ -180,7 +183,7 @@ private:
     ClientShell clients_{{io_, config_, core_, *this, security_, event_log_, words_, [this] { carry_out_batch(); }}};
     StorageShell storage_{io_, config_, *this};
     std::optional<PeerShell> peers_;  // in an ensemble only
-    MembersShell members_{config_};
+    MembersShell members_{io_, config_, *this};
     ClientPorts client_ports_{config_, recurring_};
     DataAccess data_{config_, queries_, storage_, [this](DataAccess::Work work) { return reopen(std::move(work)); }};
     std::optional<UpkeepShell> upkeep_;
@@ -341,6 +344,16 @@ void Runtime::Impl::warn_of_own_name() {
         recurring_.warn(Recurring::kOwnName, "",
                         [&] { return obstacle + ". This member joins when that has changed"; });
     }
+}
+
+void Runtime::Impl::warn_of_ports(wire::HealthRecord& record) {
+    const auto warn = [&](const std::string& port) {
+        record.warnings.push_back(
+            {wire::WarningKind::kPort,
+             port + " is not listening. See this server's log: free the port, or correct the line"});
+    };
+    if (client_ports_.lacks_port() || !clients_.server().obstacle().empty()) warn("a client port");
+    if (peers_ && !peers_->obstacle().empty()) warn("its quorum or election port");
 }
 
 void Runtime::Impl::start_ticking() {

@@ -49,8 +49,7 @@ Stream::Stream(std::shared_ptr<const Context> context, int socket, Side side, st
         ::SSL_set_verify(connection, SSL_VERIFY_PEER, nullptr);  // whatever we ask of clients
         if (!is_ip_address(hosts.front())) ::SSL_set_tlsext_host_name(connection, hosts.front().data());
     }
-    const auto& options = context_->options();
-    if (side == Side::kServer ? options.checks_client_host : options.checks_server_host) hosts_ = std::move(hosts);
+    if (checks_host()) hosts_ = std::move(hosts);
     if (auto* tickets = context_->ticket_cache()) tickets->offer(connection, hosts_);
 }
 
@@ -82,12 +81,20 @@ Stream::Progress Stream::check_peer() {
     if (certificate == nullptr && ::SSL_is_server(connection_.get()) == 1) return Progress::kDone;  // none is needed
     if (certificate == nullptr) return failure_ = "the server has shown no certificate", Progress::kFailed;
     peer_subject_ = spellings_of_subject(certificate);
-    const auto& subject = peer_subject_.front();
-    const auto hosts = std::exchange(hosts_, {});
-    if (hosts.empty() || is_for_any_host(certificate, hosts)) return Progress::kDone;
-    failure_ = "the certificate " + subject +
-               (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
-    return Progress::kFailed;
+    failure_ = host_mismatch(std::exchange(hosts_, {}));
+    return failure_.empty() ? Progress::kDone : Progress::kFailed;
+}
+
+bool Stream::checks_host() const {
+    const auto& options = context_->options();
+    return ::SSL_is_server(connection_.get()) == 1 ? options.checks_client_host : options.checks_server_host;
+}
+
+std::string Stream::host_mismatch(const std::vector<std::string>& hosts) const {
+    auto* certificate = ::SSL_get0_peer_certificate(connection_.get());
+    if (!checks_host() || certificate == nullptr || hosts.empty() || is_for_any_host(certificate, hosts)) return {};
+    return "the certificate " + peer_subject_.front() +
+           (hosts.size() == 1 ? " is not for the host " + hosts.front() : " is for none of the expected hosts");
 }
 
 boost::system::error_code Stream::last_error() {

@@ -48,11 +48,14 @@ public:
 
     /// The subject of the peer's certificate in all its spellings (subject.hpp). None: it has shown no certificate.
     [[nodiscard]] const std::vector<std::string>& peer_subject() const { return peer_subject_; }
+    /// After the handshake: why it would have failed with these `hosts`. Empty: it would not.
+    [[nodiscard]] std::string host_mismatch(const std::vector<std::string>& hosts) const;
 
 private:
     struct Free {
         void operator()(ssl_st* connection) const;
     };
+    [[nodiscard]] bool checks_host() const;
     [[nodiscard]] Progress check_peer();
     [[nodiscard]] boost::system::error_code last_error();
 

@@ -268,8 +268,8 @@ ErrorCode Checker::prepare(OpCode op, Creation& creation, std::string& body) {
     if (const auto error = check_place(op, *parent, path, creation); error != ErrorCode::kOk) return error;
 
     const auto data_bytes = request.data.value_or("").size();
-    const auto node_bytes = kNodeBytes + sizeof(NodeDetails) + kOwnedNodeBytes + base_name(path.path).size();
-    if (!grow(path.path, node_bytes + heap_bytes(data_bytes) + (open(*acl) ? 0 : AclTable::memory_bytes_of(*acl))))
+    const auto node_bytes = new_node_bytes(base_name(path.path).size(), data_bytes);
+    if (!grow(path.path, node_bytes + (open(*acl) ? 0 : AclTable::memory_bytes_of(*acl))))
         return ErrorCode::kSystemError;
 
     PendingNode node;
@@ -504,12 +504,18 @@ Prepared Preparer::prepare(OpCode op, std::string_view body, const WriteContext&
     return std::move(prepared);
 }
 
+bool Preparer::may_reconfig(Identities who) {
+    const auto node = overlay_.find(HashedPath(kConfigPath));
+    WriteContext context;
+    context.identities = who;
+    return node && Checker(state_, overlay_, options_, context).may(wire::kWrite, *node);
+}
+
 void Preparer::prepare_reconfig(std::string_view members, const WriteContext& context, std::string& txn) {
     const HashedPath path(kConfigPath);
     auto node = overlay_.find(path);
     if (!node) return prepare_error(ErrorCode::kNoNode, context, txn);
-    if (!Checker(state_, overlay_, options_, context).may(wire::kWrite, *node))
-        return prepare_error(ErrorCode::kNoAuth, context, txn);
+    if (!may_reconfig(context.identities)) return prepare_error(ErrorCode::kNoAuth, context, txn);
     node->version = -1;
     node->data_bytes = static_cast<std::int64_t>(members.size());
     put_header(OpCode::kReconfig, context, txn);

@@ -2,8 +2,8 @@
 
 #include "base/host_port.hpp"
 #include "base/text.hpp"
+#include "net/listening_sockets.hpp"
 #include "tls/endpoint.hpp"
-#include "tls/self_test.hpp"
 
 #include <fmt/format.h>
 
@@ -58,10 +58,8 @@ bool is_imposed(const Config& config, std::uint16_t port) {
 Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::vector<Flaw>& flaws) {
     using enum Listener::Kind;
     if (!listener.tls || listener.kind == kElection || listener.kind == kObservers) return {};  // as the quorum port
-    tls::Purpose purpose{.between_members = listener.kind == kQuorum};
-    if (purpose.between_members)
-        for (const auto& address : config.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
-    const auto found = tls::self_test(*listener.tls, purpose);
+    const auto found =
+        tls::self_test(*listener.tls, listener.kind == kQuorum ? quorum_purpose(config) : tls::Purpose());
     if (!found) return failure(found.error().code, std::string(listener.prefix) + found.error().where);
     for (const auto& [kind, text] : *found) {
         auto id = fmt::format("{} TLS {}", listener.name(), static_cast<int>(kind));
@@ -69,6 +67,21 @@ Result<void> add_tls_flaws(const Config& config, const Listener& listener, std::
             flaws.push_back({std::move(id), listener.name() + ": " + text});
     }
     return {};
+}
+
+/// As at a start, a port with several addresses needs one of them.
+Result<void> check_binding(Listener::Kind kind, const std::vector<core::Listener>& before,
+                           const std::vector<core::Listener>& after) {
+    Result<void> outcome;
+    for (const auto& listener : after) {
+        if (listener.kind != kind) continue;
+        if (std::ranges::count(before, listener) != 0) return {};
+        const auto possible = net::check_listening(listener.address, listener.port);
+        const bool ours = possible.in_use && std::ranges::count(before, listener.port, &core::Listener::port) != 0;
+        if (possible.error.empty() || ours) return {};
+        outcome = failure(ErrorKind::kIo, listener.name() + ": " + possible.error);
+    }
+    return outcome;
 }
 
 }  // namespace
@@ -117,6 +130,12 @@ std::optional<Listener> main_client_listener(const Config& config) {
     return listener_to_open(config, Listener::Kind::kSecureClient);
 }
 
+tls::Purpose quorum_purpose(const Config& config) {
+    tls::Purpose purpose{.between_members = true};
+    for (const auto& address : config.ensemble->own().addresses()) purpose.hosts.push_back(address.host);
+    return purpose;
+}
+
 std::string listeners_text(const Config& config) {
     std::string text;
     for (const auto& one : listeners_of(config)) {
@@ -141,6 +160,18 @@ Result<std::vector<Flaw>> check_listeners(const Config& config) {
     if (config.client_tls_ready == true)  // a start opens these stores even without a secure port
         if (auto usable = tls::check(config.client_tls); !usable) return std::unexpected(usable.error());
     return flaws;
+}
+
+Result<void> check_move(const Config& running, const Config& next) {
+    const auto before = listening_addresses(running).all(), after = listening_addresses(next).all();
+    const auto known = check_listeners(running).value_or(std::vector<Flaw>());
+    const auto flaws = check_listeners(next);
+    if (!flaws) return std::unexpected(flaws.error());
+    for (const auto& flaw : *flaws)
+        if (std::ranges::count(known, flaw.text, &Flaw::text) == 0) return failure(ErrorKind::kBadConfig, flaw.text);
+    for (const auto& listener : after)
+        if (auto bound = check_binding(listener.kind, before, after); !bound) return bound;
+    return {};
 }
 
 }  // namespace zabd::server

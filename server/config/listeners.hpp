@@ -1,13 +1,14 @@
 // The table of a configuration's listeners: address, TLS and who may read; and its validation for a start, a hot
-// restart and `zabd --check`. The rules for addresses are in core/ensemble/listeners.hpp, where a reconfig meets them.
+// restart, a reconfig and `zabd --check`. The rules for addresses are in core/ensemble/listeners.hpp.
 //
-// Effects   check_listeners() reads the stores. Nothing here opens a port or looks up a name.
+// Effects   check_listeners() reads the stores. check_move() also looks up names, and binds ports for a moment.
 // Threads   any.
 #pragma once
 
 #include "base/result.hpp"
 #include "core/ensemble/listeners.hpp"
 #include "server/config/config.hpp"
+#include "tls/self_test.hpp"
 
 #include <optional>
 #include <string>
@@ -34,10 +35,14 @@ struct Listener : core::Listener {
 [[nodiscard]] std::optional<Listener> listener_to_open(const Config& config, Listener::Kind kind);
 /// The plain client port, or else the secure one.
 [[nodiscard]] std::optional<Listener> main_client_listener(const Config& config);
+/// What the stores for the members' ports must be good for. Requires an ensemble.
+[[nodiscard]] tls::Purpose quorum_purpose(const Config& config);
 /// A line for each listener.
 [[nodiscard]] std::string listeners_text(const Config& config);
 
 /// An error: the server cannot start.
 Result<std::vector<Flaw>> check_listeners(const Config& config);
+/// Whether a server that runs with `running` can go on with `next`. Only what is new counts against that.
+Result<void> check_move(const Config& running, const Config& next);
 
 }  // namespace zabd::server
