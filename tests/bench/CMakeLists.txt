@@ -3,7 +3,7 @@
 add_library(zabd_bench_support STATIC
     connections.cpp driver.cpp histogram.cpp measurement.cpp report.cpp server_probe.cpp session.cpp socket.cpp
     workload.cpp)
-target_link_libraries(zabd_bench_support PUBLIC zabd_wire nlohmann_json::nlohmann_json CLI11::CLI11)
+target_link_libraries(zabd_bench_support PUBLIC zabd_wire nlohmann_json::nlohmann_json CLI11::CLI11 OpenSSL::SSL)
 zabd_group_files(zabd_bench_support)
 
 function(zabd_bench_program target source)

@@ -60,23 +60,20 @@ class Programs:
         """A running server of its own, in a directory that is not there yet: kind is zabd, zookeeper or echo; with -3
         behind it an ensemble of so many."""
         directory = pathlib.Path(directory)
+        os.environ["ZABD_BINARY"] = str(self.zabd)
         if kind.endswith(f"-{MEMBERS}"):
-            os.environ["ZABD_BINARY"] = str(self.zabd)
             return Members(directory, kind.removesuffix(f"-{MEMBERS}"), config)
         if kind == "echo":
             return Echo(self.echo)
-        if kind == "zabd":
-            os.environ["ZABD_BINARY"] = str(self.zabd)
-            return harness.zabd(directory, {**_SETTINGS, **config}).start()
-        return harness.Server(directory, _java_command(), {"tickTime": 2000, **_SETTINGS, **config}).start()
+        return standalone(directory, kind, config).start()
 
 
 class Echo:
     """The echo server, with as much of harness.Server's face as is used here."""
 
-    def __init__(self, program):
+    def __init__(self, program, *options):
         self.port = harness.free_port()
-        self.process = subprocess.Popen([program, "--port", str(self.port)], stdin=subprocess.DEVNULL)
+        self.process = subprocess.Popen([program, "--port", str(self.port), *options], stdin=subprocess.DEVNULL)
         eventually(lambda: harness.listens(self.pid, self.port) or not self.running())
         if not self.running():
             raise harness.ServerFailed("the echo server does not start")
@@ -111,14 +108,14 @@ class Members:
     def at_leader(self):
         """The same servers; sessions go to the leader alone."""
         leader = self._ensemble[self._ensemble.leader()]
-        return AtLeader(leader.port, self.pid)
+        return Target(leader.port, self.pid)
 
     def kill(self):
         self._ensemble.kill_all()
 
 
 @dataclasses.dataclass
-class AtLeader:
+class Target:
     port: int
     pid: str
 
@@ -131,6 +128,13 @@ class BenchEnsemble(Ensemble):
                                 {**common, "clientPort": port})
         self._write_number(member, number)
         return member
+
+
+def standalone(directory, kind, config):
+    """Not yet started."""
+    if kind == "zabd":
+        return harness.zabd(directory, {**_SETTINGS, **config})
+    return harness.Server(directory, _java_command(), {"tickTime": 2000, **_SETTINGS, **config})
 
 
 def ensemble(directory, kind, config, of_class=BenchEnsemble):
@@ -186,6 +190,7 @@ def rss_bytes(pid):
 def _java_command(main="ZooKeeperServerMain", heap=ZOOKEEPER_HEAP):
     return ["java", f"-Xmx{heap}", "-cp", ":".join(f"/usr/share/java/{name}.jar" for name in harness.JARS),
             "-Dzookeeper.jmx.log4j.disable=true", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+            "-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.audit=info",
             f"org.apache.zookeeper.server.{main}"]
 
 

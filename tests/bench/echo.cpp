@@ -42,8 +42,11 @@ struct Frames {
 
 class EchoServer {
 public:
-    EchoServer(std::uint16_t port, std::size_t data_bytes)
-        : listener_(listen_on(address_of("127.0.0.1", port))), buffer_(kReadBytes), kept_(data_bytes) {
+    EchoServer(std::uint16_t port, std::size_t data_bytes, TlsContext tls)
+        : listener_(listen_on(address_of("127.0.0.1", port))),
+          buffer_(kReadBytes),
+          kept_(data_bytes),
+          tls_(std::move(tls)) {
         set_non_blocking(listener_);
         poller_.add(listener_.get(), kListener);
     }
@@ -55,7 +58,7 @@ public:
 
 private:
     struct Client {
-        explicit Client(Descriptor socket) : stream(std::move(socket)) {}
+        Client(Descriptor socket, const TlsContext& tls) : stream(std::move(socket), tls) {}
         Stream stream;
         wire::FrameSplitter splitter{kRequestBytesMax};
         bool greeted = false;
@@ -68,7 +71,7 @@ private:
         if (socket.get() < 0) return;
         const auto number = number_next_++;
         poller_.add(socket.get(), number);
-        clients_.emplace(number, Client(std::move(socket)));
+        clients_.emplace(number, Client(std::move(socket), tls_));
     }
 
     void serve(std::size_t number) {
@@ -121,6 +124,7 @@ private:
     Poller poller_;
     std::vector<char> buffer_;
     Frames kept_;
+    TlsContext tls_;
     std::map<std::size_t, Client> clients_;
     std::vector<std::size_t> watchers_;
     std::size_t number_next_ = kListener + 1;
@@ -129,11 +133,13 @@ private:
 int run(int argc, char** argv) {
     std::uint16_t port = 0;
     std::size_t data_bytes = 100;
+    std::string certificate;
     CLI::App app("Answers every frame with one of the size of a getData reply: what this machine can do at most.");
     app.add_option("--port", port)->required();
     app.add_option("--data", data_bytes, "bytes of data in the reply")->capture_default_str();
+    app.add_option("--tls-cert", certificate, "serves TLS with the certificate and key in this PEM file");
     CLI11_PARSE(app, argc, argv);
-    EchoServer(port, data_bytes).run();
+    EchoServer(port, data_bytes, tls_context(TlsRole::kServer, certificate)).run();
 }
 
 }  // namespace

@@ -1,4 +1,7 @@
 // zabd-bench: a load generator on the raw client protocol, for zabd and ZooKeeper alike. One run, one JSON object.
+//
+// The workload "stdin" opens its sessions once, because thousands of TLS handshakes take longer than a run. It then runs
+// the workload that each line of the standard input names, and prints one line of JSON for each.
 #include "tests/bench/connections.hpp"
 #include "tests/bench/failure.hpp"
 #include "tests/bench/report.hpp"
@@ -8,6 +11,7 @@
 
 #include <cstdlib>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -18,6 +22,7 @@ constexpr std::string_view kLoad = "load";
 constexpr std::string_view kWatch = "watch";
 constexpr std::string_view kConnect = "connect";
 constexpr std::string_view kIdle = "idle";
+constexpr std::string_view kStdin = "stdin";
 
 constexpr std::size_t kPrepareInFlight = 64;
 constexpr std::size_t kPrepareSessions = 8;
@@ -28,6 +33,7 @@ struct Options {
     std::string host = "127.0.0.1";
     std::vector<std::uint16_t> ports{2181};
     std::vector<pid_t> pids;
+    TlsContext tls;
     Load load;
     WorkloadOptions what;
     bool prepared = false;
@@ -39,8 +45,10 @@ Options parse(int argc, char** argv) {
     double seconds = options.load.measured->count();
     double warm_up = options.load.warm_up.count();
     double settle = options.settle.count();
+    std::string certificate;
     auto names = workload_names();
-    names.insert(names.end(), {std::string(kLoad), std::string(kWatch), std::string(kConnect), std::string(kIdle)});
+    names.insert(names.end(), {std::string(kLoad), std::string(kWatch), std::string(kConnect), std::string(kIdle),
+                               std::string(kStdin)});
 
     CLI::App app("Drives a server that speaks ZooKeeper's client protocol and prints what was measured as JSON.");
     app.add_option("workload", options.workload)->required()->check(CLI::IsMember(names));
@@ -50,6 +58,8 @@ Options parse(int argc, char** argv) {
         ->delimiter(',');
     app.add_option("--pid", options.pids, "the server's process, to measure what it costs; idle needs it")
         ->delimiter(',');
+    app.add_option("--tls-cert", certificate, "connects with mTLS: a PEM file with the client's certificate and key");
+    app.add_flag("--creator-only", options.what.tree.creator_only, "the nodes' ACL admits only that certificate");
     app.add_option("--sessions", options.what.sessions)->capture_default_str()->check(CLI::PositiveNumber);
     app.add_option("--in-flight", options.load.in_flight, "requests of each session")
         ->capture_default_str()
@@ -74,13 +84,16 @@ Options parse(int argc, char** argv) {
     options.load.warm_up = Seconds(warm_up);
     options.settle = Seconds(settle);
     options.what.tag = std::to_string(::getpid());
+    options.tls = tls_context(TlsRole::kClient, certificate);
+    if (options.tls && (options.workload == kWatch || options.workload == kConnect || options.workload == kIdle))
+        throw Failure("the workload " + options.workload + " does not run over TLS");
     return options;
 }
 
 /// Runs a finite workload to its end; nodes that are there already are as good as created.
-void complete(std::size_t session_count, Workload& workload, const Addresses& servers) {
-    auto sessions = open_sessions(session_count, servers);
-    const ServerProbe unmeasured(servers, {});
+void complete(std::size_t session_count, Workload& workload, const Addresses& servers, const TlsContext& tls) {
+    auto sessions = open_sessions(session_count, servers, tls);
+    const ServerProbe unmeasured({}, {});
     const auto outcome =
         Driver(sessions, workload, unmeasured).run({.in_flight = kPrepareInFlight, .measured = std::nullopt});
     for (const auto& [code, count] : outcome.errors)
@@ -90,9 +103,9 @@ void complete(std::size_t session_count, Workload& workload, const Addresses& se
 
 void prepare(const Options& options, const Addresses& servers) {
     if (options.workload == kConnect || options.workload == kIdle) return;
-    complete(1, *create_parents(options.what), servers);
+    complete(1, *create_parents(options.what), servers, options.tls);
     if (!options.prepared && options.workload != kLoad && options.workload != kWatch)
-        complete(kPrepareSessions, *create_nodes(options.what.tree), servers);
+        complete(kPrepareSessions, *create_nodes(options.what.tree), servers, options.tls);
 }
 
 Outcome drive(const Options& options, const Addresses& servers, const ServerProbe& probe) {
@@ -102,16 +115,11 @@ Outcome drive(const Options& options, const Addresses& servers, const ServerProb
     if (options.workload == kConnect) return run_connect_close(servers, sessions_wanted, options.load, probe);
     const auto workload =
         options.workload == kLoad ? create_nodes(options.what.tree) : make_workload(options.workload, options.what);
-    auto sessions = open_sessions(sessions_wanted, servers);
+    auto sessions = open_sessions(sessions_wanted, servers, options.tls);
     return Driver(sessions, *workload, probe).run(options.load);
 }
 
-Json run(const Options& options) {
-    raise_descriptor_limit(options.what.sessions + kDescriptorsBesides);
-    Addresses servers;
-    for (const auto port : options.ports) servers.push_back(address_of(options.host, port));
-    const ServerProbe probe(servers, options.pids);
-    prepare(options, servers);
+Json run_once(const Options& options, const Addresses& servers, const ServerProbe& probe) {
     if (options.workload == kIdle)
         return report(run_idle(servers, options.what.sessions, options.settle, probe), options.what.sessions);
     const auto rss_before = probe.rss_bytes();
@@ -119,12 +127,33 @@ Json run(const Options& options) {
     return report(outcome, rss_before, probe.rss_bytes());
 }
 
+void run_each_line(const Options& options, const Addresses& servers, const ServerProbe& probe) {
+    auto sessions = open_sessions(options.what.sessions, servers, options.tls);
+    std::map<std::string, std::unique_ptr<Workload>> workloads;  // kept, so that no node is created twice
+    for (std::string name; std::getline(std::cin, name);) {
+        auto& workload = workloads[name];
+        if (!workload) workload = make_workload(name, options.what);
+        const auto outcome = Driver(sessions, *workload, probe).run(options.load);
+        std::cout << report(outcome, std::nullopt, std::nullopt).dump() << "\n" << std::flush;
+    }
+}
+
+void run(const Options& options) {
+    raise_descriptor_limit(options.what.sessions + kDescriptorsBesides);
+    Addresses servers;
+    for (const auto port : options.ports) servers.push_back(address_of(options.host, port));
+    const ServerProbe probe(options.tls ? Addresses{} : servers, options.pids);
+    prepare(options, servers);
+    if (options.workload == kStdin) return run_each_line(options, servers, probe);
+    std::cout << run_once(options, servers, probe).dump(2) << "\n";
+}
+
 }  // namespace
 }  // namespace zabd::bench
 
 int main(int argc, char** argv) {
     try {
-        std::cout << zabd::bench::run(zabd::bench::parse(argc, argv)).dump(2) << "\n";
+        zabd::bench::run(zabd::bench::parse(argc, argv));
         return 0;
     } catch (const std::exception& problem) {
         std::cerr << "zabd-bench: " << problem.what() << "\n";

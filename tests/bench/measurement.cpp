@@ -43,6 +43,8 @@ void Measurement::end() {
     outcome_.elapsed = end_ - begin_.at;
     outcome_.own_cpu = meters.own_cpu - begin_.own_cpu;
     if (meters.server_cpu) outcome_.server_cpu = *meters.server_cpu - *begin_.server_cpu;
+    for (const auto& [id, thread] : meters.threads)
+        outcome_.thread_cpu[thread.name] += thread.used - begin_.threads[id].used;
     if (!meters.syncs || !begin_.syncs) return;
     const Seconds between = meters.syncs_at - begin_.syncs_at;
     outcome_.syncs_per_second = static_cast<double>(*meters.syncs - *begin_.syncs) / between.count();
@@ -53,6 +55,7 @@ Measurement::Meters Measurement::read_meters(bool syncs_first) const {
     Meters meters;
     const auto read_syncs = [&] { meters.syncs = probe_.syncs(), meters.syncs_at = Clock::now(); };
     if (syncs_first) read_syncs();
+    meters.threads = probe_.threads();
     meters.server_cpu = probe_.cpu();
     meters.own_cpu = cpu_of_this_process();
     meters.at = Clock::now();

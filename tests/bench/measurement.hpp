@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 namespace zabd::bench {
 
@@ -21,6 +22,7 @@ struct Outcome {
     Histogram latency;
     std::map<std::int32_t, std::uint64_t> errors;  // by code, over the whole run, warm-up included
     std::optional<std::chrono::nanoseconds> server_cpu;
+    std::map<std::string, std::chrono::nanoseconds> thread_cpu;  // threads of one name together
     std::optional<double> syncs_per_second;
     std::chrono::nanoseconds own_cpu{};
 };
@@ -55,6 +57,7 @@ private:
     struct Meters {
         Clock::time_point at;
         std::optional<std::chrono::nanoseconds> server_cpu;
+        std::map<pid_t, ThreadCpu> threads;
         std::optional<std::uint64_t> syncs;
         Clock::time_point syncs_at;
         std::chrono::nanoseconds own_cpu{};

@@ -17,6 +17,7 @@ struct Tree {
     std::size_t parents = 100;
     std::size_t nodes = 1000;
     std::size_t data_bytes = 100;
+    bool creator_only = false;  // the ACL of the nodes; otherwise it is open
 };
 
 /// Path of a parent, in `buffer`.

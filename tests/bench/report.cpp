@@ -30,6 +30,8 @@ Json report(const Outcome& outcome, std::optional<std::uint64_t> rss_before, std
     json["server_cpu_seconds"] = outcome.server_cpu ? Json(Seconds(*outcome.server_cpu).count()) : Json(nullptr);
     json["per_server_cpu_second"] =
         outcome.server_cpu ? Json(operations / Seconds(*outcome.server_cpu).count()) : Json(nullptr);
+    json["thread_cpu_seconds"] = Json::object();
+    for (const auto& [name, used] : outcome.thread_cpu) json["thread_cpu_seconds"][name] = Seconds(used).count();
     json["generator_cpu_seconds"] = Seconds(outcome.own_cpu).count();
     json["syncs_per_second"] = or_null(outcome.syncs_per_second);
     json["rss_before_bytes"] = or_null(rss_before);

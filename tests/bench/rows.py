@@ -108,11 +108,12 @@ def reads_over_tls(bench):
     servers = {kind: bench.start(kind, **tls.settings(certificates)) for kind in SERVERS}
     runs = {kind: [] for kind in SERVERS}
     try:
-        for server in servers.values():
-            tls.reads_per_cpu_second(server, certificates, 3 * bench.sizes.jvm_seconds)
+        targets = {kind: contestants.Target(secured.secure_port(one), one.pid) for kind, one in servers.items()}
+        for target in targets.values():
+            bench.programs.generate(target, "get", tls_cert=certificates.app.pem, seconds=3 * bench.sizes.jvm_seconds)
         for _ in range(bench.sizes.rounds):
-            for kind, server in servers.items():
-                runs[kind].append({CPU_RATE: tls.reads_per_cpu_second(server, certificates, bench.sizes.seconds)})
+            for kind, target in targets.items():
+                runs[kind].append(bench.generate(target, "get", tls_cert=certificates.app.pem))
     finally:
         for server in servers.values():
             server.kill()

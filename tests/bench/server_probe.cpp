@@ -5,6 +5,7 @@
 
 #include <sys/socket.h>
 
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <string>
@@ -66,6 +67,22 @@ std::optional<std::chrono::nanoseconds> ServerProbe::cpu() const {
     return sum;
 }
 
+std::map<pid_t, ThreadCpu> ServerProbe::threads() const {
+    std::map<pid_t, ThreadCpu> threads;
+    for (const auto& process : processes_) {
+        for (const auto& task : std::filesystem::directory_iterator("/proc/" + std::to_string(process.pid) + "/task")) {
+            const pid_t id = std::stoi(task.path().filename().string());
+            std::ifstream comm(task.path() / "comm");
+            std::ifstream schedstat(task.path() / "schedstat");
+            std::string name;
+            std::int64_t used_ns = 0;
+            if (std::getline(comm, name) && schedstat >> used_ns)
+                threads[id] = {id == process.pid ? "main" : name, std::chrono::nanoseconds(used_ns)};
+        }
+    }
+    return threads;
+}
+
 std::optional<std::uint64_t> ServerProbe::rss_bytes() const {
     if (processes_.empty()) return std::nullopt;
     std::uint64_t sum = 0;
@@ -74,6 +91,7 @@ std::optional<std::uint64_t> ServerProbe::rss_bytes() const {
 }
 
 std::optional<std::uint64_t> ServerProbe::syncs() const {
+    if (addresses_.empty()) return std::nullopt;
     std::uint64_t sum = 0;
     for (const auto& address : addresses_) {
         const auto syncs = syncs_of(address);

@@ -9,18 +9,27 @@
 #include <chrono>
 #include <cstdint>
 #include <ctime>
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace zabd::bench {
 
+struct ThreadCpu {
+    std::string name;  // "main" for the first thread of a process
+    std::chrono::nanoseconds used{};
+};
+
 class ServerProbe {
 public:
-    /// No pids: the processes are not known, and neither is what they cost.
+    /// No pids: the processes are not known, and neither is what they cost. No addresses: nor are the syncs.
     ServerProbe(Addresses addresses, const std::vector<pid_t>& pids);
 
     /// Processor time of all its threads so far, those that have ended included; in user and kernel mode.
     [[nodiscard]] std::optional<std::chrono::nanoseconds> cpu() const;
+    /// The same for each thread that exists now, by its id.
+    [[nodiscard]] std::map<pid_t, ThreadCpu> threads() const;
     /// VmRSS.
     [[nodiscard]] std::optional<std::uint64_t> rss_bytes() const;
     /// Syncs of its log so far: cnt_fsynctime of the four-letter word mntr. nullopt if the server does not tell.

@@ -14,6 +14,11 @@ constexpr std::size_t kSessionsPerSource = 10000;  // below the ports that the k
 constexpr std::size_t kHandshakesAtOnce = 64;
 constexpr int kHandshakeMs = 30000;
 
+void await_handshake_bytes(int fd) {
+    pollfd readable{.fd = fd, .events = POLLIN, .revents = 0};
+    if (::poll(&readable, 1, kHandshakeMs) == 0) throw Failure("no answer to a handshake");
+}
+
 }  // namespace
 
 void append_handshake(std::string& out, std::chrono::milliseconds timeout) {
@@ -28,16 +33,19 @@ void append_handshake(std::string& out, std::chrono::milliseconds timeout) {
     wire::Encoder(out).put_counted(frame);
 }
 
-Session::Session(const Options& options) : stream_(connect_to(options.server, options.source)) {
+Session::Session(const Options& options) : stream_(connect_to(options.server, options.source), options.tls) {
     append_handshake(stream_.out(), options.timeout);
-    if (!stream_.flush()) throw Failure("a handshake does not fit into a socket");
+    stream_.flush();
+}
+
+void Session::await_sent() {
+    while (!stream_.flush()) await_handshake_bytes(fd());
 }
 
 void Session::await_connected() {
     char buffer[256];  // no reply can follow before a request does
     for (;;) {
-        pollfd readable{.fd = fd(), .events = POLLIN, .revents = 0};
-        if (::poll(&readable, 1, kHandshakeMs) == 0) throw Failure("no answer to a handshake");
+        await_handshake_bytes(fd());
         const auto bytes = stream_.read_some(buffer);
         if (!bytes) throw Failure("the server closed a connection instead of answering the handshake");
         splitter_.feed(*bytes);
@@ -58,7 +66,7 @@ Asked Session::answered(const wire::ReplyHeader& header, bool malformed) {
     return asked;
 }
 
-std::vector<Session> open_sessions(std::size_t count, const Addresses& servers) {
+std::vector<Session> open_sessions(std::size_t count, const Addresses& servers, const TlsContext& tls) {
     std::vector<Session> sessions;
     sessions.reserve(count);
     while (sessions.size() < count) {
@@ -66,7 +74,9 @@ std::vector<Session> open_sessions(std::size_t count, const Addresses& servers) 
         const auto end = std::min(count, first + kHandshakesAtOnce);
         while (sessions.size() < end)
             sessions.emplace_back(Session::Options{.server = servers[sessions.size() % servers.size()],
-                                                   .source = source_address(sessions.size() / kSessionsPerSource)});
+                                                   .source = source_address(sessions.size() / kSessionsPerSource),
+                                                   .tls = tls});
+        for (auto i = first; i < end; ++i) sessions[i].await_sent();
         for (auto i = first; i < end; ++i) sessions[i].await_connected();
     }
     return sessions;

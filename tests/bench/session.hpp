@@ -19,7 +19,7 @@ namespace zabd::bench {
 
 inline constexpr std::size_t kReplyBytesMax = 64 << 20;
 inline constexpr std::size_t kReadBytes = 256 << 10;
-inline constexpr std::chrono::milliseconds kSessionTimeout{40000};  // nobody sends pings, and no run is that silent
+inline constexpr std::chrono::milliseconds kSessionTimeout = std::chrono::hours(1);  // nobody sends pings
 
 /// The first frame of a connection, for a new session.
 void append_handshake(std::string& out, std::chrono::milliseconds timeout);
@@ -54,10 +54,13 @@ public:
         sockaddr_in server{};
         std::optional<sockaddr_in> source;
         std::chrono::milliseconds timeout = kSessionTimeout;
+        TlsContext tls{};
     };
 
-    /// Connects and sends the handshake. await_connected() must follow before anything else.
+    /// Connects and begins the handshake. await_sent() and await_connected() must follow before anything else.
     explicit Session(const Options& options);
+    /// Blocks until the handshake is sent. With TLS that takes a round trip.
+    void await_sent();
     /// Blocks until the handshake is answered. Throws Failure if the session is refused.
     void await_connected();
 
@@ -105,6 +108,6 @@ private:
 };
 
 /// `count` sessions, to each server in turn, from as many source addresses as that takes. Handshakes overlap.
-std::vector<Session> open_sessions(std::size_t count, const Addresses& servers);
+std::vector<Session> open_sessions(std::size_t count, const Addresses& servers, const TlsContext& tls = {});
 
 }  // namespace zabd::bench

@@ -5,11 +5,14 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <ctime>
 
 namespace zabd::bench {
@@ -31,6 +34,26 @@ Descriptor new_socket() {
 }
 
 bool would_block() { return errno == EAGAIN; }
+
+/// After a read or write that has failed.
+bool would_block(const SSL* tls) {
+    const int error = ::SSL_get_error(tls, 0);
+    ::ERR_clear_error();
+    return error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
+}
+
+/// Takes all records that OpenSSL has read ahead, because epoll does not report them.
+std::optional<std::string_view> read_records(SSL* tls, std::span<char> buffer) {
+    ::SSL_set_read_ahead(tls, 1);
+    std::size_t filled = 0;
+    for (std::size_t size = 0; ::SSL_read_ex(tls, buffer.data() + filled, buffer.size() - filled, &size) == 1;) {
+        filled += size;
+        ::SSL_set_read_ahead(tls, 0);  // or the records might never end
+        if (::SSL_has_pending(tls) == 0) return std::string_view(buffer.data(), filled);
+    }
+    if (!would_block(tls) && filled == 0) return std::nullopt;
+    return std::string_view(buffer.data(), filled);
+}
 
 }  // namespace
 
@@ -83,10 +106,33 @@ void set_non_blocking(const Descriptor& descriptor) {
     if (::fcntl(descriptor.get(), F_SETFL, O_NONBLOCK) != 0) fail_with_errno("O_NONBLOCK");
 }
 
-Stream::Stream(Descriptor socket) : socket_(std::move(socket)) { set_non_blocking(socket_); }
+TlsContext tls_context(TlsRole role, const std::string& pem_file) {
+    if (pem_file.empty()) return nullptr;
+    if (std::signal(SIGPIPE, SIG_IGN) == SIG_ERR) fail_with_errno("signal");  // OpenSSL does not use MSG_NOSIGNAL
+    TlsContext context(::SSL_CTX_new(role == TlsRole::kServer ? ::TLS_server_method() : ::TLS_client_method()),
+                       ::SSL_CTX_free);
+    if (!context || ::SSL_CTX_use_certificate_chain_file(context.get(), pem_file.c_str()) != 1 ||
+        ::SSL_CTX_use_PrivateKey_file(context.get(), pem_file.c_str(), SSL_FILETYPE_PEM) != 1)
+        throw Failure(pem_file + " is not a PEM file with a certificate and its key");
+    SSL_CTX_set_mode(context.get(), SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+    return context;
+}
+
+Stream::Stream(Descriptor socket, const TlsContext& tls)
+    : socket_(std::move(socket)), tls_(tls ? ::SSL_new(tls.get()) : nullptr, ::SSL_free) {
+    set_non_blocking(socket_);
+    if (!tls) return;
+    if (!tls_ || ::SSL_set_fd(tls_.get(), fd()) != 1) throw Failure("no memory for a TLS connection");
+    ::SSL_is_server(tls_.get()) == 1 ? ::SSL_set_accept_state(tls_.get()) : ::SSL_set_connect_state(tls_.get());
+}
 
 bool Stream::flush() {
     if (out_.empty()) return true;
+    if (std::size_t sent = 0; tls_) {
+        if (::SSL_write_ex(tls_.get(), out_.data(), out_.size(), &sent) != 1 && !would_block(tls_.get()))
+            throw Failure("a TLS connection was refused or lost");
+        return out_.erase(0, sent).empty();
+    }
     const auto size = ::send(socket_.get(), out_.data(), out_.size(), MSG_NOSIGNAL);
     if (size < 0 && !would_block()) fail_with_errno("send");
     if (size > 0) out_.erase(0, static_cast<std::size_t>(size));
@@ -94,6 +140,7 @@ bool Stream::flush() {
 }
 
 std::optional<std::string_view> Stream::read_some(std::span<char> buffer) {
+    if (tls_) return read_records(tls_.get(), buffer);
     const auto size = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
     if (size > 0) return std::string_view(buffer.data(), static_cast<std::size_t>(size));
     if (size < 0 && would_block()) return std::string_view();

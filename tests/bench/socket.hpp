@@ -1,4 +1,4 @@
-// What the generator and the echo server need of TCP and epoll, and nothing more.
+// What the generator and the echo server need of TCP, TLS and epoll, and nothing more.
 #pragma once
 
 #include "net/descriptor.hpp"
@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,8 @@
 #include <vector>
 
 struct epoll_event;
+struct ssl_ctx_st;
+struct ssl_st;
 
 namespace zabd::bench {
 
@@ -35,10 +38,17 @@ Descriptor connect_to(const sockaddr_in& server, const std::optional<sockaddr_in
 Descriptor listen_on(const sockaddr_in& address);
 void set_non_blocking(const Descriptor& descriptor);
 
+/// nullptr: plain text.
+using TlsContext = std::shared_ptr<ssl_ctx_st>;
+enum class TlsRole { kClient, kServer };
+/// Presents the certificate and key in `pem_file`, and does not verify the peer. Without a file: plain text.
+TlsContext tls_context(TlsRole role, const std::string& pem_file);
+
 /// The non-blocking end of a connection: bytes that could not be sent yet are kept.
 class Stream {
 public:
-    explicit Stream(Descriptor socket);
+    /// flush() and read_some() carry out the TLS handshake.
+    explicit Stream(Descriptor socket, const TlsContext& tls = {});
 
     [[nodiscard]] int fd() const { return socket_.get(); }
     /// To be appended to; flush() sends it.
@@ -50,6 +60,7 @@ public:
 
 private:
     Descriptor socket_;
+    std::unique_ptr<ssl_st, void (*)(ssl_st*)> tls_;
     std::string out_;
 };
 

@@ -15,6 +15,7 @@ import lock_figures
 import neighbour_rows
 import neighbour_stage
 import neighbours
+import production
 import results
 import rows
 import timings
@@ -82,6 +83,19 @@ def test_the_echo_server_is_driven_like_a_server(programs, workload):
     finally:
         server.kill()
     assert run["ok"] and run["operations"] > 0 and run["syncs_per_second"] is None
+
+
+@pytest.mark.parametrize("contestant, ensemble", [("echo", False), ("inline", True)])
+def test_a_production_row_runs_over_tls_and_tells_threads_apart(programs, contestant, ensemble, tmp_path, monkeypatch):
+    monkeypatch.setenv("ZABD_BINARY", str(programs.zabd))
+    monkeypatch.setattr(contestants, "_TIMES", TIMES)
+    row = production.Row(3, configurations=("production",), ensemble=ensemble)
+    runs = production.measure(row, production.parse(["--contestants", contestant, "--seconds", "0.1", "--rounds", "1",
+                                                     "--output", str(tmp_path), "--build", os.environ["ZABD_BUILD"]]))
+    [run] = runs["set", "production", contestant]
+    assert run["operations"] > 0 and "main" in run["thread_cpu_seconds"]
+    assert ("zabd-admin" in run["thread_cpu_seconds"]) == ensemble
+    assert f"| set, production | {production.TITLES[contestant]} |" in production.table(row, runs)
 
 
 def test_the_disk_is_measured_in_three_ways(programs, tmp_path):

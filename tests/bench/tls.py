@@ -33,7 +33,6 @@ import wire  # noqa: E402
 from wire import Op  # noqa: E402
 
 KINDS = ("zabd", "zookeeper")
-SESSIONS, IN_FLIGHT = 60, 16
 SESSION_MS = 300_000        # longer than a round, as the crowd sends no heartbeats
 CALM_SECONDS = 3
 CROWD_SECONDS_MAX = 120
@@ -46,23 +45,6 @@ def settings(certificates: secured.Certificates) -> dict[str, str]:
         "serverCnxnFactory": "org.apache.zookeeper.server.NettyServerCnxnFactory", "ssl.trustStore.type": "PEM",
         "secureClientPortAddress": harness.HOST, "maxSessionTimeout": str(SESSION_MS),
         "clientPortListenBacklog": "8192"})
-
-
-def reads_per_cpu_second(server: harness.Server, certificates: secured.Certificates, seconds: float) -> float:
-    tls = secured.context(certificates, certificates.app)
-    links = [secured.secure_session(server, tls) for _ in range(SESSIONS)]
-    links[0].call(Op.CREATE, wire.create("/node", b"x" * 100))
-    request = wire.frame(wire.header(1, Op.GET_DATA) + wire.get_data("/node"))
-    links[0].send_bytes(request)
-    reply_bytes = 4 + len(links[0].receive_frame())
-    reads, used, end = 0, contestants.cpu_seconds(server.pid), time.monotonic() + seconds
-    while time.monotonic() < end:
-        for link in links:
-            link.send_bytes(request * IN_FLIGHT)
-        for link in links:
-            link.receive_bytes(reply_bytes * IN_FLIGHT)
-        reads += SESSIONS * IN_FLIGHT
-    return reads / (contestants.cpu_seconds(server.pid) - used)
 
 
 def reconnecting(port: int, tls: ssl.SSLContext, request: bytes) -> Client:

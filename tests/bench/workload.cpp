@@ -27,8 +27,8 @@ void append_number(std::string& out, std::size_t number, std::size_t digits_min)
 /// Appends requests, with the values that are the same in all of them made once.
 class Requests {
 public:
-    explicit Requests(std::size_t data_bytes) : data_(data_bytes, 'x') {
-        acl_.push_back({.permissions = wire::kAllPermissions, .id = {.scheme = "world", .id = "anyone"}});
+    explicit Requests(const Tree& tree) : data_(tree.data_bytes, 'x') {
+        acl_.push_back({wire::kAllPermissions, tree.creator_only ? wire::Id{"auth", ""} : wire::Id{"world", "anyone"}});
     }
 
     void read(OpCode op, std::string_view path, Xid xid, std::string& out) const {
@@ -76,7 +76,7 @@ private:
 class OverNodes : public Workload {
 public:
     OverNodes(const Tree& tree, OpCode read, unsigned write_percent)
-        : tree_(tree), requests_(tree.data_bytes), read_(read), write_percent_(write_percent) {}
+        : tree_(tree), requests_(tree), read_(read), write_percent_(write_percent) {}
 
     bool next(std::size_t, Xid xid, std::string& out) override {
         const auto path = node_path(tree_, draw_.below(tree_.nodes), path_);
@@ -99,7 +99,7 @@ private:
 
 class MultiOfSets : public Workload {
 public:
-    explicit MultiOfSets(const Tree& tree) : tree_(tree), requests_(tree.data_bytes), paths_(kSets) {}
+    explicit MultiOfSets(const Tree& tree) : tree_(tree), requests_(tree), paths_(kSets) {}
 
     bool next(std::size_t, Xid xid, std::string& out) override {
         for (auto& path : paths_) node_path(tree_, draw_.below(tree_.nodes), path);
@@ -117,7 +117,7 @@ private:
 
 class Children : public Workload {
 public:
-    explicit Children(const Tree& tree) : tree_(tree), requests_(0) {}
+    explicit Children(const Tree& tree) : tree_(tree), requests_(tree) {}
 
     bool next(std::size_t, Xid xid, std::string& out) override {
         requests_.read(OpCode::kGetChildren2, parent_path(draw_.below(tree_.parents), path_), xid, out);
@@ -140,9 +140,9 @@ std::string own_parent(const WorkloadOptions& options, std::size_t session) {
 class Create : public Workload {
 public:
     Create(const WorkloadOptions& options, CreateMode mode)
-        : requests_(options.tree.data_bytes), mode_(mode), made_(options.sessions) {
+        : requests_(options.tree), mode_(mode), made_(options.sessions) {
         for (std::size_t session = 0; session < options.sessions; ++session)
-            prefixes_.push_back(own_parent(options, session) + "/n");
+            prefixes_.push_back(own_parent(options, session) + (mode == CreateMode::kEphemeral ? "/e" : "/n"));
     }
 
     bool next(std::size_t session, Xid xid, std::string& out) override {
@@ -169,7 +169,7 @@ private:
 
 class CreateParents : public Workload {
 public:
-    explicit CreateParents(const WorkloadOptions& options) : requests_(0) {
+    explicit CreateParents(const WorkloadOptions& options) : requests_({.data_bytes = 0}) {
         paths_.emplace_back(kRoot);
         std::string buffer;
         for (std::size_t i = 0; i < options.tree.parents; ++i) paths_.emplace_back(parent_path(i, buffer));
@@ -190,7 +190,7 @@ private:
 
 class CreateNodes : public Workload {
 public:
-    explicit CreateNodes(const Tree& tree) : tree_(tree), requests_(tree.data_bytes) {}
+    explicit CreateNodes(const Tree& tree) : tree_(tree), requests_(tree) {}
 
     bool next(std::size_t, Xid xid, std::string& out) override {
         if (next_ == tree_.nodes) return false;

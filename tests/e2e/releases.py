@@ -46,12 +46,12 @@ NO_HISTORY = 3      # exit code of tests/releases/build
 CONFIG: dict[str, object] = {**SETTINGS, "4lw.commands.whitelist": "*"}
 
 
-def program_of(release: str, directory: pathlib.Path) -> pathlib.Path:
+def program_of(release: str, directory: pathlib.Path, *build_options: str) -> pathlib.Path:
     """The zabd of a release, such as "0.2.0". A package is unpacked in `directory`. Only for tests marked `full`."""
     if package := next((ROOT / release).glob("zabd_*.deb"), None):
         harness.run("dpkg-deb", "--extract", package, directory)
         return directory / "usr/bin/zabd"
-    built = subprocess.run([ROOT / "build", release], capture_output=True, text=True)
+    built = subprocess.run([ROOT / "build", *build_options, release], capture_output=True, text=True)
     if built.returncode == NO_HISTORY:
         pytest.skip(built.stderr)
     assert built.returncode == 0, built.stderr
