@@ -3,6 +3,7 @@
 #include "backup/moment.hpp"
 #include "server/upkeep/archive_command.hpp"
 
+#include <pthread.h>
 #include <spdlog/spdlog.h>
 
 namespace zabd::server {
@@ -65,6 +66,7 @@ backup::ArchiverOptions ArchiveThread::options() {
 }
 
 void ArchiveThread::run() noexcept {
+    ::pthread_setname_np(::pthread_self(), "zabd-archive");
     const auto settings = options();
     backup::Archiver archiver(files_, *source_, settings, archive_clock());
     if (const auto& position = archiver.position()) {

@@ -7,6 +7,8 @@
 #include "storage/checkpoint/spare_directory.hpp"
 #include "storage/disk/file.hpp"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
@@ -113,6 +115,7 @@ public:
 
 private:
     void run() {
+        ::pthread_setname_np(::pthread_self(), "zabd-checkpoint");
         while (wait_for_work()) {
             const auto due = writer_.due();
             const bool hurried = std::exchange(hurried_, false);

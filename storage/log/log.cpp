@@ -9,6 +9,8 @@
 #include "storage/log/sync_pacer.hpp"
 #include "storage/log/writer.hpp"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
@@ -165,6 +167,7 @@ private:
     }
 
     void run() {
+        ::pthread_setname_np(::pthread_self(), "zabd-log");
         while (wait_for_work()) {
             maintain_segments();
             if (!writer_.has_batch()) continue;

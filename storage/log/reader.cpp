@@ -3,6 +3,8 @@
 #include "base/assert.hpp"
 #include "storage/log/segments.hpp"
 
+#include <pthread.h>
+
 #include <utility>
 
 namespace zabd::storage {
@@ -41,6 +43,7 @@ LogReadThread::Failures LogReadThread::failures() const {
 }
 
 void LogReadThread::run() {
+    ::pthread_setname_np(::pthread_self(), "zabd-log-read");
     std::unique_lock lock(mutex_);
     for (;;) {
         wake_.wait(lock, [this] { return stopping_ || due(); });
