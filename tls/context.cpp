@@ -20,7 +20,8 @@ namespace zabd::tls {
 namespace {
 
 constexpr std::string_view kSessionContext = "zabd";
-constexpr std::size_t kReadBufferBytes = 64 << 10;  // several records with one call of the system
+/// Several records with one system call. Each read allocates it, and jemalloc's thread caches hold nothing larger.
+constexpr std::size_t kReadBufferBytes = 32 << 10;
 
 std::unexpected<Error> refused(const std::string& why) { return failure(ErrorKind::kBadConfig, why); }
 
