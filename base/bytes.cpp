@@ -40,8 +40,9 @@ void Bytes::release() {
     // A sole user needs no locked instruction: nobody else can make a copy.
     const bool sole = block_->users.load(std::memory_order_acquire) == 1;
     if (!sole && block_->users.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
+    const auto bytes = sizeof(Block) + block_->size;  // saves the allocator a look-up
     block_->~Block();
-    ::operator delete(block_);
+    ::operator delete(block_, bytes);
 }
 
 }  // namespace zabd

@@ -36,8 +36,8 @@ std::string_view next_path(OpCode op, wire::Decoder& in) {
     }
 }
 
-std::vector<Operation> operations_of_multi(std::string_view body) {
-    std::vector<Operation> operations;
+Operations operations_of_multi(std::string_view body) {
+    Operations operations;
     wire::Decoder in(body);
     for (;;) {
         wire::MultiHeader header;
@@ -53,13 +53,13 @@ std::vector<Operation> operations_of_multi(std::string_view body) {
 
 }  // namespace
 
-std::vector<Operation> operations_of(OpCode op, std::string_view body) {
+Operations operations_of(OpCode op, std::string_view body) {
     if (op == OpCode::kMulti || op == OpCode::kMultiRead) return operations_of_multi(body);
-    if (op == OpCode::kReconfig) return {{op, znode::kConfigPath, body.size()}};
+    if (op == OpCode::kReconfig) return {Operation{op, znode::kConfigPath, body.size()}};
     wire::Decoder in(body);
     const auto path = next_path(op, in);
     if (in.failed()) return {};
-    return {{op, path, body.size()}};
+    return {Operation{op, path, body.size()}};
 }
 
 }  // namespace zabd::core

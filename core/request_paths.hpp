@@ -3,9 +3,10 @@
 
 #include "wire/opcodes.hpp"
 
+#include <boost/container/small_vector.hpp>
+
 #include <cstddef>
 #include <string_view>
-#include <vector>
 
 namespace zabd::core {
 
@@ -14,9 +15,10 @@ struct Operation {
     std::string_view path;  // borrowed from the request
     std::size_t bytes = 0;  // its share of the request's body
 };
+using Operations = boost::container::small_vector<Operation, 1>;
 
 /// The request's operation; for a multi, each of its operations. An operation without a path has an empty one. Returns
 /// an empty vector if the request is malformed.
-[[nodiscard]] std::vector<Operation> operations_of(wire::OpCode op, std::string_view body);
+[[nodiscard]] Operations operations_of(wire::OpCode op, std::string_view body);
 
 }  // namespace zabd::core

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 #include <string_view>
 
 namespace zabd::wire {
@@ -32,14 +33,10 @@ bool of_one_ensemble(const ClusterSecret& one, const ClusterSecret& other) {
     return std::equal(one.begin() + kMarkAt, one.end(), other.begin() + kMarkAt);
 }
 
-std::uint64_t key_number(const ClusterSecret& key) {
-    std::uint64_t number = 0;
-    for (std::size_t at = kNumberAt; at < key.size(); ++at) number = number << 8 | key[at];
-    return number;
-}
+std::uint64_t key_number(const ClusterSecret& key) { return load_big_endian<std::uint64_t>(key.data() + kNumberAt); }
 
 std::optional<std::uint64_t> ensemble_number(const ClusterSecret& key) {
-    if (!std::equal(kMark.begin(), kMark.end(), key.begin() + kMarkAt)) return std::nullopt;
+    if (std::memcmp(key.data() + kMarkAt, kMark.data(), kMark.size()) != 0) return std::nullopt;
     return key_number(key);
 }
 

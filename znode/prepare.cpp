@@ -548,6 +548,7 @@ void Preparer::prepare_unlisted_close(const WriteContext& context, std::string& 
 
 std::vector<std::string_view> ephemerals_asked_for(OpCode op, std::string_view body) {
     std::vector<std::string_view> paths;
+    if (op == OpCode::kSetData || op == OpCode::kDelete) return paths;  // frequent, and not worth decoding
     for (const auto& operation : decode_write(op, body)) {
         const auto* creation = std::get_if<Creation>(&operation.request);
         if (creation && makes_ephemeral(operation.op, creation->node.mode)) paths.push_back(creation->node.path);

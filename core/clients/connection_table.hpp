@@ -28,6 +28,7 @@ public:
         const auto [entry, fresh] = clients_.try_emplace(connection);
         ZABD_ASSERT(fresh);
         entry->second.id = connection;
+        index_.emplace(connection, &entry->second);
         return entry->second;
     }
     /// Its requests and events were dropped before.
@@ -37,14 +38,13 @@ public:
         const auto connection = client.id;
         if (connection_of(client.session) == connection) disown(client.session);
         clients_.erase(connection);
-        found_last_ = nullptr;
+        index_.erase(connection);
     }
 
     /// nullptr: the connection has gone.
     [[nodiscard]] Client* find(ConnectionId connection) {
-        if (found_last_ && found_last_->id == connection) return found_last_;
-        const auto found = clients_.find(connection);
-        return found == clients_.end() ? nullptr : found_last_ = &found->second;
+        const auto found = index_.find(connection);
+        return found == index_.end() ? nullptr : found->second;
     }
     [[nodiscard]] Client& at(ConnectionId connection) {
         auto* client = find(connection);
@@ -64,11 +64,11 @@ public:
     }
 
     /// The client owns its session from now on, in place of any former owner.
-    void make_owner(const Client& client) {
+    void make_owner(Client& client) {
         ZABD_ASSERT(client.session != SessionId::kNone);
         ZABD_ASSERT(client.phase == Client::Phase::kOpening || client.phase == Client::Phase::kOpen);
         ZABD_ASSERT(find(client.id) == &client);
-        owners_[client.session] = client.id;
+        owners_[client.session] = &client;
     }
     void disown(SessionId session) { owners_.erase(session); }
     [[nodiscard]] std::size_t owner_count() const { return owners_.size(); }
@@ -76,14 +76,13 @@ public:
     [[nodiscard]] Client* owner_of(SessionId session) {
         const auto found = owners_.find(session);
         if (found == owners_.end()) return nullptr;
-        auto& owner = at(found->second);
-        ZABD_ASSERT(owner.session == session);
-        return &owner;
+        ZABD_ASSERT(found->second->session == session);
+        return found->second;
     }
     /// The owner's id, or kNone.
     [[nodiscard]] ConnectionId connection_of(SessionId session) const {
         const auto found = owners_.find(session);
-        return found == owners_.end() ? ConnectionId::kNone : found->second;
+        return found == owners_.end() ? ConnectionId::kNone : found->second->id;
     }
     /// Also if the connection does not own it. kNone: the connection has gone, or has no session yet.
     [[nodiscard]] SessionId session_of(ConnectionId connection) const {
@@ -93,7 +92,8 @@ public:
 
     void check_invariants() const {
         using enum Client::Phase;
-        for (const auto& [session, connection] : owners_) ZABD_ASSERT(session_of(connection) == session);
+        ZABD_ASSERT(index_.size() == clients_.size());
+        for (const auto& [session, owner] : owners_) ZABD_ASSERT(session_of(owner->id) == session);
         for (const auto& [id, client] : clients_) {
             const bool owns = connection_of(client.session) == id;
             if (client.phase == kOpen || client.phase == kResuming) ZABD_ASSERT(owns);
@@ -103,8 +103,8 @@ public:
 
 private:
     Clients clients_;
-    Client* found_last_ = nullptr;  // requests and replies come in runs of one client
-    boost::unordered_flat_map<SessionId, ConnectionId> owners_;
+    boost::unordered_flat_map<ConnectionId, Client*> index_;  // a search in clients_ reads other clients' memory
+    boost::unordered_flat_map<SessionId, Client*> owners_;
 };
 
 }  // namespace zabd::core

@@ -97,8 +97,7 @@ void Tenants::enroll(const Client& client) {
 
 bool Tenants::admits_session(const Client& client, Outputs& out) {
     if (!any()) return true;
-    join(client);
-    auto& membership = memberships_[client.id];
+    auto& membership = join(client);
     if (membership.judged) return true;
     for (const auto* account : membership.accounts) {
         const auto& max = account->limits().sessions;
@@ -114,14 +113,14 @@ void Tenants::count_session(Membership& membership) {
     for (auto* account : membership.accounts) ++account->sessions;
 }
 
-void Tenants::join(const Client& client) {
-    if (memberships_[client.id].identities == client.identities.size()) return;
+Tenants::Membership& Tenants::join(const Client& client) {
+    if (auto& known = memberships_[client.id]; known.identities == client.identities.size()) return known;
     const bool super = std::ranges::count(client.identities, "super", &wire::Id::scheme) != 0;
     if (super) leave(client.id);
     auto& membership = memberships_[client.id];
     membership.identities = client.identities.size();
     membership.super = super;
-    if (super) return;
+    if (super) return membership;
     for (const auto& named : rules_) {
         for (auto& tenant : znode::tenants_of(named.second, client.identities)) {
             auto& account = accounts_.try_emplace({named.first, std::move(tenant)}, Account{&named}).first->second;
@@ -134,6 +133,7 @@ void Tenants::join(const Client& client) {
                 account.ephemerals_bound = std::max(account.ephemerals_bound, account.limits().ephemerals.value_or(0));
         }
     }
+    return membership;
 }
 
 void Tenants::leave(ConnectionId connection) {
@@ -172,9 +172,8 @@ Instant Tenants::Rate::reserve(Instant now, std::uint64_t amount, std::uint64_t 
 /// A request takes its place in time when it is first looked at. So a tenant's connections are served in order.
 bool Tenants::lets_pass(const Client& client, const Request& request, std::size_t answer_bytes, Outputs& out) {
     if (is_free(request.header.op)) return true;
-    join(client);
     const auto now = core_.now.monotonic;
-    auto& membership = memberships_[client.id];
+    auto& membership = join(client);
     const bool overdue = membership.passes_at && client.held.paused() && now >= membership.wakes_at;
     if (!membership.passes_at) membership.passes_at = charge(client, request, answer_bytes, out);
     if (now >= *membership.passes_at || overdue) return wave_through(client.id), true;
@@ -256,6 +255,7 @@ std::uint64_t Tenants::watches_of(Account& account) const {
 bool Tenants::admits_write(const Client& client, const Request& request, Outputs& out) {
     if (!any()) return true;
     const auto paths = znode::ephemerals_asked_for(request.header.op, request.body);
+    if (paths.empty()) return true;
     std::vector<Membership::InFlight> charges;
     const bool admitted = all_accounts(client, [&](Account& account) {
         const auto& limits = account.limits();

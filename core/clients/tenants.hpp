@@ -21,6 +21,8 @@
 #include "znode/limit_rules.hpp"
 #include "znode/watches.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -28,7 +30,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -107,7 +108,8 @@ private:
 
     void set_rules(znode::LimitRules rules);
     void forget_idle_accounts();
-    void join(const Client& client);
+    /// The result is valid until another client joins or leaves.
+    Membership& join(const Client& client);
     static void count_session(Membership& membership);
     /// Returns when the request may pass. Without `answer_bytes` it is a trial, which uses nothing up.
     [[nodiscard]] Instant charge(const Client& client, const Request& request, std::optional<std::size_t> answer_bytes,
@@ -126,7 +128,7 @@ private:
     std::optional<std::pair<std::uint64_t, Zxid>> source_;
     std::map<std::pair<std::string, std::string>, Account> accounts_;  // by the rule's name and the tenant
     std::vector<Account*> subtrees_;
-    std::unordered_map<ConnectionId, Membership> memberships_;
+    boost::unordered_flat_map<ConnectionId, Membership> memberships_;
     std::set<std::pair<Instant, ConnectionId>> sleepers_;
     Instant sweep_at_{};
 };

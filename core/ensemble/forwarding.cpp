@@ -29,14 +29,16 @@ void Forwarding::forward(const Asker& asker, OpCode op, std::string_view body, O
         resolved = znode::resolve_czxid_conditions(op, body, core_.pipeline.state().tree);
         body = resolved;
     }
-    wire::QuorumPacket packet{PacketType::kRequest, kZxidUnknown,
-                              wire::encoded_request({asker.session, asker.xid, op, body})};
-    if (op != OpCode::kCreateSession) packet.identities.emplace(asker.identities.begin(), asker.identities.end());
+    request_.data = wire::encoded_request({asker.session, asker.xid, op, body});
+    if (!request_.identities) request_.identities.emplace();
+    request_.identities->assign(asker.identities.begin(), asker.identities.end());
+    if (op == OpCode::kCreateSession) request_.identities.reset();
     ZABD_ASSERT(role_.serving() && role_.leader_link() != LinkId::kNone);
     core_.work.add(Work::kItem + Work::of_bytes(body.size()));
     forwarded_.push_back({asker.session, asker.xid});
-    window_.add(packet.data.size());
-    peers_.send(role_.leader_link(), packet, out);
+    window_.add(request_.data.size());
+    peers_.send(role_.leader_link(), request_, out);
+    request_.data = {};
 }
 
 void Forwarding::ask_validity(Bytes question, Outputs& out) {

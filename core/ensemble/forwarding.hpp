@@ -75,6 +75,7 @@ private:
     Ring<std::pair<SessionId, Xid>> forwarded_;
     WriteWindow window_;  // of the same requests
     bool leader_refuses_ = false;
+    wire::QuorumPacket request_{wire::PacketType::kRequest, kZxidUnknown};  // kept for the memory of its identities
 };
 
 }  // namespace zabd::core

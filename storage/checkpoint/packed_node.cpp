@@ -3,6 +3,7 @@
 #include "base/assert.hpp"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::uint64_t kPackedIdMask = ~std::uint64_t{0} >> 1;
 constexpr unsigned kVarintContinues = 0x80;
+constexpr std::size_t kVarintBytesMax = 10;
 
 /// Visits each number with an earlier one that is usually close to it. Only their difference is kept.
 void visit_packed_numbers(auto& node, const auto& visit) {
@@ -31,9 +33,11 @@ void visit_packed_numbers(auto& node, const auto& visit) {
     visit(node.acl, 0);
 }
 
-void append_varint(std::string& out, std::uint64_t value) {
-    for (; value >= kVarintContinues; value >>= 7) out.push_back(static_cast<char>(value | kVarintContinues));
-    out.push_back(static_cast<char>(value));
+/// Returns its end.
+char* put_varint(char* at, std::uint64_t value) {
+    for (; value >= kVarintContinues; value >>= 7) *at++ = static_cast<char>(value | kVarintContinues);
+    *at = static_cast<char>(value);
+    return at + 1;
 }
 
 std::uint64_t consume_varint(std::string_view& in) {
@@ -60,13 +64,13 @@ PackedNode::PackedNode(NodeImage&& image)
     : id_(std::to_underlying(image.record.id) & kPackedIdMask), data_changed_(image.data_changed && !image.deleted) {
     ZABD_ASSERT(id() == image.record.id);
     if (image.deleted) return;
-    thread_local std::string packed;
-    packed.clear();
-    append_varint(packed, image.record.name.size());
-    visit_packed_numbers(image.record, [&out = packed](auto number, auto base) {
-        append_varint(out, static_cast<std::uint64_t>(number) - static_cast<std::uint64_t>(base));
+    std::array<char, sizeof(NodeRecord) / sizeof(std::int32_t) * kVarintBytesMax> numbers;
+    auto* end = put_varint(numbers.data(), image.record.name.size());
+    visit_packed_numbers(image.record, [&](auto number, auto base) {
+        end = put_varint(end, static_cast<std::uint64_t>(number) - static_cast<std::uint64_t>(base));
     });
-    record_ = Bytes::copy_of(packed.append(image.record.name));
+    thread_local std::string packed;
+    record_ = Bytes::copy_of(packed.assign(numbers.data(), end).append(image.record.name));
     data_ = std::move(image.data);
 }
 
