@@ -180,6 +180,8 @@ elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)      # each request passes through ma
     foreach(target admin ops scaling past subtree)  # -Os compiles faster, and no client's request passes through them
         target_compile_options(zabd_${target} PRIVATE $<$<CONFIG:Release>:-Os>)
     endforeach()
+    set_source_files_properties(admin/audit/audit_records.cpp DIRECTORY admin       # except for its audit record
+        PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 endif()
 
 # Short fuzzing uses the sanitizer build, and needs to know which branches were taken. ZABD_FUZZ also traces

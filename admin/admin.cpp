@@ -235,7 +235,7 @@ struct Admin::Impl final : public server::RuntimeObserver {
         slow_requests.on_event(event, time);
     }
     [[nodiscard]] int audit_pressure_percent() const override { return audit->pressure_percent(); }
-    void on_audited(core::Audited audited) override { audit->write(std::move(audited)); }
+    void on_audited(std::span<const core::Audited> records) override { audit->write(records); }
     void on_stages(const server::StageTimes& times) override { stages.add(times); }
     void on_members(const zab::Configuration& members) override {
         asio::post(io, [this, members] { config.set_members(members); });

@@ -15,41 +15,52 @@ std::string_view body_of(std::string_view frame) {
     return request ? request->body : std::string_view();
 }
 
-}  // namespace
-
-Audited Audit::asked_by(const Client& client, Audited what) const {
-    auto identities = std::make_shared<std::vector<wire::Id>>();
-    for (const auto& identity : client.identities)
-        if (!znode::is_other_spelling(identity, client.identities)) identities->push_back(identity);
-    what.time = core_.now.wall;
-    what.session = client.session;
-    what.address = client.status.address;
-    what.identities = std::move(identities);
-    return what;
+/// Authenticated identities come first; "ip" and "world" matter only if there are no others.
+std::string audit_user_of(znode::Identities identities) {
+    const auto rank = [](const wire::Id& identity) {
+        return identity.scheme == "world" ? 2 : identity.scheme == "ip" ? 1 : 0;
+    };
+    std::string names;
+    for (const int wanted : {0, 1, 2}) {
+        for (const auto& identity : identities) {
+            if (rank(identity) != wanted || znode::is_other_spelling(identity, identities)) continue;
+            names.append(names.empty() ? "" : ",").append(identity.scheme);
+            if (const auto name = znode::public_id(identity); !name.empty()) names.append(":").append(name);
+            if (names.size() > Audited::kUserBytesMax) return names.substr(0, Audited::kUserBytesMax + 1);
+        }
+    }
+    return names;
 }
 
-void Audit::report_each(const Client& client, wire::OpCode op, std::string_view body, Audited what, Outputs& out) {
+/// At least one.
+Operations audited_operations(wire::OpCode op, std::string_view body) {
     auto operations = operations_of(op, body);
     if (operations.empty()) operations.push_back({op, {}});
-    what = asked_by(client, std::move(what));
-    for (const auto& [each, path, bytes] : operations) {
-        what.op = each;
-        what.path = path;
-        out.items.emplace_back(what);
-    }
+    return operations;
+}
+
+}  // namespace
+
+Audited& Audit::report(const Client& client, wire::OpCode op, std::string_view path, Outputs& out) const {
+    if (client.audit_user.null()) client.audit_user = Bytes::copy_of(audit_user_of(client.identities));
+    return out.audited.emplace_back(Audited{.time = core_.now.wall,
+                                            .session = client.session,
+                                            .address = client.status.address,
+                                            .user = client.audit_user,
+                                            .op = op,
+                                            .path = std::string(path)});
 }
 
 void Audit::refused(const Client& client, wire::OpCode op, std::string_view body, wire::ErrorCode error, Outputs& out) {
-    if (core_.options.audit) report_each(client, op, body, {.result = error}, out);
+    if (!core_.options.audit) return;
+    for (const auto& each : audited_operations(op, body)) report(client, each.op, each.path, out).result = error;
 }
 
 void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHeader& header, Outputs& out) {
     if (!core_.options.audit) return;
     const auto& results = core_.pipeline.changes().results;
-    auto operations = operations_of(done.op, body_of(done.frame));
-    if (operations.empty()) operations.push_back({done.op, {}});
+    const auto operations = audited_operations(done.op, body_of(done.frame));
     const bool failed = std::ranges::any_of(results, [](const auto& one) { return one.error != wire::ErrorCode::kOk; });
-    auto audited = asked_by(client, {.zxid = header.zxid});
     for (std::size_t i = 0; i < operations.size(); ++i) {
         const auto& [op, path, bytes] = operations[i];
         // A multi that failed as a whole has one result for all; the beginning and end of a session may have none.
@@ -58,10 +69,9 @@ void Audit::applied(const Client& client, const Waiting& done, const wire::TxnHe
         // Operations before the one that failed a multi did not happen either, though its reply says 0 for them.
         if (failed && error == wire::ErrorCode::kOk) error = wire::ErrorCode::kRuntimeInconsistency;
         const bool named = error == wire::ErrorCode::kOk && result && !result->path.empty();
-        audited.op = op;
-        audited.path = named ? result->path : path;
+        auto& audited = report(client, op, named ? result->path : path, out);
         audited.result = error;
-        out.items.emplace_back(audited);
+        audited.zxid = header.zxid;
     }
 }
 
@@ -72,12 +82,12 @@ void Audit::own(const Applied& applied, OwnAct act, Outputs& out) {
     const bool reaps = header.type == wire::OpCode::kDeleteContainer && act.leads;
     if (!closes && !reaps) return;
     Audited audited{.time = core_.now.wall, .session = header.session, .op = header.type, .zxid = header.zxid};
-    if (act.expired && applied.whole) out.items.emplace_back(audited);
+    if (act.expired && applied.whole) out.audited.push_back(audited);
     audited.op = closes ? wire::OpCode::kDelete : wire::OpCode::kDeleteContainer;
     for (const auto& trigger : core_.pipeline.changes().triggers) {
         if (trigger.type != wire::EventType::kNodeDeleted) continue;
         audited.path = trigger.path;
-        out.items.emplace_back(audited);
+        out.audited.push_back(audited);
     }
 }
 
@@ -85,7 +95,8 @@ void Audit::abandoned(const Client& client, Outputs& out) {
     if (!core_.options.audit) return;
     for (const auto& waiting : client.pending) {
         if (waiting.what != Waiting::For::kWrite) continue;
-        report_each(client, waiting.op, body_of(waiting.frame), {.unknown = true}, out);
+        for (const auto& each : audited_operations(waiting.op, body_of(waiting.frame)))
+            report(client, each.op, each.path, out).unknown = true;
     }
 }
 

@@ -31,9 +31,8 @@ public:
     void own(const Applied& applied, OwnAct act, Outputs& out);
 
 private:
-    /// `what`, with the time and with who asks.
-    [[nodiscard]] Audited asked_by(const Client& client, Audited what) const;
-    void report_each(const Client& client, wire::OpCode op, std::string_view body, Audited what, Outputs& out);
+    /// The caller adds the outcome.
+    Audited& report(const Client& client, wire::OpCode op, std::string_view path, Outputs& out) const;
 
     CoreContext core_;
 };

@@ -1,6 +1,7 @@
 // Everything that a core asks of the shells around it, to be carried out in order.
 #pragma once
 
+#include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/limit.hpp"
 #include "base/state_images.hpp"
@@ -153,10 +154,12 @@ struct LimitHit {
 };
 /// A change that a client asked for, and its result: for the audit log, if Options::audit is set.
 struct Audited {
+    static constexpr std::size_t kUserBytesMax = 1024;  // one byte more shows that the user is cut
+
     WallTime time{};
     SessionId session = SessionId::kNone;
     std::string address{};  // of the client, without the port. Empty: the server acted by itself
-    std::shared_ptr<const std::vector<wire::Id>> identities{};  // with each address. The parts of a multi share them
+    Bytes user{};  // with each address: the client's identities without secrets, as in "digest:ben,ip:10.0.0.7"
     wire::OpCode op = wire::OpCode::kNotification;
     std::string path{};  // empty: the operation has none
     wire::ErrorCode result = wire::ErrorCode::kOk;
@@ -168,13 +171,14 @@ using Output = std::variant<SendToClient, CloseClient, PauseClient, AwaitSent, C
                             AppendToLog, PutCheckpoint, TruncateLog, ReadLog, SaveHardState,       //
                             SendToPeer, SendElection, DialLeader, CloseLink, MembersChanged,       //
                             OpenSnapshot, StreamSnapshot, PutInstall, FinishInstall, DropInstall,  //
-                            LookupAnswered, DistrustData, Event, LimitHit, Audited>;
+                            LookupAnswered, DistrustData, Event, LimitHit>;
 
 struct Outputs {
     std::vector<Output> items;
-    std::string bytes;  // what is sent, as ranges refer to it
+    std::string bytes;             // what is sent, as ranges refer to it
+    std::vector<Audited> audited;  // apart from the items, where they would separate the replies to one client
 
-    void clear() { items.clear(), bytes.clear(); }
+    void clear() { items.clear(), bytes.clear(), audited.clear(); }
 };
 
 }  // namespace zabd::core

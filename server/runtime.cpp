@@ -144,9 +144,6 @@ private:
     void carry_out(core::MembersChanged& output);
     void move_client_ports();
     void join_ensemble();
-    void carry_out(core::Audited& output) {
-        if (observer_) observer_->on_audited(std::move(output));
-    }
 
     void run_query(Queries::Query& query);
     [[nodiscard]] takeover::TakeoverShell::Parts take_over_parts();
@@ -383,6 +380,7 @@ void Runtime::Impl::carry_out_batch() {
     for (auto& output : core_.outputs().items) {
         std::visit([this](auto& one) { carry_out(one); }, output);
     }
+    if (const auto& audited = core_.outputs().audited; !audited.empty() && observer_) observer_->on_audited(audited);
     core_.end_batch();
     if (shutdown_.drain_begun()) asio::post(io_, [this] { close_once_drained(); });
     take_over_->on_batch_end();

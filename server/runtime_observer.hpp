@@ -7,6 +7,7 @@
 #include "wire/member_message.hpp"
 
 #include <chrono>
+#include <span>
 
 namespace zabd::server {
 
@@ -27,7 +28,7 @@ struct StageTimes {
 class RuntimeObserver {
 public:
     virtual void on_event(const core::Event& event, WallTime time) = 0;
-    virtual void on_audited(core::Audited audited) = 0;
+    virtual void on_audited(std::span<const core::Audited> records) = 0;
     /// Of the queue of those records: see core::Backpressure.
     [[nodiscard]] virtual int audit_pressure_percent() const = 0;
     /// Those of the HTTPS ports.

@@ -4,12 +4,14 @@
 #include "server/process.hpp"
 #include "storage/disk/file.hpp"
 
+#include <pthread.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <fstream>
@@ -22,6 +24,9 @@ namespace {
 
 constexpr QueueLevels kAuditLagRecords{.usual = 16 << 10, .full = 128 << 10};  // a crash would lose them
 constexpr QueueLevels kAuditLagBytes{.usual = AuditLog::kWaitingBytesMax / 16, .full = AuditLog::kWaitingBytesMax / 4};
+/// Records are collected for so long, because waking the thread and writing cost far more than formatting one.
+constexpr std::chrono::milliseconds kAuditLinger{5};
+constexpr std::size_t kAuditWriteBytes = 64 << 10;
 
 /// True if the last line is incomplete, after a crash or on a full disk.
 bool ends_in_partial_line(const std::filesystem::path& file) {
@@ -48,7 +53,7 @@ public:
     explicit Worker(const server::AuditConfig& config);
     ~Worker();
 
-    void push(AuditGroup record);
+    void push(std::span<const core::Audited> records);
     void reopen();
 
     std::atomic<std::uint64_t> written = 0;
@@ -60,8 +65,9 @@ public:
 private:
     void run();
     void open_anew();
-    void write(std::deque<AuditGroup>& groups);
-    void write_line(std::string_view line);
+    void write(std::deque<AuditBatch>& batches);
+    void add_line(std::string_view line);
+    void write_lines();
     void on_write_failure(const std::string& why, std::uint64_t lost);
 
     using Sink = spdlog::sinks::rotating_file_sink_st;
@@ -70,13 +76,13 @@ private:
 
     const server::AuditConfig config_;
     std::unique_ptr<Sink> sink_;  // used only by the thread, as are the next members. nullptr: it must be opened
-    bool partial_line_ = false;
+    std::string lines_;           // for the next write
     bool failing_ = false;
     std::uint64_t dropped_reported_ = 0;
 
     std::mutex mutex_;
     std::condition_variable wake_;
-    std::deque<AuditGroup> waiting_;
+    std::deque<AuditBatch> waiting_;
     bool reopening_ = false;
     bool ending_ = false;
     std::thread thread_;
@@ -85,7 +91,7 @@ private:
 void AuditLog::Worker::open() {
     sink_ = std::make_unique<Sink>(config_.file.string(), config_.file_bytes_max, config_.files_max);
     sink_->set_formatter(std::make_unique<spdlog::pattern_formatter>("%v", spdlog::pattern_time_type::utc, ""));
-    partial_line_ = ends_in_partial_line(config_.file);
+    lines_ = ends_in_partial_line(config_.file) ? "\n" : "";
 }
 
 AuditLog::Worker::Worker(const server::AuditConfig& config) : config_(config) {
@@ -107,23 +113,16 @@ AuditLog::Worker::~Worker() {
     thread_.join();
 }
 
-void AuditLog::Worker::push(AuditGroup record) {
+void AuditLog::Worker::push(std::span<const core::Audited> records) {
     {
         const std::lock_guard lock(mutex_);
-        if (unwritten_bytes >= kWaitingBytesMax) {
-            ++dropped;
-            return;
-        }
-        ++unwritten;
-        if (!waiting_.empty()) {
-            auto& last = waiting_.back();
-            if (const auto before = last.bytes(); last.append(record)) {
-                unwritten_bytes += last.bytes() - before;
-                return;
-            }
-        }
-        unwritten_bytes += waiting_.emplace_back(std::move(record)).bytes();
-        if (waiting_.size() > 1) return;  // the thread was already notified
+        const bool notified = !waiting_.empty();
+        std::size_t added = notified ? waiting_.back().add(records) : 0;
+        for (; added < records.size() && unwritten_bytes < kWaitingBytesMax; unwritten_bytes += AuditBatch::kBytes)
+            added += waiting_.emplace_back().add(records.subspan(added));
+        unwritten += added;
+        dropped += records.size() - added;
+        if (notified) return;
     }
     wake_.notify_one();
 }
@@ -137,17 +136,19 @@ void AuditLog::Worker::reopen() {
 }
 
 void AuditLog::Worker::run() {
-    std::deque<AuditGroup> groups;
+    ::pthread_setname_np(::pthread_self(), "zabd-audit");
+    std::deque<AuditBatch> batches;
     for (bool ending = false; !ending;) {
         bool reopening = false;
         {
             std::unique_lock lock(mutex_);
             wake_.wait(lock, [this] { return ending_ || reopening_ || !waiting_.empty(); });
-            std::swap(groups, waiting_);
+            wake_.wait_for(lock, kAuditLinger, [this] { return ending_ || reopening_; });
+            std::swap(batches, waiting_);
             reopening = std::exchange(reopening_, false);
             ending = ending_;
         }
-        write(groups);
+        write(batches);
         if (reopening) open_anew();
     }
 }
@@ -161,20 +162,21 @@ void AuditLog::Worker::open_anew() {
     }
 }
 
-void AuditLog::Worker::write(std::deque<AuditGroup>& groups) {
+void AuditLog::Worker::write(std::deque<AuditBatch>& batches) {
     std::uint64_t count = 0;
     const auto release_first = [&] {
-        count += groups.front().count();
-        unwritten -= groups.front().count();
-        unwritten_bytes -= groups.front().bytes();
-        groups.pop_front();
+        count += batches.front().count();
+        unwritten -= batches.front().count();
+        unwritten_bytes -= AuditBatch::kBytes;
+        batches.pop_front();
     };
     try {
         if (!sink_) open();
-        for (; !groups.empty(); release_first())
-            groups.front().for_each_line([this](std::string_view line) { write_line(line); });
+        for (; !batches.empty(); release_first())
+            batches.front().for_each_line([this](std::string_view line) { add_line(line); });
         const auto lost = dropped.load();
-        if (lost != dropped_reported_) write_line(dropped_line(lost - dropped_reported_, server::wall_now()));
+        if (lost != dropped_reported_) add_line(dropped_line(lost - dropped_reported_, server::wall_now()));
+        write_lines();
         sink_->flush();
         if (lost != dropped_reported_)
             spdlog::warn("audit log: dropped records count={} total={}", lost - dropped_reported_, lost);
@@ -182,14 +184,20 @@ void AuditLog::Worker::write(std::deque<AuditGroup>& groups) {
         written += count;
         if (std::exchange(failing_, false)) spdlog::info("audit log: can be written again");
     } catch (const spdlog::spdlog_ex& error) {
-        while (!groups.empty()) release_first();
+        while (!batches.empty()) release_first();
         on_write_failure(error.what(), count);
     }
 }
 
-void AuditLog::Worker::write_line(std::string_view line) {
-    if (std::exchange(partial_line_, false)) return write_line("\n" + std::string(line));
-    sink_->log({spdlog::log_clock::time_point(), {}, {}, spdlog::level::info, line});
+/// A file is rotated before the write that would exceed its size, so a write must be small beside that.
+void AuditLog::Worker::add_line(std::string_view line) {
+    lines_ += line;
+    if (lines_.size() >= std::min(kAuditWriteBytes, config_.file_bytes_max / 64)) write_lines();
+}
+
+void AuditLog::Worker::write_lines() {
+    if (!lines_.empty()) sink_->log({spdlog::log_clock::time_point(), {}, {}, spdlog::level::info, lines_});
+    lines_.clear();
 }
 
 /// Some of the `lost` records may have reached the file.
@@ -218,8 +226,8 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const server::Config& config) {
     return log;
 }
 
-void AuditLog::write(core::Audited audited) {
-    if (worker_) worker_->push(AuditGroup(audited));
+void AuditLog::write(std::span<const core::Audited> records) {
+    if (worker_) worker_->push(records);
 }
 
 int AuditLog::pressure_percent() const {

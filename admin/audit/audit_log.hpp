@@ -25,6 +25,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -80,7 +81,7 @@ public:
     AuditLog& operator=(const AuditLog&) = delete;
 
     [[nodiscard]] bool enabled() const { return worker_ != nullptr; }
-    void write(core::Audited audited);
+    void write(std::span<const core::Audited> records);
     /// Opens the file anew after the queued records, because another program has renamed it. Does not wait.
     void reopen();
 

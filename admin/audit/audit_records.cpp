@@ -2,20 +2,19 @@
 
 #include "base/text.hpp"
 #include "wire/jute.hpp"
-#include "znode/acl_rules.hpp"
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <ctime>
+#include <utility>
 
 namespace zabd::admin {
 namespace {
 
-constexpr std::size_t kGroupBytes = 16 << 10;  // a group of this capacity grows no more
 constexpr std::size_t kPathBytesMax = 4096;
-constexpr std::size_t kUserBytesMax = 1024;
+constexpr std::size_t kUserBytesMax = core::Audited::kUserBytesMax;
 constexpr std::string_view kServer = "server";  // the user of changes that the server itself makes
 
 /// Names as in ZooKeeper's AuditConstants, and names of our own for what ZooKeeper does not audit.
@@ -78,41 +77,88 @@ std::string error_name(wire::ErrorCode code) {
     return fmt::format("{}", static_cast<int>(code));
 }
 
-/// Authenticated identities come first; "ip" and "world" matter only if there are no others. For example
-/// "digest:ben,ip:10.0.0.7". One byte over the limit shows that it is cut, as with paths.
-std::string user_of(const core::Audited& audited) {
-    if (audited.address.empty()) return std::string(kServer);
-    const auto rank = [](const wire::Id& identity) {
-        return identity.scheme == "world" ? 2 : identity.scheme == "ip" ? 1 : 0;
-    };
-    std::string names;
-    for (const int wanted : {0, 1, 2}) {
-        for (const auto& identity : *audited.identities) {
-            if (rank(identity) != wanted) continue;
-            names.append(names.empty() ? "" : ",").append(identity.scheme);
-            if (const auto name = znode::public_id(identity); !name.empty()) names.append(":").append(name);
-            if (names.size() > kUserBytesMax) return names.substr(0, kUserBytesMax + 1);
-        }
-    }
-    return names;
-}
-
 /// ASCII only: some readers take U+2028 as the end of a line, and C1 control characters act on terminals. The library
-/// is too slow for every text: the writer must keep up with the server.
+/// is too slow for usual texts, which include the backslashes of certificates' subjects.
 void append_json_string(std::string& line, std::string_view text) {
-    const auto plain = [](char one) { return one >= ' ' && one <= '~' && one != '"' && one != '\\'; };
-    if (std::ranges::all_of(text, plain)) {
-        line.append(1, '"').append(text).append(1, '"');
-    } else {
-        line += nlohmann::ordered_json(text).dump(-1, ' ', true, nlohmann::ordered_json::error_handler_t::replace);
+    const auto begin = line.size();
+    std::size_t copied = 0;
+    line += '"';
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        if (text[i] < ' ' || text[i] > '~') {
+            line.resize(begin);
+            line += nlohmann::json(text).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+            return;
+        }
+        if (text[i] != '"' && text[i] != '\\') continue;
+        line.append(text.substr(copied, i - copied)) += '\\';
+        copied = i;
     }
+    line.append(text.substr(copied)) += '"';
 }
 
-/// An empty text is null.
-void append_json_member(std::string& line, std::string_view name, std::string_view text) {
-    line.append(line.empty() ? "{\"" : ",\"").append(name).append(text.empty() ? "\":null" : "\":");
-    if (!text.empty()) append_json_string(line, text);
+void append_json_string_or_null(std::string& line, std::string_view text) {
+    if (!text.empty()) return append_json_string(line, text);
+    line += "null";
 }
+
+// A record in a batch is a byte of these flags, the parts that they announce, and an AuditedOperation.
+constexpr std::uint8_t kHasOrigin = 1;
+constexpr std::uint8_t kHasZxid = 2;
+
+struct AuditedOrigin {
+    WallTime time{};
+    SessionId session{};
+    bool unknown = false;
+    std::string_view address;
+    std::string_view user;
+
+    bool operator==(const AuditedOrigin&) const = default;
+    static void fields(auto& self, auto&& visit) {
+        visit(self.time, self.session, self.unknown, self.address, self.user);
+    }
+};
+
+struct AuditedOperation {
+    wire::OpCode op{};
+    wire::ErrorCode error{};
+    std::string_view path;  // one byte over the limit shows that it is cut
+
+    static void fields(auto& self, auto&& visit) { visit(self.op, self.error, self.path); }
+};
+
+/// Formats one record after another. A line keeps as much of the beginning of the line before as it can.
+class AuditLine {
+public:
+    void set_origin(const AuditedOrigin& origin) {
+        if (line_.empty() || origin.time != origin_.time)
+            time_end_ = line_.assign(R"({"time":")").append(audit_time(origin.time)).append(R"(","session":)").size();
+        origin_ = origin;
+        line_.resize(time_end_);
+        append_json_string_or_null(line_, origin.session == SessionId::kNone ? "" : hex(origin.session));
+        append_json_string(line_.append(R"(,"user":)"), by_server() ? kServer : origin.user.substr(0, kUserBytesMax));
+        append_json_string_or_null(line_.append(R"(,"address":)"), origin.address);
+        origin_end_ = line_.append(R"(,"operation":")").size();
+    }
+
+    std::string_view of(const AuditedOperation& what, Zxid zxid) {
+        line_.resize(origin_end_);
+        line_.append(operation(what.op, by_server())).append(R"(","path":)");
+        append_json_string_or_null(line_, what.path.substr(0, kPathBytesMax));
+        line_.append(R"(,"result":")").append(result(what.error, origin_.unknown)).append(R"(","error":)");
+        append_json_string_or_null(line_, error_name(what.error));
+        append_json_string_or_null(line_.append(R"(,"zxid":)"), zxid == Zxid{} ? "" : hex(zxid));
+        if (origin_.user.size() > kUserBytesMax || what.path.size() > kPathBytesMax) line_ += R"(,"cut":true)";
+        return line_.append("}\n");
+    }
+
+private:
+    [[nodiscard]] bool by_server() const { return origin_.address.empty(); }
+
+    AuditedOrigin origin_;
+    std::string line_;
+    std::size_t time_end_ = 0;
+    std::size_t origin_end_ = 0;
+};
 
 }  // namespace
 
@@ -132,41 +178,45 @@ std::string dropped_line(std::uint64_t count, WallTime time) {
                        audit_time(time), kServer, count);
 }
 
-AuditGroup::AuditGroup(const core::Audited& audited)
-    : shared_{audited.zxid, audited.time, audited.session, audited.unknown, audited.address, user_of(audited)} {
-    wire::Encoder out(operations_);
-    out.put_int(static_cast<std::int32_t>(audited.op));
-    out.put_int(static_cast<std::int32_t>(audited.result));
-    out.put_counted(std::string_view(audited.path).substr(0, kPathBytesMax + 1));
+std::size_t AuditBatch::add(std::span<const core::Audited> records) {
+    const auto before = count_;
+    wire::Encoder out(encoded_);
+    for (const auto& record : records) {
+        const AuditedOrigin origin{record.time, record.session, record.unknown, record.address, record.user.view()};
+        const AuditedOperation what{record.op, record.result,
+                                    std::string_view(record.path).substr(0, kPathBytesMax + 1)};
+        wire::SizeCounter most;
+        wire::encode_fields(most, kHasOrigin, origin, record.zxid, what);
+        if (count_ != 0 && encoded_.size() + most.bytes >= kBytes) break;
+
+        const bool has_origin = wire::decoded<AuditedOrigin>(std::string_view(encoded_).substr(origin_at_)) != origin;
+        const bool has_zxid = std::exchange(zxid_, record.zxid) != record.zxid;
+        out.put_byte(static_cast<std::uint8_t>((has_origin ? kHasOrigin : 0) | (has_zxid ? kHasZxid : 0)));
+        if (has_origin) {
+            origin_at_ = encoded_.size();
+            wire::encode(out, origin);
+        }
+        if (has_zxid) wire::encode(out, record.zxid);
+        wire::encode(out, what);
+        ++count_;
+    }
+    return count_ - before;
 }
 
-bool AuditGroup::append(const AuditGroup& next) {
-    const auto size = operations_.size() + next.operations_.size();
-    if (shared_ != next.shared_ || size > std::max(operations_.capacity(), kGroupBytes)) return false;
-    operations_ += next.operations_;
-    count_ += next.count_;
-    return true;
-}
-
-void AuditGroup::for_each_line(const std::function<void(std::string_view line)>& take) const {
-    std::string line;
-    append_json_member(line, "time", audit_time(shared_.time));
-    append_json_member(line, "session", shared_.session == SessionId::kNone ? "" : hex(shared_.session));
-    append_json_string(line.append(R"(,"user":)"), std::string_view(shared_.user).substr(0, kUserBytesMax));
-    append_json_member(line, "address", shared_.address);
-    const auto shared_bytes = line.size();
-    const auto zxid = shared_.zxid == Zxid{} ? "" : hex(shared_.zxid);
-    for (wire::Decoder in(operations_); !in.rest().empty(); line.resize(shared_bytes)) {
-        const auto op = static_cast<wire::OpCode>(in.get_int());
-        const auto error = static_cast<wire::ErrorCode>(in.get_int());
-        const auto path = in.get_counted().value_or("");
-        append_json_member(line, "operation", operation(op, shared_.address.empty()));
-        append_json_member(line, "path", path.substr(0, kPathBytesMax));
-        append_json_member(line, "result", result(error, shared_.unknown));
-        append_json_member(line, "error", error_name(error));
-        append_json_member(line, "zxid", zxid);
-        if (shared_.user.size() > kUserBytesMax || path.size() > kPathBytesMax) line += R"(,"cut":true)";
-        take(line.append("}\n"));
+void AuditBatch::for_each_line(const std::function<void(std::string_view line)>& take) const {
+    AuditLine line;
+    Zxid zxid;
+    for (wire::Decoder in(encoded_); !in.rest().empty();) {
+        const auto flags = in.get_byte();
+        if ((flags & kHasOrigin) != 0) {
+            AuditedOrigin origin;
+            wire::decode(in, origin);
+            line.set_origin(origin);
+        }
+        if ((flags & kHasZxid) != 0) wire::decode(in, zxid);
+        AuditedOperation what;
+        wire::decode(in, what);
+        take(line.of(what, zxid));
     }
 }
 

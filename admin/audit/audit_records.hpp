@@ -1,7 +1,7 @@
 // Audit records while they wait in memory, and their lines in the file.
 //
 // Size      One multi or one session's end can cause far more records than backpressure could stop in time. So a
-//           group stores what they share once, and each record takes 12 bytes and its path: no more than in a multi.
+//           batch stores what consecutive records share once, and each takes 13 bytes and its path: less than in a multi.
 // Bounds    Long paths and users are truncated, which sets "cut":true.
 // Injection Text from clients is always written as a JSON string in ASCII, so it cannot forge a line.
 #pragma once
@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -21,34 +22,24 @@ namespace zabd::admin {
 /// The record that reports how many records were dropped.
 [[nodiscard]] std::string dropped_line(std::uint64_t count, WallTime time);
 
-/// Consecutive records that differ only in operation, path and error.
-class AuditGroup {
+/// Records in a block of fixed size. Adding them only copies bytes, so that another thread can do the formatting.
+class AuditBatch {
 public:
-    explicit AuditGroup(const core::Audited& audited);
+    static constexpr std::size_t kBytes = 16 << 10;
 
-    /// False: `next` differs in more, or this group is full.
-    [[nodiscard]] bool append(const AuditGroup& next);
+    AuditBatch() { encoded_.reserve(kBytes - 1); }
+
+    /// Returns how many of the first records have fitted: at least one if the batch was empty.
+    [[nodiscard]] std::size_t add(std::span<const core::Audited> records);
     /// Each line ends with a newline.
     void for_each_line(const std::function<void(std::string_view line)>& take) const;
-
     [[nodiscard]] std::size_t count() const { return count_; }
-    /// In memory.
-    [[nodiscard]] std::size_t bytes() const { return sizeof *this + shared_.user.capacity() + operations_.capacity(); }
 
 private:
-    struct Shared {
-        Zxid zxid;
-        WallTime time;
-        SessionId session;
-        bool unknown;
-        std::string address;
-        std::string user;
-        bool operator==(const Shared&) const = default;
-    };
-
-    Shared shared_;
-    std::string operations_;  // of each record: operation, error and path, in ZooKeeper's encoding
-    std::size_t count_ = 1;
+    std::string encoded_;
+    std::size_t count_ = 0;
+    std::size_t origin_at_ = 0;  // of the last record, in encoded_
+    Zxid zxid_;                  // of the last record
 };
 
 }  // namespace zabd::admin

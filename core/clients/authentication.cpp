@@ -31,6 +31,7 @@ bool has_scheme(const Client& client, std::string_view scheme) {
 void add_identity(Client& client, wire::Id identity) {
     if (std::ranges::find(client.identities, identity) == client.identities.end())
         client.identities.push_back(std::move(identity));
+    client.audit_user = {};
 }
 
 /// Identities travel with each request that is forwarded, so their size has a bound.

@@ -3,6 +3,7 @@
 // The queues are kept here so that a request costs one look-up. Only its own stage can change a queue.
 #pragma once
 
+#include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "base/ring.hpp"
 #include "base/time.hpp"
@@ -108,7 +109,8 @@ struct Client {
     /// Transactions up to this zxid belong to the session's earlier connections, not to this one.
     Zxid attached_at;
     std::vector<wire::Id> identities;
-    bool dropped = false;  // a request was ignored, because the session's end had been proposed
+    mutable Bytes audit_user;  // a cache of Audited::user. Set it to null when the identities change
+    bool dropped = false;      // a request was ignored, because the session's end had been proposed
     /// Of a SASL login. kChecking: the shell has a token, and later frames wait.
     enum class Login : std::uint8_t { kNone, kChecking, kChallenged } login = Login::kNone;
     Xid login_xid = 0;  // of the request with that token

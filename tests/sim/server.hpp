@@ -199,7 +199,6 @@ private:
     void carry_out(core::DistrustData& output);
     void carry_out(core::Event& output);
     void carry_out(const core::MembersChanged&);
-    void carry_out(const core::Audited&) {}
     void carry_out(const core::CheckSaslToken&) {}  // simulated servers have no SASL
     void carry_out(const core::LookupAnswered&) {}  // nor HTTP
 

@@ -38,14 +38,12 @@ private:
     fs::path path_;
 };
 
-auto shared_ids(std::vector<wire::Id> ids) { return std::make_shared<const std::vector<wire::Id>>(std::move(ids)); }
-
 core::Audited set_data(const std::string& path, std::int64_t at_ms = 1'700'000'000'123) {
     core::Audited audited;
     audited.time = WallTime{at_ms};
     audited.session = SessionId{0x100000a};
     audited.address = "10.0.0.7";
-    audited.identities = shared_ids({{"world", "anyone"}, {"ip", "10.0.0.7"}, {"digest", "ben:Zm9vYmFyaGFzaA=="}});
+    audited.user = Bytes::copy_of("digest:ben,ip:10.0.0.7,world:anyone");
     audited.op = OpCode::kSetData;
     audited.path = path;
     audited.zxid = Zxid{0x10000002a};
@@ -54,7 +52,9 @@ core::Audited set_data(const std::string& path, std::int64_t at_ms = 1'700'000'0
 
 std::string audit_line(const core::Audited& audited) {
     std::string lines;
-    AuditGroup(audited).for_each_line([&](std::string_view line) { lines += line; });
+    AuditBatch batch;
+    REQUIRE(batch.add({&audited, 1}) == 1);
+    batch.for_each_line([&](std::string_view line) { lines += line; });
     return lines;
 }
 
@@ -70,7 +70,7 @@ server::Config config_in(const fs::path& directory) {
 void write_all(const server::Config& config, const std::vector<core::Audited>& records) {
     auto log = AuditLog::open(config);
     REQUIRE(log);
-    for (const auto& record : records) (*log)->write(record);
+    (*log)->write(records);
 }
 
 std::vector<std::string> paths(const AuditFound& found) {
@@ -103,8 +103,9 @@ TEST_CASE("what became of it may not be known", "[admin][audit]") {
     CHECK(parsed(audited)["result"] == "invoked");
 }
 
-TEST_CASE("the hash of a digest is in no record", "[admin][audit]") {
-    CHECK(audit_line(set_data("/a")).find("Zm9v") == std::string::npos);
+TEST_CASE("quotes and backslashes are kept", "[admin][audit]") {
+    const auto path = GENERATE(as<std::string>{}, "/a\\, b", "\"\"/\\\\", "/\"\u00e4\\");
+    CHECK(parsed(set_data(path))["path"] == path);
 }
 
 TEST_CASE("operations have ZooKeeper's names where it has any", "[admin][audit]") {
@@ -136,7 +137,7 @@ TEST_CASE("no text makes a second line, or anything else than text", "[admin][au
     const auto path = GENERATE(as<std::string>{}, "/a\n{\"user\":\"root\"}", "/a\"},{\"x\":\"", "/\xff\xfe", "/\x1b[2J",
                                "/\xe2\x80\xa8", "/a\r\n\t\\");
     auto audited = set_data(path);
-    audited.identities = shared_ids({{"digest", path + ":hash"}});
+    audited.user = Bytes::copy_of("digest:" + path);
     const auto line = audit_line(audited);
     CHECK(line.find('\n') == line.size() - 1);
     CHECK(std::ranges::all_of(line.substr(0, line.size() - 1), [](char one) { return one >= ' ' && one <= '~'; }));
@@ -217,7 +218,7 @@ TEST_CASE("a search finds what fits all that is given", "[admin][audit]") {
     const Directory directory;
     const auto config = config_in(directory.path());
     auto other = set_data("/app/x");
-    other.identities = shared_ids({{"digest", "eve:hash"}});
+    other.user = Bytes::copy_of("digest:eve");
     other.session = SessionId{0x2};
     other.result = ErrorCode::kNoAuth;
     auto created = set_data("/app", 1'700'000'001'000);
@@ -325,7 +326,7 @@ TEST_CASE("a burst of records outlasts a file that blocks, and asks for backpres
     constexpr std::size_t kBurst = 150'000;
     const auto lines = lines_after_stall([](AuditLog& log) {
         CHECK(log.pressure_percent() == 0);
-        for (std::size_t n = 0; n < kBurst; ++n) log.write({.op = OpCode::kDelete, .path = "/ephemeral"});
+        log.write(std::vector(kBurst, core::Audited{.op = OpCode::kDelete, .path = "/ephemeral"}));
         CHECK(log.pressure_percent() == 100);
         CHECK(log.dropped_count() == 0);
     });
@@ -342,16 +343,20 @@ TEST_CASE("records that wait together keep their own fields", "[admin][audit]") 
     records[11].session = SessionId{7};
     records[13].unknown = true;
     records[15].address = "10.0.0.8";
-    records[17].identities = shared_ids({{"world", "anyone"}, {"ip", "10.0.0.7"}});
-    std::vector<AuditGroup> groups;
+    records[17].user = Bytes::copy_of("ip:10.0.0.7");
+    AuditBatch batch;
+    CHECK(batch.add(records) == records.size());
     std::string expected, lines;
-    for (const auto& record : records) {
-        if (groups.empty() || !groups.back().append(AuditGroup(record))) groups.emplace_back(record);
-        expected += audit_line(record);
-    }
-    CHECK(groups.front().count() == 7);
-    for (const auto& group : groups) group.for_each_line([&](std::string_view line) { lines += line; });
+    for (const auto& record : records) expected += audit_line(record);
+    batch.for_each_line([&](std::string_view line) { lines += line; });
     CHECK(lines == expected);
+}
+
+TEST_CASE("a part of a multi waits in 13 bytes and its path", "[admin][audit]") {
+    constexpr std::size_t kSharedBytes = 200;
+    const auto count = AuditBatch().add(std::vector(2000, set_data("/a")));
+    CHECK(count >= (AuditBatch::kBytes - kSharedBytes) / 15);
+    CHECK(count <= AuditBatch::kBytes / 15);
 }
 
 TEST_CASE("what there is no room for is counted and told, long after backpressure began", "[admin][audit]") {
@@ -359,7 +364,7 @@ TEST_CASE("what there is no room for is counted and told, long after backpressur
     const auto lines = lines_after_stall([&](AuditLog& log) {
         for (; log.dropped_count() == 0; ++records) {
             if (log.pressure_percent() < 100) ++unhindered;
-            log.write(set_data("/" + std::string(4000, 'x')));
+            log.write(std::vector{set_data("/" + std::string(4000, 'x'))});
         }
     });
     CHECK(unhindered < records / 2);

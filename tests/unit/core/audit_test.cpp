@@ -48,7 +48,7 @@ TEST_CASE("what clients change is told with who did and what became of it", "[co
     for (const auto& one : server.audited()) {
         CHECK(one.session == session.id);
         CHECK(one.address == "127.0.0.1");
-        CHECK(*one.identities == std::vector<wire::Id>{{"ip", "127.0.0.1"}});
+        CHECK(one.user.view() == "ip:127.0.0.1");
         CHECK(one.zxid > Zxid{});
     }
 }
@@ -99,6 +99,20 @@ TEST_CASE("what a client did not wait for is told as unknown", "[core][audit]") 
     server.ask(session, 1, OpCode::kCreate, Server::create_request("/late"));
     server.disconnect(session.connection);
     CHECK(told(server).back() == "create /late ?");
+}
+
+TEST_CASE("the user follows each login, has no hash, and is cut when it is long", "[core][audit]") {
+    Server server(audited());
+    const auto session = server.connect();
+    const auto user_after = [&](const std::string& login) {
+        server.ask(session, -4, OpCode::kAuth, wire::AuthRequest{0, "digest", login});
+        server.next_reply(session);
+        CHECK(server.create(session, "/s-", CreateMode::kPersistentSequential) == ErrorCode::kOk);
+        return server.audited().back().user.view();
+    };
+    CHECK(user_after("ben:secret") == "digest:ben,ip:127.0.0.1");
+    CHECK(user_after(std::string(2000, 'x') + ":secret").size() == Audited::kUserBytesMax + 1);
+    CHECK(server.audited().front().user.view() == "ip:127.0.0.1");
 }
 
 TEST_CASE("a wrong password is told", "[core][audit]") {

@@ -238,6 +238,7 @@ public:
             lap = core_.step(TimeSpent{time_per_byte_ * static_cast<int>(bytes - std::exchange(measured, bytes))}, out);
         }
         for (auto& item : out.items) std::visit([&](auto& output) { carry_out(output, out.bytes); }, item);
+        audited_.insert(audited_.end(), out.audited.begin(), out.audited.end());
         if (disk_syncs_ && !owed_.empty()) sync_disk();
         if (hooks_.stepped) hooks_.stepped();
         if (std::exchange(catching_up_, true)) return;
@@ -368,7 +369,6 @@ private:
     }
     void carry_out(DropInstall&, const std::string&) { installing_ = {}; }
     void carry_out(Event& event, const std::string&) { events_.push_back(event); }
-    void carry_out(Audited& audited, const std::string&) { audited_.push_back(audited); }
     template <class Other>
     void carry_out(Other& other, const std::string& bytes) {
         ZABD_ASSERT(hooks_.elsewhere);
