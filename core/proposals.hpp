@@ -9,7 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <set>
 
 namespace zabd::core {
@@ -32,17 +31,14 @@ public:
     /// It may be a transaction of an earlier leader.
     void applied(Zxid zxid) {
         if (!queue_.empty() && queue_.front().zxid == zxid) {
-            const auto proposal = queue_.pop_front();
-            log_bytes_ -= proposal.log_bytes;
-            growth_bytes_ -= proposal.growth_bytes;
+            log_bytes_ -= queue_.front().log_bytes;
+            growth_bytes_ -= queue_.front().growth_bytes;
+            queue_.pop_front();
         }
         ZABD_ASSERT(queue_.empty() || queue_.front().zxid > zxid);
     }
 
     [[nodiscard]] std::size_t size() const { return queue_.size(); }
-    [[nodiscard]] std::optional<Zxid> last() const {
-        return queue_.empty() ? std::nullopt : std::optional(queue_.back().zxid);
-    }
     [[nodiscard]] const Proposal& back() const { return queue_.back(); }
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
     [[nodiscard]] std::uint64_t growth_bytes() const { return growth_bytes_; }

@@ -69,7 +69,9 @@ public:
     /// The state with the proposals in flight is known, so that another one can be prepared.
     [[nodiscard]] bool may_prepare() const { return machine_.is_whole() && !in_flight_.last_is_unlisted(); }
     /// The last proposal in flight, or else the last applied transaction.
-    [[nodiscard]] Zxid zxid_prepared() const { return in_flight_.last().value_or(machine_.zxid_applied()); }
+    [[nodiscard]] Zxid zxid_prepared() const {
+        return in_flight_.size() == 0 ? machine_.zxid_applied() : in_flight_.back().zxid;
+    }
     struct Next {
         Zxid zxid;           // follows zxid_prepared()
         bool mixed = false;  // a ZooKeeper server is a member, and must be able to take the transaction
