@@ -15,7 +15,7 @@ import lock_figures
 import neighbour_rows
 import neighbour_stage
 import neighbours
-import production
+import production_rows
 import results
 import rows
 import timings
@@ -89,13 +89,14 @@ def test_the_echo_server_is_driven_like_a_server(programs, workload):
 def test_a_production_row_runs_over_tls_and_tells_threads_apart(programs, contestant, ensemble, tmp_path, monkeypatch):
     monkeypatch.setenv("ZABD_BINARY", str(programs.zabd))
     monkeypatch.setattr(contestants, "_TIMES", TIMES)
-    row = production.Row(3, configurations=("production",), ensemble=ensemble)
-    runs = production.measure(row, production.parse(["--contestants", contestant, "--seconds", "0.1", "--rounds", "1",
-                                                     "--output", str(tmp_path), "--build", os.environ["ZABD_BUILD"]]))
+    row = production_rows.Row(3, configurations=("production",), ensemble=ensemble)
+    arguments = production_rows.parse(["--contestants", contestant, "--seconds", "0.1", "--rounds", "1",
+                                       "--output", str(tmp_path), "--build", os.environ["ZABD_BUILD"]])
+    runs = production_rows.measure(row, arguments)
     [run] = runs["set", "production", contestant]
     assert run["operations"] > 0 and "main" in run["thread_cpu_seconds"]
     assert ("zabd-admin" in run["thread_cpu_seconds"]) == ensemble
-    assert f"| set, production | {production.TITLES[contestant]} |" in production.table(row, runs)
+    assert f"| set, production | {production_rows.TITLES[contestant]} |" in production_rows.table(row, runs)
 
 
 def test_the_disk_is_measured_in_three_ways(programs, tmp_path):

@@ -93,9 +93,12 @@ class Stage(contextlib.ExitStack):
     def _servers(self, contestant: str, directory: pathlib.Path, secure: bool) -> list[harness.Server]:
         kind = "zookeeper" if contestant == "zookeeper" else "zabd"
         config = {"maxSessionTimeout": SESSION_MS, "zabd.ioThreads": IO_THREADS.get(contestant)}
-        make = contestants.ensemble if self._row.ensemble else contestants.standalone
-        service = make(directory, kind, config)
-        servers = list(service.members.values()) if self._row.ensemble else [service]
+        if self._row.ensemble:
+            service = contestants.ensemble(directory, kind, config)
+            servers = list(service.members.values())
+        else:
+            service = contestants.standalone(directory, kind, config)
+            servers = [service]
         for server in servers:
             self.callback(server.kill)
             if kind == "zabd":
