@@ -5,7 +5,7 @@
 //           this object and get observer() before it runs.
 // Off       With admin.enableServer=false there is no endpoint, but the audit log and the port of the metrics provider
 //           still work.
-// Threads   Call open(), start() and stop() from the same thread. The io thread calls observer().
+// Threads   Call open(), start() and stop() from the same thread. The core thread calls observer().
 #pragma once
 
 #include "base/result.hpp"

@@ -16,7 +16,7 @@
 
 namespace zabd::admin {
 
-/// Runs `begin(context, done)` on the io thread, and returns what `done` is called with, then or later. The coroutine
+/// Runs `begin(context, done)` on the core thread, and returns what `done` is called with, then or later. The coroutine
 /// continues on its own executor.
 template <class Answer, class Begin>
 boost::asio::awaitable<Answer> ask_and_wait(server::Queries& queries, Begin begin) {

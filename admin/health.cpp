@@ -1,6 +1,6 @@
 // GET /livez and GET /readyz, for supervisors and load balancers.
 //
-// Live      The io thread answers within kAnswerMax. A server without a quorum is live too, because restarting it would
+// Live      The core thread answers within kAnswerMax. A server without a quorum is live too, because restarting it would
 //           not help.
 // Ready     By its health record, the server takes writes and its disk is not full. A tree without memory to grow does
 //           not count, because clients must get in to delete nodes.
@@ -32,7 +32,7 @@ using nlohmann::json;
 using client::kAsValue;
 constexpr std::chrono::milliseconds kAnswerMax{2000};
 
-/// Checks whether the io thread answers. At most one query waits, however many requests ask.
+/// Checks whether the core thread answers. At most one query waits, however many requests ask.
 class Probe : public std::enable_shared_from_this<Probe> {
 public:
     explicit Probe(Services& services) : services_(services) {}
@@ -93,10 +93,10 @@ http::Response health_reply(const std::vector<Check>& checks) {
 }
 
 Check answers_check(const std::optional<wire::HealthRecord>& record) {
-    if (record) return {.name = "answers", .ok = true, .reason = "the server's io thread answers"};
+    if (record) return {.name = "answers", .ok = true, .reason = "the server's core thread answers"};
     return {.name = "answers",
             .ok = false,
-            .reason = fmt::format("the server's io thread did not answer within {} ms", kAnswerMax.count())};
+            .reason = fmt::format("the server's core thread did not answer within {} ms", kAnswerMax.count())};
 }
 
 Check serving_check(const wire::HealthRecord& record) {

@@ -1,6 +1,6 @@
 // What a backup reads of a running server: a real one (server/data_access.hpp), or the simulator's.
 //
-// Threads   one at a time, and never the server's io thread: the calls wait for it.
+// Threads   one at a time, and never the server's core thread: the calls wait for it.
 // Errors    ErrorKind::kInUse while the server does not serve clients or stops; a later attempt may succeed.
 #pragma once
 

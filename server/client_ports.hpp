@@ -1,7 +1,7 @@
 // Keeps the two client ports as the table of listeners has them: at the start, and when a reconfig changes our line.
 //
 // Moves     The former port stays open until the new one is. Connected clients stay, unless the plain port goes away.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "net/connection.hpp"

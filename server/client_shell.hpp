@@ -4,7 +4,7 @@
 // Batches   All that a turn of the connections has read is one batch of the core. A word ends the batch before it, so
 //           that its answer covers all earlier requests.
 // Life      The connections exist from open() to close(). Only then may outputs be carried out or figures be read.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "core/core.hpp"

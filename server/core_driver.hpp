@@ -3,7 +3,7 @@
 // Batches   The first input after end_batch() begins a batch, and the core gets the time before it. The owner carries
 //           out outputs() and then calls end_batch().
 // Measures  the core's laps (core/work.hpp), the stages of sampled writes, and the longest turn.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/assert.hpp"

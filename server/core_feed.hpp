@@ -1,6 +1,6 @@
 // How the shells for storage and peers pass inputs to the core.
 //
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "core/core.hpp"

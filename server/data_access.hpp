@@ -1,6 +1,6 @@
 // Lets other threads read a running server's checkpoint and log: for backups, the archive and the scrubber.
 //
-// Threads   The calls wait for the io thread, so they come from any other. Exceptions are marked.
+// Threads   The calls wait for the core thread, so they come from any other. Exceptions are marked.
 // End       After stop() every wait ends at once with ErrorKind::kInUse. Sources must not be used after this object is
 //           destroyed, but may be destroyed later.
 #pragma once
@@ -25,7 +25,7 @@ public:
     /// What is done with the data directory while the server has it closed.
     using Work = std::function<void()>;
 
-    /// The references must outlive the object. `reopen` runs on the io thread; false: the server stops already.
+    /// The references must outlive the object. `reopen` runs on the core thread; false: the server stops already.
     DataAccess(const Config& config, Queries& queries, StorageShell& storage, std::function<bool(Work)> reopen)
         : queries_(queries),
           storage_(storage),
@@ -43,7 +43,7 @@ public:
     Result<void> reopen(Work work);
     Result<void> sleep(std::chrono::microseconds time);
 
-    /// Returns what `query(context, storage)` returns on the io thread.
+    /// Returns what `query(context, storage)` returns on the core thread.
     template <class Query, class Answer = std::invoke_result_t<Query&, QueryContext&, StorageShell&>>
     Result<Answer> ask(Query query) {
         return await<Answer>([this, query = std::move(query)](QueryContext& context, const auto& answer) {
@@ -51,7 +51,7 @@ public:
         });
     }
 
-    /// On the io thread, which also calls `archive` for archive_now().
+    /// On the core thread, which also calls `archive` for archive_now().
     using Archived = std::function<void(Result<Zxid>)>;
     void set_archive(std::function<void(Archived)> archive) { archive_ = std::move(archive); }
 
@@ -62,7 +62,7 @@ public:
 private:
     class LiveSource;
 
-    /// Runs `begin(context, answer)` on the io thread, and waits until some thread calls `answer` or drops it.
+    /// Runs `begin(context, answer)` on the core thread, and waits until some thread calls `answer` or drops it.
     template <class Answer>
     Result<Answer> await(auto begin) {
         auto value = std::make_shared<std::optional<Answer>>();

@@ -1,6 +1,6 @@
 // Checks a change of the members, and carries it out: in the configuration, the links and ZooKeeper's files.
 //
-// Threads   the io thread only. Other threads must not read the members or the client port of the configuration.
+// Threads   the core thread only. Other threads must not read the members or the client port of the configuration.
 //           A check runs on a thread of its own, for which the destructor waits.
 #pragma once
 

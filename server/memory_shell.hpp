@@ -1,7 +1,7 @@
 // Measures the process's memory for the account (memory_account.hpp), and carries out what that says: it tells the core
 // and the client port what is left, and has the core compact its tree.
 //
-// Threads   MemoryShell is for the io thread only.
+// Threads   MemoryShell is for the core thread only.
 #pragma once
 
 #include "net/connection.hpp"

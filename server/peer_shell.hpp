@@ -1,7 +1,7 @@
 // Connects the core with the other servers: carries out its outputs for links, and passes what happens on the links to
 // it. Also streams snapshots to learners, and reads from a leader no faster than the disk takes it.
 //
-// Threads   All calls come on the io thread. Each snapshot is read on a thread of its own.
+// Threads   All calls come on the core thread. Each snapshot is read on a thread of its own.
 #pragma once
 
 #include "net/peer_links.hpp"

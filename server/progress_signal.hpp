@@ -1,4 +1,4 @@
-// Passes progress reports of another thread to the io thread. Of several waiting reports only the latest is delivered.
+// Passes progress reports of another thread to the core thread. Of several waiting reports only the latest is delivered.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -24,7 +24,7 @@ public:
         waiting_ = false;
         return [this, source = source_](const Progress& progress) { report(source, progress); };
     }
-    /// Delivers a waiting report now. Call it on the io thread.
+    /// Delivers a waiting report now. Call it on the core thread.
     void deliver() {
         std::unique_lock lock(mutex_);
         posted_ = false;
@@ -41,7 +41,7 @@ private:
         latest_ = progress;
         waiting_ = true;
         if (std::exchange(posted_, true)) return;
-        lock.unlock();  // else the io thread would wake only to wait for it
+        lock.unlock();  // else the core thread would wake only to wait for it
         boost::asio::post(io_, [this] { deliver(); });
     }
 

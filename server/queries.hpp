@@ -1,6 +1,6 @@
 // Queries that other threads put to a running server: the admin endpoint and metrics do.
 //
-// Threads   ask() from any. The io thread runs queries one by one, in order, each between two of its turns. Clients
+// Threads   ask() from any. The core thread runs queries one by one, in order, each between two of its turns. Clients
 //           wait meanwhile, so a query looks at a thousand nodes at most; longer ones are asked in slices, each of
 //           which returns where the next one begins (core/inspect/inspect.hpp).
 // End       the server drops queries that it has not run when it stops, with all that they hold.
@@ -37,7 +37,7 @@ public:
     /// Serves the socket like one that the client port has accepted, whatever the limits on connections. Closes it if
     /// the server is stopping or handing over.
     virtual void connect(const LocalClient& client, net::Descriptor socket) = 0;
-    /// See core::Lookup. The handler is called on the io thread, and must not use the server. A stop drops it.
+    /// See core::Lookup. The handler is called on the core thread, and must not use the server. A stop drops it.
     virtual void look_up(const LocalClient& client, core::TreeQuery query, bool continues, LookupHandler handler) = 0;
 
 protected:

@@ -1,4 +1,4 @@
-// The queries of other threads on their way to the io thread.
+// The queries of other threads on their way to the core thread.
 #pragma once
 
 #include "server/queries.hpp"

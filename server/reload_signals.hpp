@@ -1,7 +1,7 @@
 // The signals that do not stop the server: SIGHUP, SIGUSR2, and the end of the process that SIGUSR2 has begun.
 //
 // Deadline  that process is killed if this server still runs after `timeout`. A preload has as much time again.
-// Threads   the io thread only. Signals that come before start() wait for it.
+// Threads   the core thread only. Signals that come before start() wait for it.
 #pragma once
 
 #include "base/result.hpp"

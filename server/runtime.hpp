@@ -1,7 +1,7 @@
 // The composition root: creates the core and the shells for clients, storage and peers, and connects them.
 //
-// Threads   The thread that calls run() is the io thread. It owns the sockets and the core. The log and the checkpoint
-//           have a thread each (storage). They exchange values: the io thread sends transactions and images, and the
+// Threads   The thread that calls run() is the core thread. It owns the sockets and the core. The log and the checkpoint
+//           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
 //           others answer "durable up to".
 // Start     open() reads the checkpoint and replays the log. After listen(), clients can connect.
 // Signals   SIGHUP opens log files anew (RuntimeObserver::on_hangup). SIGUSR2 begins a process that takes over.
@@ -52,7 +52,7 @@ public:
     /// Call it before run(). `observer` must outlive the runtime.
     void set_observer(RuntimeObserver& observer);
 
-    /// What the runtime needs of the process around it. All but check_restart are called on the io thread.
+    /// What the runtime needs of the process around it. All but check_restart are called on the core thread.
     struct Surroundings {
         ServiceManager service_manager{};
         std::uint16_t admin_port = 0;  // of the HTTP endpoint; 0: there is none

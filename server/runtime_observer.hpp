@@ -1,6 +1,6 @@
 // What a running server reports as it happens: to the admin endpoint, the metrics and the audit log.
 //
-// Threads   all calls come on the io thread, and must return at once: hand long work to another thread.
+// Threads   all calls come on the core thread, and must return at once: hand long work to another thread.
 #pragma once
 
 #include "core/core.hpp"

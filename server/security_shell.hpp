@@ -1,6 +1,6 @@
 // TLS and SASL of a running server: owns their threads, and checks clients' SASL tokens for the core.
 //
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "core/outputs.hpp"

@@ -32,7 +32,7 @@ public:
     /// Something changes in this process, or another one takes its place: until ready(), of either.
     void reloading() const;
     void stopping() const;
-    /// The io thread does its work. Call it as often as you like; few calls send something.
+    /// The core thread does its work. Call it as often as you like; few calls send something.
     void alive();
 
     /// True: the manager has begun this process, but does not hear it, so the service ends with it.

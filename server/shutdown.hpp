@@ -4,7 +4,7 @@
 // Draining  The server reads no more requests, and answers those in flight until a deadline.
 // Reopening Only a running server accepts it. A stop that comes later still lets the work be done, so that a restore or
 //           a repair is not lost, but the server does not start again.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/assert.hpp"

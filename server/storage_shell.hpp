@@ -3,7 +3,7 @@
 //
 // Order     Outputs for the log are carried out in order, and so are those for the hard state. While a snapshot is
 //           being installed, later outputs wait: they belong to the new log and checkpoint.
-// Threads   All calls come on the io thread. Results of the storage's threads are passed to the core on the io thread.
+// Threads   All calls come on the core thread. Results of the storage's threads are passed to the core on the core thread.
 // Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; the log
 //           and the core are told. After an alarm of watch(), the core hears nothing more of the log.
 #pragma once
@@ -75,7 +75,7 @@ public:
     /// See core::Core::wants_log_segment().
     void request_log_segment();
 
-    /// Receives a view of the newest checkpoint, on the io thread. nullptr: none can be opened now.
+    /// Receives a view of the newest checkpoint, on the core thread. nullptr: none can be opened now.
     using OnSnapshot = std::function<void(std::unique_ptr<storage::SnapshotSource>)>;
     void open_snapshot(OnSnapshot ready);
     /// As Log::read(). While the log is replaced, `done` is dropped.

@@ -32,7 +32,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kStreamsMax = 32;
 constexpr std::size_t kPathsMax = 50;      // paths per stream
 constexpr std::size_t kNamesMax = 20'000;  // children remembered per stream, over all its paths
-// Nodes read per interval; all streams together use at most 4 % of the io thread's time.
+// Nodes read per interval; all streams together use at most 4 % of the core thread's time.
 constexpr std::size_t kNodesPerIntervalMax = 4 * kSliceNodes;
 // Node events per interval; beyond that clients must read the nodes again.
 constexpr std::size_t kEventsMax = 1000;

@@ -1,6 +1,6 @@
 // Turns the core's events into log lines, and counts how often clients run into each limit.
 //
-// Threads   the io thread only.
+// Threads   the core thread only.
 // Bounds    Slow requests are logged ten times a second at most: a hanging disk makes every request slow. Clients that
 //           are refused again and again are counted instead (recurring_log.hpp).
 #pragma once

@@ -3,7 +3,7 @@
 //
 // Files     are checked on a thread of their own, and only when somebody asks for the record. The answer does not wait:
 //           it has the last results, and says that a check is running.
-// Threads   the io thread only. The destructor waits for a running check.
+// Threads   the core thread only. The destructor waits for a running check.
 #pragma once
 
 #include "base/result.hpp"

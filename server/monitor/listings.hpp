@@ -2,7 +2,7 @@
 // core's other work, only as fast as their clients read them, and only while the send buffers have room.
 //
 // Content   what exists while all slices are made is listed once. What comes or goes meanwhile may be listed or not.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "core/core.hpp"

@@ -20,7 +20,7 @@
 
 namespace zabd::server {
 
-/// What is read only for /metrics: the HTTP endpoint owns it, or the io thread must not wait for it.
+/// What is read only for /metrics: the HTTP endpoint owns it, or the core thread must not wait for it.
 struct ScrapeFigures {
     std::vector<std::pair<std::string_view, Distribution>> stages;
     core::NamespaceLoads namespaces;

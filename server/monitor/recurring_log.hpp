@@ -1,6 +1,6 @@
 // Logs warnings that may come in floods, at the rate that LineLimit allows.
 //
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/time.hpp"

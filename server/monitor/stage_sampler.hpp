@@ -3,7 +3,7 @@
 //
 // Cost      One frame in kInterval is measured, and the first one after kPause. The others only increment a counter.
 // Learners  forward a write, and know its transaction by session and xid when the leader sends it.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/summary.hpp"

@@ -1,4 +1,4 @@
-// Measures the most processor time that the io thread has spent between two batches of the core: the longest that one
+// Measures the most processor time that the core thread has spent between two batches of the core: the longest that one
 // piece of work has kept clients and the other members waiting, whatever else the machine did.
 //
 // Cost      the thread's clock needs a system call, so it is read once a millisecond at most. The figure may be too
@@ -16,7 +16,7 @@ namespace zabd::server {
 
 class TurnMeter {
 public:
-    /// On the io thread.
+    /// On the core thread.
     void on_batch_begin(std::chrono::steady_clock::time_point now) {
         if (now - read_at_ < std::chrono::milliseconds{1}) return;
         read_at_ = now;

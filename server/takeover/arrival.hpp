@@ -4,7 +4,7 @@
 // nor written until this server serves. If it never does, the predecessor can go on as if nothing had happened.
 //
 // Deadline  a member has initLimit ticks to join.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "base/result.hpp"

@@ -5,7 +5,7 @@
 //           2. It reads no more requests, and answers those in flight. Clients for which requests or events
 //              still wait after a moment have to reconnect.
 //           After either step it can still refuse, and then serves as before.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "core/core.hpp"

@@ -4,7 +4,7 @@
 // End       The clients come first. The lease ends if memory runs short, if the checkpoint cannot wait any longer, and
 //           after zabd.takeOverTimeoutMs. The new process then drops what it has loaded.
 // Safety    does not depend on the lease: the new process validates its preload when it has the data directory.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "server/config/config.hpp"

@@ -2,7 +2,7 @@
 //
 // States    arriving, if there is a predecessor; then it waits for successors; departing, while one takes over. A
 //           departure may be refused, and another one may follow. A preload begins before its departure.
-// Threads   the io thread only.
+// Threads   the core thread only.
 #pragma once
 
 #include "server/local_socket.hpp"

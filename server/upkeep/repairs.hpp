@@ -52,7 +52,7 @@ private:
     std::shared_ptr<const core::ImportedState> odd_state_;
 };
 
-/// For damage that a running server has found. On the io thread, which may change the members in `config`.
+/// For damage that a running server has found. On the core thread, which may change the members in `config`.
 [[nodiscard]] std::string advice_while_running(const Config& config);
 
 }  // namespace zabd::server

@@ -1,6 +1,6 @@
 // The work of ZooKeeper 3.9's commands snapshot and restore.
 //
-// Threads   one at a time, and not the io thread: all calls block, and use temporary files in the data directory.
+// Threads   one at a time, and not the core thread: all calls block, and use temporary files in the data directory.
 #pragma once
 
 #include "server/data_access.hpp"

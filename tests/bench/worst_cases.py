@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs every operation in every dimension, at a tenth of the largest size and at that size (zabd alone).
 
-The figures are processor time of the server's io thread, so they also hold on a busy machine: the cost of an operation,
+The figures are processor time of the server's core thread, so they also hold on a busy machine: the cost of an operation,
 and its longest step. Each is the least of some rounds. A case misses its goal if a step takes over 50 ms, or if ten
 times the size costs over 30 times as much. Then the exit code is 1.
 
@@ -51,7 +51,7 @@ class Case(NamedTuple):
 
 
 def idle_cpu_ms(server: harness.Server) -> float:
-    """Of the io thread, which is the first of its process, once that has no deferred work left."""
+    """Of the core thread, which is the first of its process, once that has no deferred work left."""
     thread = pathlib.Path(f"/proc/{server.pid}/task/{server.pid}")
     while True:
         time.sleep(0.002)   # the server reads its clock for the longest step once a millisecond at most
