@@ -1,6 +1,8 @@
 // A hint to the processor that memory will be used soon.
 #pragma once
 
+#include <cstddef>
+
 namespace zabd {
 
 /// Any address will do. A lambda, so that argument-dependent lookup in Boost does not find it.
@@ -17,6 +19,14 @@ inline void prefetch_to_write(const void* address) {
     __builtin_prefetch(address, 1);
     asm volatile("");
 #endif
+}
+
+inline constexpr std::size_t kCacheLineBytes = 64;
+
+inline void prefetch_all(const auto& object) {
+    const auto* bytes = reinterpret_cast<const char*>(&object);
+    for (std::size_t offset = 0; offset < sizeof object; offset += kCacheLineBytes) prefetch(bytes + offset);
+    prefetch(bytes + sizeof object - 1);
 }
 
 }  // namespace zabd

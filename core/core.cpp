@@ -1,6 +1,7 @@
 #include "core/core.hpp"
 
 #include "base/assert.hpp"
+#include "base/prefetch.hpp"
 #include "core/core_impl.hpp"
 #include "core/look_ahead.hpp"
 
@@ -29,7 +30,10 @@ Lap Core::step(const Input& input, Outputs& out) {
     return work.interrupted() ? Lap::kInterrupted : work.lap_is_over() ? Lap::kOver : Lap::kRunning;
 }
 
-void Core::expect(std::string_view frames) const {
+void Core::expect(std::string_view frames, std::span<const ConnectionId> senders) const {
+    const auto& clients = impl_->clients_.connections().all();
+    for (const auto sender : senders)
+        if (const auto found = clients.find(sender); found != clients.end()) prefetch_all(found->second);
     prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
 }
 

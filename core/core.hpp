@@ -25,6 +25,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 namespace zabd::core {
@@ -70,7 +71,7 @@ public:
 
     Lap step(const Input& input, Outputs& out);
     /// Optional, and only saves time: these frames, with their length prefixes, will be the next inputs.
-    void expect(std::string_view frames) const;
+    void expect(std::string_view frames, std::span<const ConnectionId> senders = {}) const;
 
     [[nodiscard]] bool has_work() const;
     /// False: a transaction is half applied, and GoOn will finish it. Until then the figures are those from before it,

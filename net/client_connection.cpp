@@ -189,7 +189,7 @@ void Connection::handle_frames(std::string_view bytes) {
     splitter_.feed(bytes);
     for (std::size_t count = 0; const auto frame = splitter_.next(); ++count) {
         if (count % kFramesPerHint == 0 && !splitter_.ahead().empty())
-            server_.events.on_frames_ahead(splitter_.ahead());
+            server_.events.on_frames_ahead(splitter_.ahead(), {});
         began_here = had_frame_ = true;
         if (room_bytes_ != 0) return_frame_room();
         server_.events.on_frame(id_, *frame);

@@ -1,6 +1,7 @@
 #include "net/connection.hpp"
 
 #include "base/assert.hpp"
+#include "base/prefetch.hpp"
 #include "net/connections.hpp"
 
 #include <boost/asio/post.hpp>
@@ -104,7 +105,7 @@ void Connections::wait_for_sockets() {
 void Connections::on_events(const SocketEvents& found) {
     in_turn = true;
     for (const auto& event : found.all())
-        if (const auto& connection = slots[slot_of(ConnectionId{event.data.u64})]) connection->prefetch();
+        if (const auto& connection = slots[slot_of(ConnectionId{event.data.u64})]) prefetch_all(*connection);
     for (const auto& event : found.all()) {
         const ConnectionId id{event.data.u64};
         if (const auto& connection = slots[slot_of(id)]; connection && connection->id() == id)

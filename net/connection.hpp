@@ -32,6 +32,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,8 +79,9 @@ public:
     /// The client has shown a certificate that is trusted; comes before its first frame. `subject` is its name, as in
     /// "CN=app,O=Example".
     virtual void on_certificate(ConnectionId /*connection*/, std::string_view /*subject*/) {}
-    /// A hint, every few frames: the bytes from which the next calls of on_frame will come, not checked yet.
-    virtual void on_frames_ahead(std::string_view /*bytes*/) {}
+    /// A hint, every few frames: the bytes from which the next calls of on_frame will come, not checked yet, and
+    /// the further connections that have sent them.
+    virtual void on_frames_ahead(std::string_view /*bytes*/, std::span<const ConnectionId> /*senders*/) {}
     /// The view is valid during the call.
     virtual void on_frame(ConnectionId connection, std::string_view frame) = 0;
     /// `word` is one for which word_argument_bytes() returned a size; `argument` has that many bytes, which followed
@@ -145,7 +147,7 @@ struct ServerOptions {
     bool keep_alive = false;                          // TCP keep-alive probes on idle connections
     bool io_uring = true;                             // where the kernel allows it
     std::size_t io_threads = 0;
-    std::size_t io_batch_min = 8;    // fewer ready sockets are served inline; 1 to 128
+    std::size_t io_batch_min = 32;   // fewer ready sockets are served inline; 1 to 128
     bool waits_for_name = false;     // see Listener::open_patiently
     tls::Endpoint* tls = nullptr;    // must outlive the server; needed for what follows
     bool tls_on_plain_port = false;  // the client's first byte decides

@@ -163,11 +163,6 @@ public:
     [[nodiscard]] const std::string& address() const { return address_; }
     [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
     [[nodiscard]] bool is_retired() const { return state_ == State::kLingering || state_ == State::kClosed; }
-    /// With thousands of clients, none is in the cache when its next request comes.
-    void prefetch() const {
-        for (std::size_t offset = 0; offset < sizeof *this; offset += kCacheLineBytes)
-            __builtin_prefetch(reinterpret_cast<const char*>(this) + offset);
-    }
     [[nodiscard]] std::size_t queued_bytes() const { return sending_.size() + outbox_.size(); }
     /// 0 if the queued bytes only wait for an I/O thread, which is not the peer's fault.
     [[nodiscard]] std::size_t blocked_bytes() const { return blocked_ && !is_retired() ? queued_bytes() : 0; }

@@ -1,10 +1,12 @@
 #include "net/io_scheduler.hpp"
 
 #include "base/assert.hpp"
+#include "base/prefetch.hpp"
 #include "net/connections.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/container/static_vector.hpp>
 #include <pthread.h>
 
 #include <algorithm>
@@ -95,7 +97,7 @@ void IoScheduler::run_inline(Direction direction) {
 void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool may_read) {
     auto& queue = direction == Direction::kRead ? readers_ : writers_;
     while (!queue.empty() && batch.connections.size() < size) {
-        if (queue.size() > kPrefetchDistance) queue[kPrefetchDistance]->prefetch();
+        if (queue.size() > kPrefetchDistance) prefetch_all(*queue[kPrefetchDistance]);
         auto connection = std::move(queue.front());
         queue.pop_front();
         const auto transfer = connection->begin_transfer(direction, may_read);
@@ -105,13 +107,21 @@ void IoScheduler::fill(Batch& batch, Direction direction, std::size_t size, bool
     }
 }
 
+/// With thousands of clients, nothing of one is in the cache when its next request comes.
+void IoScheduler::look_ahead(const Batch& batch, std::size_t first) {
+    const auto end = std::min(first + kFramesPerHint, batch.connections.size());
+    boost::container::static_vector<ConnectionId, kFramesPerHint> senders;
+    for (auto i = first; i < end; ++i) {
+        prefetch_all(*batch.connections[i]);
+        if (!batch.transfers.all()[i].input.empty()) senders.push_back(batch.connections[i]->id());
+    }
+    if (!senders.empty()) events_.on_frames_ahead(batch.transfers.input_from(first), {senders.data(), senders.size()});
+}
+
 void IoScheduler::finish(Batch& batch) {
     const auto transfers = batch.transfers.all();
     for (std::size_t i = 0; i < transfers.size(); ++i) {
-        if (i + kPrefetchDistance < transfers.size()) {
-            batch.connections[i + kPrefetchDistance]->prefetch();
-            if (i % kFramesPerHint == 0) events_.on_frames_ahead(batch.transfers.input_from(i));
-        }
+        if (i % kFramesPerHint == 0 && i + 1 < transfers.size()) look_ahead(batch, i);
         batch.connections[i]->end_transfer(transfers[i]);
     }
     batch.transfers.clear();

@@ -4,7 +4,7 @@
 // Batches   Their transfers run in batches, on an I/O thread or inline on the calling thread, with the same code. A
 //           connection is in one batch at a time, which keeps its bytes in order. All its other state, and every
 //           decision about it, stays on the thread of the io_context.
-// Inline    Waking a thread costs as much as a few transfers, so fewer than `batch_min` run inline.
+// Inline    Waking a thread costs as much as several transfers, so fewer than `batch_min` run inline.
 // Pace      While batches are in flight, further transfers wait until one returns or they fill a batch of their own.
 //           So batches grow with the load, and no timer is needed.
 // Bounds    Two batches for each thread, with 1 MiB of input each.
@@ -70,6 +70,7 @@ private:
     void fill(Batch& batch, Direction direction, std::size_t size, bool may_read);
     void run_inline(Direction direction);
     void submit(Batch& batch);
+    void look_ahead(const Batch& batch, std::size_t first);
     void finish(Batch& batch);
 
     boost::asio::io_context& io_;

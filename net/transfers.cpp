@@ -1,6 +1,7 @@
 #include "net/transfers.hpp"
 
 #include "base/assert.hpp"
+#include "base/prefetch.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/container/static_vector.hpp>

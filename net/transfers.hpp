@@ -17,8 +17,6 @@
 
 namespace zabd::net {
 
-inline constexpr std::size_t kCacheLineBytes = 64;
-
 /// A write to a socket, a read from it, or both.
 struct Transfer {
     enum class Outcome : std::uint8_t {

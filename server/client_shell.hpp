@@ -70,7 +70,9 @@ public:
 private:
     void on_open(ConnectionId connection, std::string_view address, std::uint16_t port) override;
     void on_certificate(ConnectionId connection, std::string_view subject) override;
-    void on_frames_ahead(std::string_view bytes) override { parts_.core->expect(bytes); }
+    void on_frames_ahead(std::string_view bytes, std::span<const ConnectionId> senders) override {
+        parts_.core->expect(bytes, senders);
+    }
     void on_frame(ConnectionId connection, std::string_view frame) override;
     void on_word(ConnectionId connection, net::Word word, std::string_view argument) override;
     void on_refused(const net::Refusal& refusal) override { parts_.event_log.write(refusal, parts_.config); }

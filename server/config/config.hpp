@@ -135,7 +135,7 @@ struct Config {
     milliseconds first_frame_timeout{10'000};      // for the first request of a new connection
     bool io_uring = true;
     std::optional<std::size_t> io_threads;  // none: by the processors
-    std::size_t io_batch_min = 8;
+    std::size_t io_batch_min = 32;
     bool keep_alive = false;              // TCP keep-alive probes on client connections
     std::set<std::string> words{"srvr"};  // allowed four-letter words
 

@@ -25,8 +25,10 @@ sys.path.insert(0, str(ROOT / "tests" / "e2e"))
 
 import contestants  # noqa: E402
 import harness  # noqa: E402
+import hot_restart  # noqa: E402
 import releases  # noqa: E402
 import secured  # noqa: E402
+import tls  # noqa: E402
 from results import figure  # noqa: E402
 from run import raise_descriptor_limit  # noqa: E402
 
@@ -67,7 +69,7 @@ ROWS = {
 }
 
 # Rows that are programs of their own, and print their own tables.
-PROGRAMS: dict[str, Callable[[], object]] = {}
+PROGRAMS: dict[str, Callable[[], object]] = {"hot-restart": lambda: hot_restart.main([]), "tls": lambda: tls.main([])}
 
 
 class Stage(contextlib.ExitStack):
