@@ -12,6 +12,7 @@ import contextlib
 import dataclasses
 import itertools
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -56,6 +57,7 @@ class Row:
     contestants: tuple[str, ...] = (*SERVERS, "echo")
     configurations: tuple[str, ...] = ("plain", "production")
     ensemble: bool = False
+    saturated: bool = False
     length: float = 1       # of a run, as a multiple of --seconds. It must be long beside a request's latency
 
 
@@ -63,6 +65,8 @@ ROWS = {
     "lone": Row(1, length=0.5),
     "1000": Row(1000),
     "10000": Row(10_000, length=1.5),
+    "1000-saturated": Row(1000, contestants=(*IO_THREADS, "0.3.0"), saturated=True),
+    "10000-saturated": Row(10_000, contestants=(*IO_THREADS, "0.3.0"), saturated=True, length=1.5),
     "members": Row(60, 16, ("set",), SERVERS, ensemble=True, length=2),
     "pipelined": Row(60, 16, ("get", "children", "set", "mixed", "ephemeral", "create"), (*IO_THREADS, "0.2.0"),
                      ("plain",)),
@@ -70,6 +74,18 @@ ROWS = {
 
 # Rows that are programs of their own, and print their own tables.
 PROGRAMS: dict[str, Callable[[], object]] = {"hot-restart": lambda: hot_restart.main([]), "tls": lambda: tls.main([])}
+
+
+def saturate(server: int, generator: int) -> None:
+    """The generator needs as much time for a request as the server, which so never has a backlog. Here it takes turns
+    with the core thread on one processor, and requests queue up meanwhile. All other threads use other processors."""
+    first, *others = sorted(os.sched_getaffinity(0))
+    for thread in os.listdir(f"/proc/{server}/task"):
+        with contextlib.suppress(ProcessLookupError):
+            os.sched_setaffinity(int(thread), others or [first])
+    for process in (server, generator):
+        os.sched_setaffinity(process, [first])
+        os.sched_setscheduler(process, os.SCHED_BATCH, os.sched_param(0))
 
 
 class Stage(contextlib.ExitStack):
@@ -144,6 +160,8 @@ class Stage(contextlib.ExitStack):
         process = self.enter_context(subprocess.Popen([str(word) for word in command], stdin=subprocess.PIPE,
                                                       stdout=subprocess.PIPE, text=True))
         self.callback(process.kill)
+        for server in pids_by_port.values() if self._row.saturated else ():
+            saturate(server, process.pid)
 
         def generate(workload: str) -> Run:
             assert process.stdout
@@ -197,6 +215,7 @@ def cells(runs: list[Run], has_core: bool) -> list[str]:
 
 def table(row: Row, runs: dict[tuple[str, str, str], list[Run]]) -> str:
     title = f"{'three members, ' if row.ensemble else ''}{row.sessions:,} x {row.in_flight}"
+    title += ", saturated" if row.saturated else ""
     lines = [[title, "server", "CPU us / op", "main thread", "other threads", "op / s", "p50 us", "p99 us"],
              ["---", "---", "---:", "---:", "---", "---:", "---:", "---:"]]
     for (workload, configuration, contestant), each in runs.items():
