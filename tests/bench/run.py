@@ -142,7 +142,7 @@ class Progress:
 
 def main():
     arguments = parse()
-    sizes = QUICK if arguments.quick else Sizes()
+    sizes = QUICK if arguments.quick else Sizes(seconds=arguments.seconds, warm_up=arguments.seconds / 5)
     chosen = [row.titled(sizes) for row in rows.ROWS
               if (row.key in arguments.rows if arguments.rows else row.by_default)]
     programs = contestants.Programs(arguments.build)
@@ -219,6 +219,7 @@ def parse():
     keys = [row.key for row in rows.ROWS]
     parser = argparse.ArgumentParser(prog="scripts/bench", description=__doc__.partition("\n")[0])
     parser.add_argument("--quick", action="store_true", help="a second for each row: to see that all of it works")
+    parser.add_argument("--seconds", type=float, default=Sizes.seconds, help="of a run; default: %(default)s")
     parser.add_argument("--rows", type=lambda text: text.split(","), help=f"some of: {', '.join(keys)}")
     parser.add_argument("--output", default=str(ROOT / "build" / "bench-results"), help="default: %(default)s")
     parser.add_argument("--build", default=str(ROOT / "build" / "release"), help="default: %(default)s")
