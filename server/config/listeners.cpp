@@ -77,8 +77,7 @@ Result<void> check_binding(Listener::Kind kind, const std::vector<core::Listener
         if (listener.kind != kind) continue;
         if (std::ranges::count(before, listener) != 0) return {};
         const auto possible = net::check_listening(listener.address, listener.port);
-        const bool ours = possible.in_use && std::ranges::count(before, listener.port, &core::Listener::port) != 0;
-        if (possible.error.empty() || ours) return {};
+        if (possible.error.empty() || (possible.in_use && net::this_process_listens_on(listener.port))) return {};
         outcome = failure(ErrorKind::kIo, listener.name() + ": " + possible.error);
     }
     return outcome;

@@ -157,6 +157,18 @@ def test_a_member_refuses_a_line_that_it_could_not_serve_with(certificates: Cert
         eventually(lambda: "not listening" not in ensemble[follower].word("hlth"))
 
 
+def test_a_member_may_return_to_the_port_that_it_could_not_leave(tmp_path: pathlib.Path):
+    with ChangingEnsemble(tmp_path, THREE) as ensemble, socket.create_server((harness.HOST, 0)) as holder:
+        follower = ensemble.followers()[0]
+        line = ensemble.lines()[follower]
+        ensemble.stop(follower)
+        eventually(lambda: ensemble.reconfig(joining=with_ports(line, holder.getsockname()[1])) == Err.OK)
+        ensemble.launch(follower)
+        ensemble[follower].await_in_log("in use. Trying again")
+        ensemble.await_all_in()
+        assert ensemble.reconfig(joining=line) == Err.OK
+
+
 def test_a_sole_voter_tells_another_host_nothing_until_it_is_added(certificates: Certificates, tmp_path: pathlib.Path):
     own = certificates.authority.issue("listeners-stranger", hosts=["127.0.0.2"])
     with ChangingEnsemble(tmp_path, {1: ZABD}, sslQuorum="true", **stores(certificates, "ssl.quorum")) as ensemble:
