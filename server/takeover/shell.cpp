@@ -93,8 +93,8 @@ std::string TakeoverShell::why_irreplaceable() const {
 }
 
 std::string TakeoverShell::why_not_now() const {
-    if (!serves()) return "it does not serve clients now";
     if (parts_.storage.disk_is_full()) return "its disk is full, so that neither process might open the data again";
+    if (!serves()) return "it does not serve clients now";
     const auto& ensemble = parts_.config.ensemble;
     const auto& members = parts_.core.members().committed().lines.servers;  // none unless they can change
     if (ensemble && !members.empty() && !members.contains(ensemble->self))
@@ -111,8 +111,7 @@ std::string TakeoverShell::why_refused(const Successor& successor) {
     if (departure_ || (preload_ && preload_->process() != successor.process())) return "another process is taking over";
     if (!parts_.service_manager.would_follow(successor.process()))
         return "it is a service, which ends with its own processes. Send SIGUSR2 to the running one";
-    const auto could = parts_.check_reopening();
-    return could ? "" : "it could not go on if this process failed: " + could.error().where;
+    return "";
 }
 
 void TakeoverShell::on_preloader(Successor successor) {
@@ -132,6 +131,8 @@ void TakeoverShell::advance_preload() {
 
 void TakeoverShell::on_successor(Successor successor) {
     if (const auto why = why_refused(successor); !why.empty()) return successor.refuse(why);
+    if (const auto could = parts_.check_reopening(); !could)
+        return successor.refuse("it could not go on if this process failed: " + could.error().where);
     spdlog::info("process={} asks to take this server's place", successor.process());
     departure_.emplace(std::move(successor), has_preload(), parts_.config, parts_.core, parts_.server);
     parts_.feed.give(core::FlushImages{});

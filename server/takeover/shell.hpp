@@ -35,7 +35,7 @@ public:
         const ServiceManager& service_manager;
         /// A reason of the runtime's own why it cannot be replaced now. Empty: none.
         std::function<std::string()> objection;
-        /// Asked for each successor: whether this process could open everything again if that one fails.
+        /// Asked once for each successor: whether this process could open everything again if that one fails.
         std::function<Result<void>()> check_reopening;
         /// The ports are this process's. If it has taken over, it also serves.
         std::function<void()> on_ready;
