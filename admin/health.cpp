@@ -1,6 +1,6 @@
 // GET /livez and GET /readyz, for supervisors and load balancers.
 //
-// Live      The core thread answers within kAnswerMax. A server without a quorum is live too, because restarting it would
+// Live      The core thread answers within kAnswerMax. A server without a quorum is live too, because a restart would
 //           not help.
 // Ready     By its health record, the server takes writes and its disk is not full. A tree without memory to grow does
 //           not count, because clients must get in to delete nodes.

@@ -1,6 +1,6 @@
 // The composition root: creates the core and the shells for clients, storage and peers, and connects them.
 //
-// Threads   The thread that calls run() is the core thread. It owns the sockets and the core. The log and the checkpoint
+// Threads   The caller of run() is the core thread. It owns the sockets and the core. The log and the checkpoint
 //           have a thread each (storage). They exchange values: the core thread sends transactions and images, and the
 //           others answer "durable up to".
 // Start     open() reads the checkpoint and replays the log. After listen(), clients can connect.

@@ -3,7 +3,7 @@
 //
 // Order     Outputs for the log are carried out in order, and so are those for the hard state. While a snapshot is
 //           being installed, later outputs wait: they belong to the new log and checkpoint.
-// Threads   All calls come on the core thread. Results of the storage's threads are passed to the core on the core thread.
+// Threads   All calls come on the core thread. Results of the storage's threads are passed to the core there.
 // Errors    open() returns them. If the disk fails later, the process stops. If it is full, the work waits; the log
 //           and the core are told. After an alarm of watch(), the core hears nothing more of the log.
 #pragma once

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs every operation in every dimension, at a tenth of the largest size and at that size (zabd alone).
 
-The figures are processor time of the server's core thread, so they also hold on a busy machine: the cost of an operation,
+The figures are processor time of the server's core thread, so they hold on a busy machine: the cost of an operation,
 and its longest step. Each is the least of some rounds. A case misses its goal if a step takes over 50 ms, or if ten
 times the size costs over 30 times as much. Then the exit code is 1.
 

@@ -291,14 +291,15 @@ def limited(server, soft, hard):
                          [(400, "signal", 400), (100, "command", 400), (400, "command", 200)])
 def test_at_the_limit_of_open_files_one_of_the_two_keeps_all_clients(only_zabd, soft, way, successor_may, tmp_path):
     assert resource.getrlimit(resource.RLIMIT_NOFILE)[0] >= 1024
-    server = harness.zabd(tmp_path, {"admin.enableServer": "true", "admin.serverPort": 0}, maxClientCnxns=0)
+    server = harness.zabd(tmp_path, {"admin.enableServer": "true", "admin.serverPort": 0, "zabd.ioThreads": 2},
+                          maxClientCnxns=0)
     limited(server, soft, 400)
     with server, contextlib.ExitStack() as stack:
         links = []
         with pytest.raises((wire.ConnectionClosed, ConnectionError)):
             while len(links) < 400:
                 links.append(stack.enter_context(wire.open_session(server)))
-        assert len(links) == 400 - 64 - 36      # the rest is kept for storage and for HTTP
+        assert len(links) == 400 - 64 - 36 - 4      # the rest is kept for storage, HTTP and the I/O threads
         limited(server, soft if successor_may == 400 else 100, successor_may)
         if successor_may == 400:
             WAYS[way](server)
