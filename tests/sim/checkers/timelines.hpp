@@ -25,6 +25,7 @@ private:
     void check(ServerId server, const Branch& branch);
 
     bool all_keep_timelines_ = true;
+    std::map<ServerId, bool> earlier_release_;
     std::map<Zxid, TimelineId> writers_;
     std::map<ServerId, TimelineId> newest_stored_;
     std::vector<std::pair<ServerId, Branch>> seen_;
