@@ -1,7 +1,6 @@
 #include "core/core.hpp"
 
 #include "base/assert.hpp"
-#include "base/prefetch.hpp"
 #include "core/core_impl.hpp"
 #include "core/look_ahead.hpp"
 
@@ -31,9 +30,7 @@ Lap Core::step(const Input& input, Outputs& out) {
 }
 
 void Core::expect(std::string_view frames, std::span<const ConnectionId> senders) const {
-    const auto& clients = impl_->clients_.connections().all();
-    for (const auto sender : senders)
-        if (const auto found = clients.find(sender); found != clients.end()) prefetch_all(found->second);
+    for (const auto sender : senders) impl_->clients_.connections().expect(sender);
     prefetch_for_requests(frames, impl_->pipeline_.state().tree, impl_->pipeline_.proposer().overlay());
 }
 

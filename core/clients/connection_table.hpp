@@ -12,6 +12,7 @@
 
 #include "base/assert.hpp"
 #include "base/ids.hpp"
+#include "base/prefetch.hpp"
 #include "core/clients/client_state.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -45,6 +46,10 @@ public:
     [[nodiscard]] Client* find(ConnectionId connection) {
         const auto found = index_.find(connection);
         return found == index_.end() ? nullptr : found->second;
+    }
+    /// Only saves time: the client will be used soon.
+    void expect(ConnectionId connection) const {
+        if (const auto found = index_.find(connection); found != index_.end()) prefetch_all(*found->second);
     }
     [[nodiscard]] Client& at(ConnectionId connection) {
         auto* client = find(connection);
