@@ -49,13 +49,14 @@ struct FileWatch::Expected {
 
     /// Empty: there is none.
     [[nodiscard]] std::string_view difference_to(const fs::path& path) const {
-        struct stat now{};
-        if (::stat(path.c_str(), &now) != 0) return means_removed(errno) ? "removed" : "";
-        if (now.st_dev != status.st_dev || now.st_ino != status.st_ino) return "replaced";
         const auto is_gone = [&](const FileSample& sample) {
             return bytes_at(path, sample.offset, sample.bytes.size()).value_or(sample.bytes) != sample.bytes;
         };
         const bool differs = is_gone(newest) || (seen.bytes != newest.bytes && is_gone(seen));
+        // After the reads, so that a file which is replaced meanwhile does not count as overwritten.
+        struct stat now{};
+        if (::stat(path.c_str(), &now) != 0) return means_removed(errno) ? "removed" : "";
+        if (now.st_dev != status.st_dev || now.st_ino != status.st_ino) return "replaced";
         return differs || now.st_size < status.st_size ? "overwritten" : "";
     }
 
