@@ -241,8 +241,7 @@ Life::End Life::hand_over(server::takeover::Succession succession) {
     options_.service_manager.pass_to(successor.process());
     spdlog::info("another process has taken this server's place");
     if (stops_()) successor.stop();
-    // At the exit, the kernel frees the tree much sooner than its destructor would.
-    [[gnu::used]] static const auto* const left_to_exit = new auto(std::move(free_memory));
+    if (free_memory) free_memory();
     return kExitNormal;
 }
 
