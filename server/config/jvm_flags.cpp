@@ -71,10 +71,10 @@ Result<Flags> flags_by_reading(std::span<const std::filesystem::path> scripts, c
         if (std::string_view(name) == "ZOOCFG") return file.c_str();
         return std::string_view(name) == "ZOOCFGDIR" ? directory.c_str() : environment(name);
     });
-    Result<void> followed;
+    Result<void> analyzed;
     for (const auto& script : scripts)
-        if (followed) followed = follow_script(script, variables);
-    auto flags = followed ? flags_of(variables) : std::unexpected(followed.error());
+        if (analyzed) analyzed = analyze_script(script, variables);
+    auto flags = analyzed ? flags_of(variables) : std::unexpected(analyzed.error());
     if (flags) return flags;
     return failure(ErrorKind::kBadConfig,
                    flags.error().where +

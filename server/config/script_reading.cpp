@@ -58,8 +58,8 @@ public:
     explicit Nesting(Runs outermost) : outermost_(outermost) {}
 
     [[nodiscard]] Runs runs() const {
-        return std::max(
-            {outermost_, open_.empty() ? Runs::kOnce : open_.back().runs, chained_ ? Runs::kPerhaps : Runs::kOnce});
+        return std::max({outermost_, open_.empty() ? Runs::kOnce : open_.back().runs,
+                         chained_ ? Runs::kConditionally : Runs::kOnce});
     }
     [[nodiscard]] bool is_closed() const { return open_.empty(); }
     [[nodiscard]] bool is_within(std::string_view end) const { return !open_.empty() && open_.back().end == end; }
@@ -74,7 +74,7 @@ public:
     void expect_function() { function_follows_ = true; }
     /// Whether the next command depends on the last one, or runs in a shell of its own.
     void set_chained(bool chained) { chained_ = chained; }
-    void may_have_returned() { outermost_ = std::max(outermost_, Runs::kPerhaps); }
+    void may_have_returned() { outermost_ = std::max(outermost_, Runs::kConditionally); }
 
 private:
     struct Open {
@@ -88,7 +88,7 @@ private:
 };
 
 /// Follows one file.
-class ScriptFollower {
+class ScriptAnalyzer {
 public:
     struct Shared {
         ScriptVariables& variables;
@@ -96,17 +96,17 @@ public:
         int files_sourced = 0;
     };
 
-    ScriptFollower(Shared& shared, const std::filesystem::path& file, Runs runs)
+    ScriptAnalyzer(Shared& shared, const std::filesystem::path& file, Runs runs)
         : shared_(shared), name_(printable(file.filename().string())), nesting_(runs) {}
 
-    Result<void> follow(std::string_view script) {
+    Result<void> analyze(std::string_view script) {
         const auto tokens = shell_tokens(script);
         if (!tokens) return failure(ErrorKind::kBadConfig, name_ + ':' + tokens.error().where);
         auto first = tokens->begin();
         for (auto token = first; token != tokens->end(); ++token) {
-            if (token->sign.empty()) continue;
+            if (token->op.empty()) continue;
             line_ = first->line;
-            if (auto followed = end_command({first, token}, token->sign); !followed) return followed;
+            if (auto analyzed = end_command({first, token}, token->op); !analyzed) return analyzed;
             first = std::next(token);
         }
         return nesting_.is_closed() ? Result<void>() : refuse("a compound command is not closed");
@@ -118,24 +118,24 @@ private:
         return failure(ErrorKind::kBadConfig, place() + ": " + why);
     }
 
-    Result<void> end_command(ShellCommand words, std::string_view sign) {
+    Result<void> end_command(ShellCommand words, std::string_view op) {
         const bool empty = words.empty();
         if (!take_keywords(words)) return refuse("it closes a compound command that is not open");
-        if (sign == ")" && nesting_.is_within("esac")) return {};  // a pattern
+        if (op == ")" && nesting_.is_within("esac")) return {};  // a pattern
         auto runs = nesting_.runs();
-        if (sign == "|" || sign == "&") runs = std::max(runs, Runs::kPerhaps);
-        if (sign.starts_with('(') && !words.empty()) {
+        if (op == "|" || op == "&") runs = std::max(runs, Runs::kConditionally);
+        if (op.starts_with('(') && !words.empty()) {
             runs = Runs::kAtAnyTime;  // an array
             if (!assignment_in(words.back())) {
-                if (sign != "()" || words.size() != 1) return refuse("it has a ( that is not understood");
+                if (op != "()" || words.size() != 1) return refuse("it has a ( that is not understood");
                 words = {};
                 nesting_.expect_function();
             }
         }
         if (auto done = run(words, runs); !done) return done;
-        if (sign == "(") nesting_.open(")", Runs::kPerhaps);
-        if (sign == ")" && !nesting_.close(")")) return refuse("it closes a compound command that is not open");
-        if (!empty || sign != ";") nesting_.set_chained(sign == "&&" || sign == "||" || sign == "|");
+        if (op == "(") nesting_.open(")", Runs::kConditionally);
+        if (op == ")" && !nesting_.close(")")) return refuse("it closes a compound command that is not open");
+        if (!empty || op != ";") nesting_.set_chained(op == "&&" || op == "||" || op == "|");
         return {};
     }
 
@@ -144,7 +144,7 @@ private:
         for (; !words.empty(); words = words.subspan(1)) {
             const auto& word = words.front();
             if (is_one_of(word, {"if", "{"})) {
-                nesting_.open(word.literal() == "if" ? "fi" : "}", Runs::kPerhaps);
+                nesting_.open(word.literal() == "if" ? "fi" : "}", Runs::kConditionally);
             } else if (is_one_of(word, {"while", "until"})) {
                 nesting_.open("done", Runs::kAtAnyTime);
             } else if (is_one_of(word, {"for", "select"}) && words.size() > 1) {
@@ -152,7 +152,7 @@ private:
                 shared_.variables.unset(std::string(words[1].literal().value_or("")), Runs::kAtAnyTime, place());
                 words = words.size() > 2 && words[2].literal() == "do" ? words.subspan(1) : words.last(1);
             } else if (word.literal() == "case") {
-                nesting_.open("esac", Runs::kPerhaps);
+                nesting_.open("esac", Runs::kConditionally);
                 words = words.last(1);
             } else if (word.literal() == "function" && words.size() > 1) {
                 nesting_.expect_function();
@@ -172,7 +172,7 @@ private:
                                    words.end());
         // Before a command, an assignment usually holds for that command alone.
         for (const auto& word : words.first(words.size() - command.size()))
-            assign(word, command.empty() ? runs : std::max(runs, Runs::kPerhaps));
+            assign(word, command.empty() ? runs : std::max(runs, Runs::kConditionally));
         if (command.empty()) return {};
 
         const auto& name = command.front();
@@ -236,7 +236,7 @@ private:
         if (++shared_.files_sourced > kSourcedFilesMax) return refuse("it reads too many files");
         const auto script = shared_.read(*file);
         if (!script) return refuse(script.error().where);
-        if (*script) return ScriptFollower(shared_, *file, runs).follow(**script);
+        if (*script) return ScriptAnalyzer(shared_, *file, runs).analyze(**script);
         return runs == Runs::kOnce ? refuse(printable(*file) + " does not exist") : Result<void>();
     }
 
@@ -262,11 +262,11 @@ Result<std::optional<std::string>> read_script_file(const std::filesystem::path&
     return std::string(std::istreambuf_iterator<char>(stream), {});
 }
 
-Result<void> follow_script(const std::filesystem::path& file, ScriptVariables& variables, const ReadScript& read) {
+Result<void> analyze_script(const std::filesystem::path& file, ScriptVariables& variables, const ReadScript& read) {
     const auto script = read(file);
     if (!script) return std::unexpected(script.error());
-    ScriptFollower::Shared shared{variables, read};
-    return *script ? ScriptFollower(shared, file, Runs::kOnce).follow(**script) : Result<void>();
+    ScriptAnalyzer::Shared shared{variables, read};
+    return *script ? ScriptAnalyzer(shared, file, Runs::kOnce).analyze(**script) : Result<void>();
 }
 
 }  // namespace zabd::server

@@ -23,7 +23,7 @@ using ReadScript = std::function<Result<std::optional<std::string>>(const std::f
 [[nodiscard]] Result<std::optional<std::string>> read_script_file(const std::filesystem::path& file);
 
 /// Does nothing if there is no such file.
-[[nodiscard]] Result<void> follow_script(const std::filesystem::path& file, ScriptVariables& variables,
-                                         const ReadScript& read = read_script_file);
+[[nodiscard]] Result<void> analyze_script(const std::filesystem::path& file, ScriptVariables& variables,
+                                          const ReadScript& read = read_script_file);
 
 }  // namespace zabd::server

@@ -31,7 +31,7 @@ constexpr int kAnswerDescriptor = 3;
 constexpr int kTraceDescriptor = 4;
 constexpr std::size_t kAnswerBytesMax = 4 << 20;
 constexpr std::chrono::milliseconds kShellPoll{2};
-constexpr std::string_view kGraveMessages[] = {"Permission denied", "No such file or directory", "command not found",
+constexpr std::string_view kFatalMessages[] = {"Permission denied", "No such file or directory", "command not found",
                                                "syntax error", "unexpected EOF"};
 constexpr std::string_view kReadingCommands[] = {".", "source", "'['", "[[", "test", "cat"};  // as bash traces them
 
@@ -106,15 +106,15 @@ bool await_bash(pid_t process, std::chrono::milliseconds time_max) {
 }
 
 /// "/etc/zabd/java.env: line 3: /etc/more: Permission denied". Empty: the message is harmless.
-std::string grave_part_of(const std::string& message) {
-    const auto* grave =
-        std::ranges::find_if(kGraveMessages, [&](std::string_view one) { return message.contains(one); });
-    if (grave == std::end(kGraveMessages)) return {};
+std::string fatal_part_of(const std::string& message) {
+    const auto* serious =
+        std::ranges::find_if(kFatalMessages, [&](std::string_view one) { return message.contains(one); });
+    if (serious == std::end(kFatalMessages)) return {};
     std::string text;
     std::istringstream parts(message);
     for (std::string part; std::getline(parts >> std::ws, part, ':');)
         if ((part.starts_with('/') || part.starts_with("line ")) && !part.contains('=')) text += printable(part) + ": ";
-    return text.append(*grave);
+    return text.append(*serious);
 }
 
 /// "/etc/more: Permission denied", of a line such as "++ . /etc/more". Empty: the command needs no such file.
@@ -132,9 +132,9 @@ std::string forbidden_file_in(const std::string& traced) {
 }
 
 /// Empty: all went well, as far as the outputs tell.
-std::string first_trouble_in(const ShellOutputs& outputs) {
+std::string first_error_in(const ShellOutputs& outputs) {
     for (const auto& message : items_in(outputs.messages, '\n'))
-        if (auto grave = grave_part_of(message); !grave.empty()) return grave;
+        if (auto serious = fatal_part_of(message); !serious.empty()) return serious;
     for (const auto& traced : items_in(outputs.trace, '\n'))
         if (auto forbidden = forbidden_file_in(traced); !forbidden.empty()) return forbidden;
     return {};
@@ -157,8 +157,8 @@ Result<std::map<std::string, std::string>> run_scripts(const ScriptRun& run) {
     const auto process = start_bash(std::move(arguments), outputs);
     if (!process) return refuse(process.error().where);
     const bool in_time = await_bash(*process, run.time_max);
-    if (const auto trouble = first_trouble_in(outputs); !trouble.empty())
-        return refuse(trouble + ". Correct that, or remove the line");
+    if (const auto error = first_error_in(outputs); !error.empty())
+        return refuse(error + ". Correct that, or remove the line");
 
     const auto items = items_in(outputs.answer, '\0');
     if (items.size() != run.scripts.size() + run.variables.size()) {

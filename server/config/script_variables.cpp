@@ -26,13 +26,13 @@ struct ScriptVariables::Word {
     std::string text;  // up to the doubt
     std::string place;
     std::string doubt{};     // "java.env:3: it runs a command". Empty: the word is certain
-    bool may_go_on = false;  // the doubt may end this word and begin others
+    bool may_split = false;  // the doubt may end this word and begin others
 
     bool operator==(const Word&) const = default;
 
     [[nodiscard]] bool may_be_zookeepers() const {
         const bool name_is_open = text.empty() || text == "-" || (text.starts_with("-D") && !text.contains('='));
-        return may_go_on || (!doubt.empty() && name_is_open) || bears_on_zabd(text);
+        return may_split || (!doubt.empty() && name_is_open) || bears_on_zabd(text);
     }
     /// Other words, such as a path, may become a part of any flag.
     [[nodiscard]] bool is_for_the_jvm() const { return text.starts_with('-') && !may_be_zookeepers(); }
@@ -48,8 +48,8 @@ std::vector<ScriptVariables::Word> ScriptVariables::words_of(const Value& value)
     };
     for (const auto& piece : value) {
         if (piece.kind != Piece::Kind::kText) {
-            const bool goes_on = piece.kind == Piece::Kind::kUnknown && !std::exchange(word.may_go_on, true);
-            if (word.doubt.empty() || goes_on) word.doubt = piece.place + ": " + piece.text;
+            const bool splits = piece.kind == Piece::Kind::kUnknown && !std::exchange(word.may_split, true);
+            if (word.doubt.empty() || splits) word.doubt = piece.place + ": " + piece.text;
             only_gaps &= piece.kind == Piece::Kind::kGap;
             continue;
         }
@@ -140,7 +140,7 @@ Result<std::vector<JvmFlag>> ScriptVariables::flags_in(const std::string& name) 
             return failure(ErrorKind::kBadConfig,
                            fmt::format("{}, so the flags in {} are not certain", word.doubt, name));
         const auto property = property_in(word.text);
-        const bool certain = word.doubt.empty() && !properties_in_doubt_.contains(property);
+        const bool certain = word.doubt.empty() && !uncertain_properties_.contains(property);
         flags.push_back({.text = std::move(word.text), .place = std::move(word.place), .certain = certain});
     }
     return flags;
@@ -168,7 +168,7 @@ void ScriptVariables::unset(const std::string& name, Runs runs, const std::strin
 
 void ScriptVariables::store(const std::string& name, Value value, Runs runs, const std::string& place) {
     if (set_at_any_time_.contains(name)) return;
-    if (runs == Runs::kPerhaps) value = either(find(name).value_or(Value()), value, place);
+    if (runs == Runs::kConditionally) value = either(find(name).value_or(Value()), value, place);
     if (runs == Runs::kAtAnyTime) {
         value = {{Piece::Kind::kUnknown, "it sets a variable in a loop, a function or an array", place}};
         set_at_any_time_.insert(name);
@@ -184,7 +184,7 @@ ScriptVariables::Value ScriptVariables::either(const Value& before, const Value&
     const auto doubt_properties = [&](auto word, auto end) {
         for (; word != end; ++word)
             if (word->is_for_the_jvm() && word->text.starts_with("-D"))
-                properties_in_doubt_.insert(property_in(word->text));
+                uncertain_properties_.insert(property_in(word->text));
     };
     doubt_properties(differs.in1, words_before.end());
     doubt_properties(differs.in2, words_after.end());

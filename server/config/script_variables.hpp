@@ -25,7 +25,7 @@
 namespace zabd::server {
 
 /// How often a command runs, in the order of growing doubt.
-enum class Runs { kOnce, kPerhaps, kAtAnyTime };
+enum class Runs { kOnce, kConditionally, kAtAnyTime };
 
 class ScriptVariables {
 public:
@@ -69,7 +69,7 @@ private:
     GetEnvironment environment_;
     std::map<std::string, std::optional<Value>> values_;  // hide the environment's. nullopt: unset
     std::set<std::string> set_at_any_time_;               // unknown for good
-    std::set<std::string> properties_in_doubt_;           // "-Dapp.password=", of branches
+    std::set<std::string> uncertain_properties_;          // "-Dapp.password=", of branches
 };
 
 }  // namespace zabd::server

@@ -10,9 +10,9 @@ namespace zabd::server {
 namespace {
 
 /// Remembers its first failure, and is at the end from then on.
-class ShellSplitter {
+class ShellLexer {
 public:
-    explicit ShellSplitter(std::string_view script) : rest_(script) {}
+    explicit ShellLexer(std::string_view script) : rest_(script) {}
 
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
@@ -24,8 +24,8 @@ public:
             } else if (rest_.starts_with("&>") || rest_.front() == '<' || rest_.front() == '>') {
                 skip_redirection();
             } else {
-                token.sign = take_sign();
-                if (token.sign.empty()) token.parts = word();
+                token.op = take_operator();
+                if (token.op.empty()) token.parts = word();
                 if (token.literal() != "[[") return token;
                 skip_test();
             }
@@ -66,12 +66,12 @@ private:
 
     // --- between words ---
 
-    std::string take_sign() {
+    std::string take_operator() {
         if (skip("\n")) return ";";
         if (depth_ == 0 && rest_.starts_with("((")) return fail(line_, "it has arithmetic"), ";";
         if (skip("(")) return skip_any_of(kBlanks), skip(")") ? "()" : "(";
-        for (const auto* sign : {"&&", "||", ";", "|", "&", ")"})
-            if (skip(sign)) return sign;
+        for (const auto* op : {"&&", "||", ";", "|", "&", ")"})
+            if (skip(op)) return op;
         return {};
     }
     void skip_redirection() {
@@ -92,7 +92,7 @@ private:
         const auto line = line_;
         int open = 1;
         while (const auto token = next()) {
-            open += token->sign == "(" ? 1 : token->sign == ")" ? -1 : 0;
+            open += token->op == "(" ? 1 : token->op == ")" ? -1 : 0;
             if (open == 0) return;
         }
         fail(line, "$( is not closed");
@@ -201,11 +201,11 @@ std::optional<std::string_view> ShellToken::literal() const {
 }
 
 Result<std::vector<ShellToken>> shell_tokens(std::string_view script) {
-    ShellSplitter splitter(without_byte_order_mark(script));
+    ShellLexer lexer(without_byte_order_mark(script));
     std::vector<ShellToken> tokens;
-    while (auto token = splitter.next()) tokens.push_back(std::move(*token));
-    if (!splitter.failure().empty()) return failure(ErrorKind::kBadConfig, splitter.failure());
-    tokens.push_back({.sign = ";", .line = tokens.empty() ? 1 : tokens.back().line});
+    while (auto token = lexer.next()) tokens.push_back(std::move(*token));
+    if (!lexer.failure().empty()) return failure(ErrorKind::kBadConfig, lexer.failure());
+    tokens.push_back({.op = ";", .line = tokens.empty() ? 1 : tokens.back().line});
     return tokens;
 }
 

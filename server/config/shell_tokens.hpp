@@ -30,7 +30,7 @@ struct ShellPart {
 };
 
 struct ShellToken {
-    std::string sign{};              // an operator: ; && || | & ( ) or (). A line break is ;. Empty: this is a word
+    std::string op{};                // an operator: ; && || | & ( ) or (). A line break is ;. Empty: this is a word
     std::vector<ShellPart> parts{};  // of a word. No two texts are adjacent
     std::size_t line = 0;            // of its first character, from 1
 

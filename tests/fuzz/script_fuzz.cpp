@@ -11,9 +11,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     using namespace zabd;
     const std::string text(reinterpret_cast<const char*>(data), size);
     server::ScriptVariables variables([](const char*) { return nullptr; });
-    const auto followed =
-        server::follow_script("java.env", variables, [&](const auto&) { return std::optional(text); });
-    ZABD_ASSERT(followed || !followed.error().where.contains('\n'));
+    const auto analyzed =
+        server::analyze_script("java.env", variables, [&](const auto&) { return std::optional(text); });
+    ZABD_ASSERT(analyzed || !analyzed.error().where.contains('\n'));
     if (const auto flags = variables.flags_in("JVMFLAGS"))
         for (const auto& flag : *flags) ZABD_ASSERT(!flag.text.empty());
 
