@@ -87,17 +87,16 @@ private:
     bool function_follows_ = false;
 };
 
-/// Follows one file.
+/// Analyzes one file. Each file that it sources gets its own analyzer, and counts in `files_sourced`.
 class ScriptAnalyzer {
 public:
-    struct Shared {
-        ScriptVariables& variables;
-        const ReadScript& read;
-        int files_sourced = 0;
-    };
-
-    ScriptAnalyzer(Shared& shared, const std::filesystem::path& file, Runs runs)
-        : shared_(shared), name_(printable(file.filename().string())), nesting_(runs) {}
+    ScriptAnalyzer(ScriptVariables& variables, const ReadScript& read, int& files_sourced,
+                   const std::filesystem::path& file, Runs runs)
+        : variables_(variables),
+          read_(read),
+          files_sourced_(files_sourced),
+          name_(printable(file.filename().string())),
+          nesting_(runs) {}
 
     Result<void> analyze(std::string_view script) {
         const auto tokens = shell_tokens(script);
@@ -149,7 +148,7 @@ private:
                 nesting_.open("done", Runs::kAtAnyTime);
             } else if (is_one_of(word, {"for", "select"}) && words.size() > 1) {
                 nesting_.open("done", Runs::kAtAnyTime);
-                shared_.variables.unset(std::string(words[1].literal().value_or("")), Runs::kAtAnyTime, place());
+                variables_.unset(std::string(words[1].literal().value_or("")), Runs::kAtAnyTime, place());
                 words = words.size() > 2 && words[2].literal() == "do" ? words.subspan(1) : words.last(1);
             } else if (word.literal() == "case") {
                 nesting_.open("esac", Runs::kConditionally);
@@ -194,7 +193,7 @@ private:
     void note_assigning_defaults(std::span<const ShellPart> parts) {
         for (const auto& part : parts) {
             if (part.kind == ShellPart::Kind::kAssigningDefault)
-                shared_.variables.assign(part.text, {&part, 1}, Runs::kOnce, place());
+                variables_.assign(part.text, {&part, 1}, Runs::kOnce, place());
             note_assigning_defaults(part.otherwise);
         }
     }
@@ -205,7 +204,7 @@ private:
         if (!found) return false;
         line_ = word.line;
         const auto set = found->appends ? &ScriptVariables::append : &ScriptVariables::assign;
-        return (shared_.variables.*set)(found->name, found->value, runs, place()), true;
+        return (variables_.*set)(found->name, found->value, runs, place()), true;
     }
 
     Result<void> declare(ShellCommand arguments, Runs runs) {
@@ -225,22 +224,24 @@ private:
         for (const auto& word : arguments) {
             if (word.literal() == "-f") break;  // functions
             if (!word.literal()) return refuse("it unsets a variable that is not known");
-            shared_.variables.unset(std::string(*word.literal()), runs, place());
+            variables_.unset(std::string(*word.literal()), runs, place());
         }
         return {};
     }
 
     Result<void> source(ShellCommand arguments, Runs runs) {
-        const auto file = arguments.empty() ? std::nullopt : shared_.variables.text_of(arguments.front().parts);
+        const auto file = arguments.empty() ? std::nullopt : variables_.text_of(arguments.front().parts);
         if (!file || !file->starts_with('/')) return refuse("it reads a file whose whole path is not known");
-        if (++shared_.files_sourced > kSourcedFilesMax) return refuse("it reads too many files");
-        const auto script = shared_.read(*file);
+        if (++files_sourced_ > kSourcedFilesMax) return refuse("it reads too many files");
+        const auto script = read_(*file);
         if (!script) return refuse(script.error().where);
-        if (*script) return ScriptAnalyzer(shared_, *file, runs).analyze(**script);
+        if (*script) return ScriptAnalyzer(variables_, read_, files_sourced_, *file, runs).analyze(**script);
         return runs == Runs::kOnce ? refuse(printable(*file) + " does not exist") : Result<void>();
     }
 
-    Shared& shared_;
+    ScriptVariables& variables_;
+    const ReadScript& read_;
+    int& files_sourced_;
     const std::string name_;
     Nesting nesting_;
     std::size_t line_ = 1;
@@ -265,8 +266,9 @@ Result<std::optional<std::string>> read_script_file(const std::filesystem::path&
 Result<void> analyze_script(const std::filesystem::path& file, ScriptVariables& variables, const ReadScript& read) {
     const auto script = read(file);
     if (!script) return std::unexpected(script.error());
-    ScriptAnalyzer::Shared shared{variables, read};
-    return *script ? ScriptAnalyzer(shared, file, Runs::kOnce).analyze(**script) : Result<void>();
+    int files_sourced = 0;
+    return *script ? ScriptAnalyzer(variables, read, files_sourced, file, Runs::kOnce).analyze(**script)
+                   : Result<void>();
 }
 
 }  // namespace zabd::server

@@ -1,9 +1,10 @@
-// Follows shell scripts without running them, to learn what they assign.
+// Static analysis of shell scripts: finds out what they assign, without running them.
 //
-// Followed  Assignments, export, unset, and `.` of a file whose whole path is known. Branches, loops and functions are
-//           recognised, so that what they assign counts as a doubt (script_variables.hpp). Programs cannot set
-//           variables, and are passed over.
-// Errors    A command that could set any variable, such as eval, ends the reading: "java.env:3: it runs eval".
+// Why       Outside /etc/zabd, zabd promises not to run the scripts beside zoo.cfg unless asked to. They were written
+//           for ZooKeeper's user, and may have side effects, call a missing JVM, or have CRLF line ends.
+// Evaluated Assignments, export, unset, and `.` of a known absolute path. What branches, loops and functions assign
+//           is uncertain (script_variables.hpp). External programs cannot set variables, so they are skipped.
+// Errors    A command that could set any variable, such as eval, ends the analysis: "java.env:3: it runs eval".
 #pragma once
 
 #include "base/result.hpp"

@@ -1,10 +1,9 @@
-// Lets bash run scripts, as ZooKeeper's `zkServer.sh start-foreground` does, and asks it for their variables.
+// Sources scripts in bash, as ZooKeeper's `zkServer.sh start-foreground` does, and returns their variables.
 //
-// Shell     One for all scripts, with this process's user and environment, without input.
-// Secrets   What the scripts print is not kept. An error repeats only paths and numbers of lines from it.
-// Errors    A syntax error, an exit, a file or command that is missing or forbidden, and a file that a script tests or
-//           reads in silence and may not read. bash would go on after the last two, without the flags that ZooKeeper's
-//           user got from there.
+// Shell     All scripts run in one shell, with this process's user and environment, and without standard input.
+// Secrets   The scripts' output is discarded, as it may contain passwords. Errors quote only paths and line numbers.
+// Errors    A syntax error, an exit, or a missing or unreadable file or command, even if the script only tests for an
+//           unreadable file. bash would continue, but without the flags that ZooKeeper's user got from that file.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,7 +17,7 @@
 namespace zabd::server {
 
 struct ScriptRun {
-    std::filesystem::path configuration;  // the whole path of zoo.cfg, for ZOOCFG and ZOOCFGDIR
+    std::filesystem::path configuration;  // the absolute path of zoo.cfg, for ZOOCFG and ZOOCFGDIR
     std::span<const std::filesystem::path> scripts;
     std::span<const char* const> variables;
     std::chrono::milliseconds time_max = std::chrono::seconds(60);

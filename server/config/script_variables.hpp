@@ -1,11 +1,11 @@
-// The variables of shell scripts that are read and not run: what is certain about each value, and what is not.
+// The variables of a shell script under static analysis. Each value consists of known text and uncertain parts.
 //
-// Doubts    The output of a command is unknown, and so is what a branch, a loop or a function assigns. That matters only
-//           if it ends up where one of ZooKeeper's flags could be. So `-Xmx$(...)` is no obstacle, nor is a branch that
-//           only adds or replaces flags of the JVM itself.
-// Blanks    A computed value is taken to have none, unless its expression shows some: a -D, or a variable with blanks.
-// Unset     A variable that is not set is empty between flags. Within one of ZooKeeper's flags it is a doubt, because
-//           ZooKeeper's own scripts may have set it.
+// Uncertain The output of a command, and whatever a branch, a loop or a function assigns. That is an error only where
+//           it could form one of ZooKeeper's flags. So `-Xmx$(...)` is accepted, and so is a branch that only adds or
+//           replaces flags of the JVM itself.
+// Splitting A computed value is assumed to be one word, unless its expression contains -D or a variable with blanks.
+// Unset     Between flags, an unset variable is empty. Inside one of ZooKeeper's flags it is uncertain, because
+//           ZooKeeper's own scripts might have set it.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,7 +24,7 @@
 
 namespace zabd::server {
 
-/// How often a command runs, in the order of growing doubt.
+/// How often a command runs, from most to least certain.
 enum class Runs { kOnce, kConditionally, kAtAnyTime };
 
 class ScriptVariables {
@@ -68,7 +68,7 @@ private:
 
     GetEnvironment environment_;
     std::map<std::string, std::optional<Value>> values_;  // hide the environment's. nullopt: unset
-    std::set<std::string> set_at_any_time_;               // unknown for good
+    std::set<std::string> set_at_any_time_;               // permanently unknown
     std::set<std::string> uncertain_properties_;          // "-Dapp.password=", of branches
 };
 
