@@ -131,7 +131,7 @@ class Site:
         printed = self.each(block("production.md#4-start"))
         self.each(block("production.md#5-connect"))
         self.await_all()
-        self[1].type(block("production.md#6-close-the-tree"))
+        self[1].type(block("production.md#6-restrict-access-with-acls"))
         return printed
 
     def set_up(self, member: Member) -> None:

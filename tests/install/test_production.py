@@ -29,7 +29,7 @@ def after_the_guide(tmp_path_factory):
         for checked in site.follow_guide():
             assert "the configuration is valid" in checked and "warning" not in checked
         site[1].type(f"{as_app(site[1])} create /app/kept precious")
-        site.each(block("production.md#7-test-the-archive-and-a-failure"))
+        site.each(block("production.md#7-test-the-archive-and-a-failover"))
         site.stop()
         site.each(f"tar -cSPf /var/tmp/state.tar {STATE}")
         site[1].type(f"tar -cPf /var/tmp/archive.tar {ARCHIVE}")
@@ -99,7 +99,7 @@ def test_a_member_serves_without_its_mount_and_archives_later(site):
     member.await_in_log("cannot archive")
     assert member.type("ls -A /mnt/archive") == ""
     member.type("mount --bind /srv/volume /mnt/archive")
-    member.type(block("production.md#7-test-the-archive-and-a-failure"))
+    member.type(block("production.md#7-test-the-archive-and-a-failover"))
     assert "has a gap" not in member.log()
 
 
@@ -129,7 +129,7 @@ def test_restarts_keep_sessions(site):
     with lasting_session(site):
         for member in site.members:
             old = member.service("MainPID")
-            member.type(block("operations.md#restart-without-disconnecting-clients"))
+            member.type(block("operations.md#hot-restart"))
             member.machine.await_true(f"[ ! -e /proc/{old} ]")
             site.await_all()
         for member in site.members:
@@ -152,7 +152,7 @@ def test_an_upgrade_keeps_sessions(site):
 
 def test_logrotate_rotates_the_audit_log(site):
     member = site[1]
-    rule = textwrap.dedent("".join(re.findall(r"^    .*\n", section("operations.md#rotate-logs"), re.MULTILINE)))
+    rule = textwrap.dedent("".join(re.findall(r"^    .*\n", section("operations.md#log-rotation"), re.MULTILINE)))
     member.file("/root/rule").write_text(rule)
     member.type(f"logrotate --force rule; grep /app/kept {DATA}/audit.log.1")
     member.type_until_it_works(f"{as_app(member)} set /app x; grep setData {DATA}/audit.log")
@@ -162,10 +162,10 @@ def test_the_log_moves_to_its_own_disk(site):
     with lasting_session(site):
         for member in site.members:
             member.type("echo 'disk /mnt/log tmpfs mode=755' >>/etc/fstab; mkdir /mnt/log; mount /mnt/log")
-            member.type(block("operations.md#move-the-log-to-its-own-disk"))
+            member.type(block("operations.md#move-the-transaction-log-to-a-dedicated-disk"))
             site.await_all()
             member.type(f"rm -r {DATA}/zabd.old; ls /mnt/log/zk/zabd/log*/*.log; ! ls {DATA}/zabd/log*")
-    site.each(block("production.md#7-test-the-archive-and-a-failure"))
+    site.each(block("production.md#7-test-the-archive-and-a-failover"))
 
 
 def test_full_disks_allow_a_backup_and_writes_resume(site):
@@ -193,7 +193,7 @@ def member_lines(site):
 
 
 def test_members_are_added_replaced_and_removed(site):
-    commands = block("operations.md#change-the-members").splitlines()
+    commands = block("operations.md#add-remove-or-replace-a-server").splitlines()
     for command, numbers in zip(commands, [(1, 2, 3, 4), (1, 3, 4, 5), (1, 4, 5)], strict=True):
         for line in re.findall(r"'(server\..*)'", command):
             new = site[numbers[-1]]

@@ -23,13 +23,13 @@ def test_an_upgrade_is_rolled_back_with_its_data_and_sessions(tmp_path):
         with lasting_session(site):
             upgrade()
             site[1].type(f"{as_app(site[1])} create /app/kept precious")
-            site.each(block("production.md#7-test-the-archive-and-a-failure"))
+            site.each(block("production.md#7-test-the-archive-and-a-failover"))
             for member in site.members:
                 member.type("mkdir earlier; mv zabd_*.deb earlier")
-                member.type(block("install.md#roll-an-upgrade-back"))
+                member.type(block("upgrading.md#roll-back"))
                 assert OLD.parent.name in member.type(f"/proc/{member.service('MainPID')}/exe --version")
                 check_service(site)
                 assert "SIGKILL" not in member.log()
             upgrade()
         check_service(site)
-        site.each(block("production.md#7-test-the-archive-and-a-failure"))
+        site.each(block("production.md#7-test-the-archive-and-a-failover"))
