@@ -99,7 +99,7 @@ void Core::Impl::on(const TimeIs& time, Outputs& out) {
     reap(out);
     pipeline_.put_checkpoint_if_due(out);
     pipeline_.look_after_memory(out);
-    progress_.measure(pipeline_.zab().lived(), pipeline_.zxid_applied(),
+    progress_.measure(pipeline_.zab().uptime(), pipeline_.zxid_applied(),
                       member_.serving() && (pipeline_.zab().in_flight() != 0 || member_.window().writes() != 0));
 }
 
@@ -204,7 +204,7 @@ void Core::Impl::reap(Outputs& out) {
 
 /// A transaction that changes nothing follows the key. Once it is committed, a member that has missed both cannot be
 /// elected.
-void Core::Impl::on(const RenewKey& renew, Outputs& out) {
+void Core::Impl::on(const RotateKey& renew, Outputs& out) {
     pipeline_.step_zab(renew, out);
     if (may_reap()) submit_reaping("/zookeeper", out);
 }

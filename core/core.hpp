@@ -100,8 +100,8 @@ public:
     [[nodiscard]] bool is_connected(ConnectionId connection) const;
     /// Whether this server leads and a follower could take its place.
     [[nodiscard]] bool can_step_down() const;
-    /// Why RenewKey must not be given now; empty: it may.
-    [[nodiscard]] std::string why_key_stays() const;
+    /// Why RotateKey must not be given now; empty: it may.
+    [[nodiscard]] std::string why_cannot_rotate_key() const;
 
     [[nodiscard]] Inspector inspect() const;
     /// The state at zxid_applied(). O(n).

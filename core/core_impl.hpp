@@ -39,7 +39,7 @@ struct Core::Impl {
     void on(const MemoryLeft& left, Outputs&) { pipeline_.on(left); }
     void on(const Compact& slice, Outputs& out) { pipeline_.on(slice, out); }
     void on(const SnapshotInstalled& installed, Outputs& out);
-    void on(const RenewKey& renew, Outputs& out);
+    void on(const RotateKey& renew, Outputs& out);
     /// Everything else concerns one part alone.
     template <class Event>
     void on(const Event& event, Outputs& out) {

@@ -72,7 +72,7 @@ void add_members(HealthRecord& record, const zab::Participant& zab) {
             record.learners.push_back(
                 {learner.server, zab::records_between(learner.acked, zab.zxid_proposed()), learner.lag});
     }
-    for (const auto& [server, zxid] : zab.review().differing()) record.differing.insert(server);
+    for (const auto& [server, zxid] : zab.peer_reports().differing()) record.differing.insert(server);
     record.unheard = zab.unheard();
 }
 

@@ -201,7 +201,7 @@ struct ResetStatistics {
     bool connections_only = false;
 };
 
-using zab::RenewKey;
+using zab::RotateKey;
 using zab::StepDown;
 
 using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFull, HandingOver,           //
@@ -211,6 +211,6 @@ using Input = std::variant<TimeIs, TimeSpent, GoOn, SentToClient, SendBuffersFul
                            LogBegins, LogRead, HardStateSaved, FlushImages, FilesChecked,                 //
                            PeerOpened, PeerBytes, PeerClosed, ElectionFrame, DialFailed, ElectionLink,    //
                            LinkCongested, SnapshotOpened, SnapshotStreamed, SnapshotInstalled,            //
-                           MemoryLeft, Compact, ResetStatistics, RenewKey, StepDown, LineChecked>;
+                           MemoryLeft, Compact, ResetStatistics, RotateKey, StepDown, LineChecked>;
 
 }  // namespace zabd::core

@@ -6,7 +6,7 @@
 //           exists, a write counts as half of it at most, because no more space would come.
 // Reserve   Options::log_reserve_bytes, or a quarter of the log's segment if that is less. Writes leave all of it,
 //           refusals of forwarded writes a half, and sessions that open or move a quarter. Those that close may use it up.
-// Short     a quarter of the reserve is gone. A leader then stops spending it on reconnects (zab::LogShort). A disk
+// Short     a quarter of the reserve is gone. A leader then stops spending it on reconnects (zab::LogSpaceLow). A disk
 //           without any room does not count: it might not take a new epoch either.
 #pragma once
 

@@ -73,7 +73,7 @@ void Pipeline::submit(const Asker& asker, const Proposer::Operation& operation, 
 void Pipeline::on(const LogRoom& room, Outputs& out) {
     const bool was_short = proposer_.log_space().is_short();
     proposer_.on(room);
-    if (proposer_.log_space().is_short() != was_short) step_zab(zab::LogShort{!was_short}, out);
+    if (proposer_.log_space().is_short() != was_short) step_zab(zab::LogSpaceLow{!was_short}, out);
 }
 
 // --- from the log to the tree ----------------------------------------------------------------------------------------

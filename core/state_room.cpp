@@ -11,8 +11,9 @@ void StateRoom::follow(const zab::Participant& zab) {
     others_reach_ = MemoryLeft::kPlenty;
     for (const auto voter : zab.members().joint().voters()) {
         if (voter == self_) continue;
-        if (const auto bytes = zab.review().memory_reach_of(voter)) others_reach_ = std::min(others_reach_, bytes);
-        const auto theirs = zab.review().state_bytes_max_of(voter);
+        if (const auto bytes = zab.peer_reports().memory_reach_of(voter))
+            others_reach_ = std::min(others_reach_, bytes);
+        const auto theirs = zab.peer_reports().state_bytes_max_of(voter);
         if (theirs == 0 || (bytes_max_ != 0 && theirs >= bytes_max_)) continue;
         smallest_ = voter;
         bytes_max_ = theirs;

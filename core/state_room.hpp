@@ -2,7 +2,7 @@
 //
 // Rule      the state must fit into the smallest voter, which has to apply whatever is committed. So the leader refuses
 //           writes that would take it beyond that. Sessions open and nodes go regardless, and then there is room again.
-// Voters    tell each other what they have memory for (zab/member_review.hpp). ZooKeeper and zabd 0.2.0 do not, and do
+// Voters    tell each other what they have memory for (zab/peer_reports.hpp). ZooKeeper and zabd 0.2.0 do not, and do
 //           not count. Nor do observers, because the ensemble can do without them.
 // Reach     A share is fixed. A voter's reach is measured: the size of its state plus its free memory. It is the lower
 //           bound only if something else has taken the share's memory, and counts only while the voter serves.

@@ -60,8 +60,8 @@ Status Core::status() const {
     status.digest = tree.digest;
     status.digests_compared = pipeline.machine().digests().compared();
     status.digest_mismatches = pipeline.machine().digests().mismatches();
-    status.members_agreeing = zab.review().count(true);
-    status.members_differing = zab.review().count(false);
+    status.members_agreeing = zab.peer_reports().count(true);
+    status.members_differing = zab.peer_reports().count(false);
     status.counters.proposals = pipeline.proposer().count();
     status.counters.proposals_received = pipeline.proposals_received();
     auto& queues = status.counters.queues = impl_->pipeline_.meter().figures();
@@ -86,10 +86,10 @@ Inherited Core::bequest() const { return {impl_->pipeline_.zab().recorded()}; }
 bool Core::is_connected(ConnectionId connection) const {
     return impl_->clients_.connections().all().contains(connection);
 }
-std::string Core::why_key_stays() const {
+std::string Core::why_cannot_rotate_key() const {
     if (impl_->clients_.passwords().accepts_former_key())
         return "the key was just renewed, and clients may still need the former one";
-    return impl_->pipeline_.zab().why_key_stays();
+    return impl_->pipeline_.zab().why_cannot_rotate_key();
 }
 
 bool Core::can_step_down() const { return impl_->member_.serving() && impl_->pipeline_.zab().can_step_down(); }

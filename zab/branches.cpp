@@ -19,7 +19,7 @@ const Timeline* find_writer(const Timelines& timelines, Zxid zxid) {
 }
 
 /// `writer` wrote the end of the branch, but its `successor` inherited only up to an earlier zxid.
-Relation judge_surplus(const Branch& branch, const Timeline& writer, const Timeline& successor) {
+Relation classify_surplus(const Branch& branch, const Timeline& writer, const Timeline& successor) {
     // A snapshot of ZooKeeper may have counter 0, which names no transaction.
     if (branch.committed > successor.after && branch.committed.counter() != 0) return Relation::kForked;
     // A server alone commits what it logs.
@@ -36,7 +36,7 @@ Relation compare_ordered(const Branch& lower, const Branch& higher) {
     auto end = higher.last;  // of what `higher` has from the timelines up to `at`
     for (auto at = higher.timelines.rbegin(); at != higher.timelines.rend(); ++at) {
         if (at->id == writer->id) {
-            if (lower.last > end) return judge_surplus(lower, *writer, *successor);
+            if (lower.last > end) return classify_surplus(lower, *writer, *successor);
             return lower.last == higher.last ? Relation::kSame : Relation::kBehind;
         }
         if (!at->may_have_written(end)) continue;
@@ -45,7 +45,7 @@ Relation compare_ordered(const Branch& lower, const Branch& higher) {
     }
     if (lower.last >= higher.timelines.front().first) return Relation::kForked;
     // The writer may be older than the chain. But if the chain begins with nothing, all of `lower` is a surplus.
-    const bool forked = end == Zxid{} && judge_surplus(lower, *writer, *successor) == Relation::kForked;
+    const bool forked = end == Zxid{} && classify_surplus(lower, *writer, *successor) == Relation::kForked;
     return forked ? Relation::kForked : Relation::kUnknown;
 }
 
@@ -65,7 +65,7 @@ bool may_follow(const Branch& ours, const Branch& candidate) {
     if (candidate.timelines.empty()) return true;
     constexpr Epoch kLater = std::numeric_limits<Epoch>::max();
     const Timeline next{.after = candidate.last, .first = Zxid::of(kLater, 1)};
-    return compare(ours, whole_epoch(extended(candidate.timelines, next), kLater)) != Relation::kForked;
+    return compare(ours, epoch_branch(extended(candidate.timelines, next), kLater)) != Relation::kForked;
 }
 
 TimelineId writer_of(const Timelines& timelines, Zxid zxid) {
@@ -82,7 +82,7 @@ Timelines extended(Timelines timelines, const Timeline& next) {
     return timelines;
 }
 
-Epoch earned_epoch(const Branch& branch, Epoch current) {
+Epoch effective_epoch(const Branch& branch, Epoch current) {
     if (branch.timelines.empty() || !branch.timelines.back().sole_voter) return current;
     auto earned = branch.last.epoch();
     for (const auto& timeline : branch.timelines)
@@ -90,7 +90,7 @@ Epoch earned_epoch(const Branch& branch, Epoch current) {
     return std::min(earned, current);
 }
 
-Branch whole_epoch(Timelines timelines, Epoch epoch) {
+Branch epoch_branch(Timelines timelines, Epoch epoch) {
     return {.timelines = std::move(timelines), .last = Zxid::of(epoch, kOpenEnd)};
 }
 

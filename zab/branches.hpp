@@ -37,9 +37,9 @@ enum class Relation : std::uint8_t {
 [[nodiscard]] Timelines extended(Timelines timelines, const Timeline& next);
 /// The current epoch, without those of a sole voter that wrote nothing. No quorum has vouched for them, so they must not
 /// outrank the transactions that an ensemble has committed meanwhile.
-[[nodiscard]] Epoch earned_epoch(const Branch& branch, Epoch current);
+[[nodiscard]] Epoch effective_epoch(const Branch& branch, Epoch current);
 /// What the leader of this epoch has, and all that it may still propose.
-[[nodiscard]] Branch whole_epoch(Timelines timelines, Epoch epoch);
+[[nodiscard]] Branch epoch_branch(Timelines timelines, Epoch epoch);
 
 /// "zxid=… on timeline=…", for the operator.
 [[nodiscard]] std::string branch_text(const Branch& branch);

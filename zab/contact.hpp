@@ -16,7 +16,7 @@
 
 namespace zabd::zab {
 
-class Contact {
+class ClockEcho {
 public:
     void on(Instant now, const wire::Alive& alive) {
         // Numbers from a peer may be anything.

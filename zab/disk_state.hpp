@@ -5,7 +5,7 @@
 //           enough.
 // Members   A save that carries other members is pending until it and all saves before it are done. Later saves do not
 //           prolong that.
-// Effects   It has none. Time is an argument, in Replica::lived().
+// Effects   It has none. Time is an argument, in Replica::uptime().
 #pragma once
 
 #include "base/time.hpp"
@@ -24,7 +24,7 @@ public:
     void finish_rewrite(Instant now);
     /// The disk has finished a write, has got one after having none, or works while the shell delays its reports.
     void note_progress(Instant now);
-    void on(const LogShort& log) { log_short_ = log.is_short; }
+    void on(const LogSpaceLow& log) { log_space_low_ = log.low; }
     void on(const DiskFull& disk) { full_ = disk.full; }
 
     [[nodiscard]] bool saving() const { return saves_pending_ != 0; }
@@ -32,8 +32,8 @@ public:
     /// While this holds, LogDurable is about the log before the rewrite.
     [[nodiscard]] bool rewriting() const { return rewrites_pending_ != 0; }
     [[nodiscard]] Instant progress_at() const { return progress_at_; }
-    /// See LogShort.
-    [[nodiscard]] bool log_short() const { return log_short_; }
+    /// See LogSpaceLow.
+    [[nodiscard]] bool log_space_low() const { return log_space_low_; }
     /// There is no room for new transactions.
     [[nodiscard]] bool full() const { return full_; }
 
@@ -42,7 +42,7 @@ private:
     int saves_until_members_ = 0;  // so many of them must finish before the members are on disk
     int rewrites_pending_ = 0;
     Instant progress_at_{};
-    bool log_short_ = false;
+    bool log_space_low_ = false;
     bool full_ = false;
 };
 

@@ -27,13 +27,13 @@ bool known_to_differ(Id one, Id other) {
 }
 
 /// For the case that only one of the two has an ensemble's number.
-bool foreign_without_number(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said) {
-    const auto other = said.zabd ? said.zabd->ensemble : 0;
+bool foreign_without_number(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& received) {
+    const auto other = received.zabd ? received.zabd->ensemble : 0;
     // The other never had a ZooKeeper server beside it, as we had. So we were not in its ensemble, unless we have its
     // key.
     if (other > kLegacyEnsemble && own.key != 0 && own.key != other) return true;
-    if (epoch <= 0 || said.epoch <= 0 || said.zxid < 0) return false;
-    return (own.ensemble == 0 ? said.epoch - epoch : epoch - said.epoch) > kRestoreEpochGap;
+    if (epoch <= 0 || received.epoch <= 0 || received.zxid < 0) return false;
+    return (own.ensemble == 0 ? received.epoch - epoch : epoch - received.epoch) > kRestoreEpochGap;
 }
 
 }  // namespace
@@ -80,15 +80,16 @@ HistoryIdentity identity_of(const HardState& state, Zxid last) {
             .unused = state.lineage.unused(last)};
 }
 
-Kinship kinship(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said) {
-    const auto other = said.zabd.value_or(wire::NotificationExtension{});
+HistoryMatch match_history(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& received) {
+    const auto other = received.zabd.value_or(wire::NotificationExtension{});
     if (const auto relation = compare(own.branch, other.branch); relation != Relation::kUnknown)
-        return relation == Relation::kForked ? Kinship::kForeign : Kinship::kSame;
+        return relation == Relation::kForked ? HistoryMatch::kForeign : HistoryMatch::kSame;
     if (foreign(own, {.ensemble = other.ensemble, .history = other.history}))
-        return own.unused && own.ensemble == other.ensemble ? Kinship::kSibling : Kinship::kForeign;
-    if (own.history != HistoryId::kNone && own.history == other.history) return Kinship::kSame;
+        return own.unused && own.ensemble == other.ensemble ? HistoryMatch::kSibling : HistoryMatch::kForeign;
+    if (own.history != HistoryId::kNone && own.history == other.history) return HistoryMatch::kSame;
     const bool one_has_number = (own.ensemble == 0) != (other.ensemble == 0);
-    return one_has_number && foreign_without_number(own, epoch, said) ? Kinship::kForeign : Kinship::kSame;
+    return one_has_number && foreign_without_number(own, epoch, received) ? HistoryMatch::kForeign
+                                                                          : HistoryMatch::kSame;
 }
 
 bool foreign(const HistoryIdentity& one, const HistoryIdentity& other) {

@@ -30,7 +30,7 @@ inline constexpr Epoch kRestoreEpochGap = 500;
 [[nodiscard]] Lineage lineage_of(const HardState& state, Zxid last);
 /// The id that a server without one gives its history, when it serves and has its leader's key. None: it is not due.
 [[nodiscard]] HistoryId id_due(const HardState& state, Zxid last);
-/// The id in this server's reports (member_review.hpp); 0: it has none yet.
+/// The id in this server's reports (peer_reports.hpp); 0: it has none yet.
 [[nodiscard]] std::int64_t reported_id(const HardState& state);
 /// Whether that is `id`, or would be if these data had got their id.
 [[nodiscard]] bool known_as(const HardState& state, std::int64_t id);
@@ -47,9 +47,10 @@ struct HistoryIdentity {
 };
 [[nodiscard]] HistoryIdentity identity_of(const HardState& state, Zxid last);
 
-enum class Kinship : std::uint8_t { kSame, kSibling, kForeign };  // the first also if nothing speaks against it
+enum class HistoryMatch : std::uint8_t { kSame, kSibling, kForeign };  // the first also if nothing speaks against it
 /// Of the sender of a notification. `epoch`: our current one.
-[[nodiscard]] Kinship kinship(const HistoryIdentity& own, std::int64_t epoch, const wire::Notification& said);
+[[nodiscard]] HistoryMatch match_history(const HistoryIdentity& own, std::int64_t epoch,
+                                         const wire::Notification& received);
 /// Are both known, and different? Then a server with the one history would lose it to a leader of the other.
 [[nodiscard]] bool foreign(const HistoryIdentity& one, const HistoryIdentity& other);
 

@@ -51,8 +51,8 @@ struct Confirm {};
 /// accepted meanwhile. If no follower has our whole history within one tick, we continue to lead. Ignored if no
 /// follower could become the leader.
 struct StepDown {};
-/// Leader: all members get another key for session passwords. Ignored unless Participant::why_key_stays() is empty.
-struct RenewKey {
+/// Leader: all members get another key for session passwords. Ignored unless Participant::why_cannot_rotate_key() is empty.
+struct RotateKey {
     ClusterSecret random{};
 };
 
@@ -68,8 +68,8 @@ struct LogTruncated {
 struct LogReportsDelayed {};
 /// The log has too little room to record where sessions are attached, or enough again. A leader that cannot hand over to
 /// a member with room ends its epoch, and one that begins in this state announces an epoch without records.
-struct LogShort {
-    bool is_short = false;
+struct LogSpaceLow {
+    bool low = false;
 };
 
 /// The core has not applied all that was delivered yet: deliver no more for now. `held` = false: go on.
@@ -130,7 +130,7 @@ struct SnapshotStreamed {
 /// Learner: the snapshot that follows a SNAP packet continues, is complete, or is broken.
 struct SnapshotProgress {
     LinkId link{};
-    enum class Kind : std::uint8_t { kMore, kWhole, kBroken } kind = Kind::kMore;
+    enum class Kind : std::uint8_t { kMore, kComplete, kBroken } kind = Kind::kMore;
     std::size_t bytes = 0;  // that came with this
 };
 /// Learner: answers InstallSnapshot. The snapshot has durably replaced log, checkpoint and state.
@@ -141,8 +141,8 @@ struct SnapshotInstalled {
 struct ElectionMessage {
     ServerId from{};
     wire::Notification notification;
-    /// The sender has not proved that it is a member. It can only claim a sole voter (self_check.hpp).
-    bool stranger = false;
+    /// The sender has not proved that it is a member. It can only claim a sole voter (consistency_check.hpp).
+    bool unauthenticated = false;
 };
 /// The election connection to a voter: `up` = true when there is one, false when dialling was refused or it broke.
 struct ElectionLink {
@@ -169,19 +169,19 @@ struct DigestSample {
     Zxid zxid;
     std::uint64_t digest = 0;
 };
-/// Every kReviewRound: what this member compares with the reports of the others.
-struct OwnData {
+/// Every kReportInterval: what this member compares with the reports of the others.
+struct LocalDigests {
     std::vector<DigestSample> digests;  // ascending, up to the last state that is durable here
     bool damaged = false;               // its files are
     wire::MemoryShares memory{};
 };
-inline constexpr Millis kReviewRound{500};
+inline constexpr Millis kReportInterval{500};
 
-using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RenewKey, LogDurable,
-                           LogTruncated, LogReportsDelayed, LogShort, HoldDeliveries, DiskFull, LogBegins, LogRead,
+using Input = std::variant<Logged, Inherited, Start, Tick, Submit, Confirm, StepDown, RotateKey, LogDurable,
+                           LogTruncated, LogReportsDelayed, LogSpaceLow, HoldDeliveries, DiskFull, LogBegins, LogRead,
                            HardStateSaved, LinkOpened, DialFailed, LinkClosed, LinkActive, LinkCongested, Packet,
                            SnapshotOpened, SnapshotStreamed, SnapshotProgress, SnapshotInstalled, ElectionMessage,
-                           ElectionLink, ReportReceived, OwnData, HeartbeatReceived, ReportTouches>;
+                           ElectionLink, ReportReceived, LocalDigests, HeartbeatReceived, ReportTouches>;
 
 // --- outputs ---------------------------------------------------------------------------------------------------------
 
@@ -221,7 +221,7 @@ struct CloseLink {
     LinkId link{};
     std::string reason;
 };
-/// Send a notification to each of these voters, with its report (Participant::review()). It replaces an earlier one that could not be sent yet.
+/// Send a notification to each of these voters, with its report (Participant::peer_reports()). It replaces an earlier one that could not be sent yet.
 struct SendNotification {
     std::vector<ServerId> to;
     wire::Notification notification;
@@ -238,7 +238,7 @@ struct SendHeartbeat {
 };
 /// This member must not go on with its data: stop it, and start it without them or not at all.
 struct DistrustData {
-    enum class Cause : std::uint8_t { kOldCopy, kDamage, kOddTree } cause{};
+    enum class Cause : std::uint8_t { kStaleDirectory, kCorruption, kDigestMismatch } cause{};
     std::string why;
 };
 
@@ -269,7 +269,7 @@ struct AnswerPing {
     Zxid zxid;
 };
 /// A packet for the core. From an up-to-date learner: REQUEST, REVALIDATE, PING. From the leader: REVALIDATE, SYNC, and
-/// the PROPOSAL of an error that is in no history (learner/intake.cpp).
+/// the PROPOSAL of an error that is in no history (learner/replication_receiver.cpp).
 struct PacketForCore {
     LinkId link{};
     ServerId from{};

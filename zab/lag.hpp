@@ -5,7 +5,7 @@
 //           and so is no lag.
 // Recent    The peak, which decays at a tenth of the speed of time. This is the hysteresis: a slow disk looks fast
 //           whenever it is idle.
-// Effects   none. Time is an argument, in Replica::lived().
+// Effects   none. Time is an argument, in Replica::uptime().
 #pragma once
 
 #include "base/ids.hpp"

@@ -40,13 +40,13 @@ std::optional<Configuration> Members::committed_in(std::string_view stored) {
     return wire::version_in(text) == Zxid{} ? std::nullopt : std::optional(trusted(text));
 }
 
-bool Members::outdate(std::string_view config_text) const {
+bool Members::supersede(std::string_view config_text) const {
     if (wire::version_in(config_text) >= committed_.version()) return false;
     const auto theirs = Configuration::parse(config_text);
     return !theirs || !theirs->membership.has_quorums_of(committed_.membership);
 }
 
-bool Members::usurped_by(std::string_view config_text) const {
+bool Members::is_stale_sole_voter(std::string_view config_text) const {
     const auto version = wire::version_in(config_text);
     if (committed_.version() == Zxid{} || version <= committed_.version() || version.counter() != 0) return false;
     const auto theirs = Configuration::parse(config_text);

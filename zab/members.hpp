@@ -42,10 +42,10 @@ public:
     [[nodiscard]] std::string stored() const;
 
     /// Whether these are older members with other quorums. A server that goes by them must not lead us.
-    [[nodiscard]] bool outdate(std::string_view config_text) const;
+    [[nodiscard]] bool supersede(std::string_view config_text) const;
     /// Whether these are a sole voter's first members, while ours have a version and other voters. It has forgotten the
     /// ensemble, and gave itself that version.
-    [[nodiscard]] bool usurped_by(std::string_view config_text) const;
+    [[nodiscard]] bool is_stale_sole_voter(std::string_view config_text) const;
 
     /// The members of our file under their first version, with our addresses in place of a wildcard if we know them.
     [[nodiscard]] Configuration first_version(Zxid version) const;

@@ -2,14 +2,14 @@
 
 #include "base/assert.hpp"
 #include "wire/ensemble_key.hpp"
+#include "zab/consistency_check.hpp"
 #include "zab/election/voter.hpp"
-#include "zab/inquiry.hpp"
+#include "zab/failure_detector.hpp"
 #include "zab/leader/early_learners.hpp"
 #include "zab/leader/leader.hpp"
 #include "zab/learner/learner.hpp"
 #include "zab/learner/promise.hpp"
 #include "zab/replica.hpp"
-#include "zab/self_check.hpp"
 #include "zab/unserved_report.hpp"
 
 #include <algorithm>
@@ -43,11 +43,11 @@ struct Participant::Impl {
     void on(const Submit& submit, Outputs& out) { leader->on(now, submit, out); }
     void on(const Confirm& confirm, Outputs& out);
     void on(const StepDown& step_down, Outputs& out);
-    void on(const RenewKey& renew, Outputs& out);
+    void on(const RotateKey& rotate, Outputs& out);
     void on(const LogDurable& durable, Outputs& out);
     void on(const LogTruncated&, Outputs& out);
-    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.lived()); }
-    void on(const LogShort& log, Outputs&) { replica.disk().on(log); }
+    void on(const LogReportsDelayed&, Outputs&) { replica.disk().note_progress(replica.uptime()); }
+    void on(const LogSpaceLow& log, Outputs&) { replica.disk().on(log); }
     void on(const HoldDeliveries& hold, Outputs& out) { replica.on(hold), on_disk(out); }
     void on(const DiskFull& disk, Outputs&) { replica.disk().on(disk); }
     void on(const LogBegins& begins, Outputs&) { replica.on(begins); }
@@ -65,12 +65,14 @@ struct Participant::Impl {
     void on(const SnapshotInstalled& installed, Outputs& out);
     void on(const ElectionMessage& message, Outputs& out);
     void on(const ElectionLink& link, Outputs& out);
-    void on(const ReportReceived& received, Outputs& out) { inquiry.hear(received.from), self_check.on(received, out); }
+    void on(const ReportReceived& received, Outputs& out) {
+        failure_detector.note_activity(received.from), consistency_check.on(received, out);
+    }
     void on(const HeartbeatReceived& received, Outputs& out);
     void on(const ReportTouches& report, Outputs& out) { learner->on(now, report, out); }
-    void on(const OwnData& own, Outputs& out) {
-        self_check.on(now, own, serving, out);
-        inquiry.call_silent_voters(serving && !partitioned(), out);
+    void on(const LocalDigests& own, Outputs& out) {
+        consistency_check.on(now, own, serving, out);
+        failure_detector.probe_silent_voters(serving && !partitioned(), out);
     }
 
     // --- roles ---
@@ -87,13 +89,13 @@ struct Participant::Impl {
     // --- the election port ---
     /// True: the message does not count, because its sender or we went by outdated members.
     bool compare_members(const ElectionMessage& message, Outputs& out);
-    void tell(ServerId server, Outputs& out) const;
+    void notify(ServerId server, Outputs& out) const;
 
     bool alone;
     Replica replica;
     Voter voter{replica};
-    Inquiry inquiry{replica, voter};
-    SelfCheck self_check{replica};
+    FailureDetector failure_detector{replica, voter};
+    ConsistencyCheck consistency_check{replica};
     EarlyLearners early_learners{replica.ticks(replica.options().init_limit)};
     UnservedReport unserved;
     std::optional<Leader> leader;
@@ -115,7 +117,7 @@ void Participant::step(Instant now, const Input& input, std::vector<Output>& out
     auto& self = *impl_;
     ZABD_ASSERT(now >= self.now);
     self.now = now;
-    self.replica.live_until(now);
+    self.replica.advance_uptime(now);
     std::visit([&](const auto& event) { self.on(event, out); }, input);
     if (self.started) self.after_step(out);
     ZABD_ASSERT(self.replica.delivered() <= self.replica.committed());
@@ -142,7 +144,7 @@ void Participant::Impl::on(const Start&, Outputs& out) {
     ZABD_ASSERT(!started);
     started = true;
     confirmed_at = now;
-    self_check.start();
+    consistency_check.start();
     replica.save_members(out);
     if (!alone) return voter.start(now);
     leader.emplace(replica, true, now);
@@ -168,7 +170,7 @@ void Participant::Impl::on(const LogDurable& durable, Outputs& out) {
 }
 
 void Participant::Impl::on(const LogTruncated&, Outputs& out) {
-    replica.disk().finish_rewrite(replica.lived());
+    replica.disk().finish_rewrite(replica.uptime());
     on_disk(out);
 }
 
@@ -255,50 +257,50 @@ void Participant::Impl::on(const StepDown& step_down, Outputs&) {
     if (leader && serving) leader->on(now, step_down);
 }
 
-void Participant::Impl::on(const RenewKey& renew, Outputs& out) {
-    if (leader && serving) leader->on(renew, out);
+void Participant::Impl::on(const RotateKey& rotate, Outputs& out) {
+    if (leader && serving) leader->on(rotate, out);
 }
 
 // --- election --------------------------------------------------------------------------------------------------------
 
 void Participant::Impl::on(const ElectionMessage& message, Outputs& out) {
-    self_check.on(message, out);
-    if (message.stranger) return;
-    inquiry.hear(message.from);
-    if (self_check.distrusts() || compare_members(message, out)) return;
+    consistency_check.on(message, out);
+    if (message.unauthenticated) return;
+    failure_detector.note_activity(message.from);
+    if (consistency_check.distrusts() || compare_members(message, out)) return;
     voter.on(now, message, out);
-    inquiry.on(now, message);
-    if (message.notification.zabd && message.notification.zabd->asks) tell(message.from, out);
+    failure_detector.on(now, message);
+    if (message.notification.zabd && message.notification.zabd->asks) notify(message.from, out);
 }
 
 /// Every notification has its sender's committed members. A learner gets newer ones from its leader instead.
 bool Participant::Impl::compare_members(const ElectionMessage& message, Outputs& out) {
     if (replica.members().fixed()) return false;
-    const auto& said = message.notification;
-    replica.members().note_own_line(said.config);
-    if (voter.corrects(now, said)) tell(message.from, out);
-    if (replica.history().last() != Zxid{} && replica.members().usurped_by(said.config)) return true;
-    const bool stands = said.leader == static_cast<std::int64_t>(message.from);
-    if (stands && voter.looking() && replica.members().outdate(said.config)) return true;
+    const auto& received = message.notification;
+    replica.members().note_own_line(received.config);
+    if (voter.corrects(now, received)) notify(message.from, out);
+    if (replica.history().last() != Zxid{} && replica.members().is_stale_sole_voter(received.config)) return true;
+    const bool stands = received.leader == static_cast<std::int64_t>(message.from);
+    if (stands && voter.looking() && replica.members().supersede(received.config)) return true;
     if (learner || (leader && leader->epoch().established())) return false;
-    auto members = voter.newer_members(said);
+    auto members = voter.newer_members(received);
     if (!members) return false;
     if (leader) end_role(server_name(message.from) + " knows newer members", out);
     voter.learn(now, std::move(*members), out);
     return true;
 }
 
-void Participant::Impl::tell(ServerId server, Outputs& out) const {
-    voter.tell({server}, {.misses_leader = learner && learner->misses_leader()}, out);
+void Participant::Impl::notify(ServerId server, Outputs& out) const {
+    voter.notify({server}, {.misses_leader = learner && learner->misses_leader()}, out);
 }
 
 void Participant::Impl::on(const ElectionLink& link, Outputs& out) {
     if (alone) return;
-    self_check.on(link);
-    inquiry.on(link);
+    consistency_check.on(link);
+    failure_detector.on(link);
     voter.on(now, link, out);
     // A ZooKeeper server with quorum.auth.enableSasl says nothing until it sees whether our first bytes are a login.
-    if (link.up && serving && replica.hard_state().mixed()) tell(link.peer, out);
+    if (link.up && serving && replica.hard_state().mixed()) notify(link.peer, out);
     if (learner && !link.up && link.peer == learner->leader()) learner->on_leader_lost();
 }
 
@@ -315,7 +317,7 @@ void Participant::Impl::on(const Tick&, Outputs& out) {
     if (voter.designation_expires(now) && leader && leader->epoch().number() == 0)
         end_role("no quorum follows this server, which was named to lead", out);
     if (leader || learner) {
-        auto why = leader ? inquiry.check(now, *leader, out) : inquiry.check(now, *learner, out);
+        auto why = leader ? failure_detector.check(now, *leader, out) : failure_detector.check(now, *learner, out);
         if (why) end_role(std::move(*why), out);
     }
     if (voter.abstain_if_late(now, out)) early_learners.refuse(out);
@@ -327,17 +329,17 @@ std::string Participant::Impl::why_not_serving() const {
     ZABD_ASSERT(!serving);
     if (leader) return leader->why_not_serving();
     if (learner) return learner->why_not_serving();
-    return self_check.claim().empty() ? voter.why_no_leader(now) : self_check.claim();
+    return consistency_check.claim().empty() ? voter.why_no_leader(now) : consistency_check.claim();
 }
 
 /// Changes of role that an input has brought about.
 void Participant::Impl::after_step(Outputs& out) {
-    if (voter.follow_members()) inquiry.follow_members();
+    if (voter.update_members()) failure_detector.update_members();
     if (leader && leader->failure()) end_role(*leader->failure(), out);
     if (learner && learner->failure()) end_role(*learner->failure(), out);
     if (!serving && (leader || learner) && voter.election().superseded())
         end_role("a quorum follows another server", out);
-    if (self_check.distrusts() && (!serving || !self_check.claim().empty())) {
+    if (consistency_check.distrusts() && (!serving || !consistency_check.claim().empty())) {
         if (leader || learner) end_role("this server distrusts its data", out);
         voter.withdraw(out);
         return early_learners.refuse(out);
@@ -356,7 +358,7 @@ void Participant::Impl::after_step(Outputs& out) {
 }
 
 void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
-    inquiry.begin(now, winner);
+    failure_detector.begin(now, winner);
     if (winner == replica.options().self) {
         leader.emplace(replica, false, now);
         leader->begin(now, out);
@@ -368,7 +370,7 @@ void Participant::Impl::begin_role(ServerId winner, Outputs& out) {
         early_learners.refuse(out);
         const Promise::Standing standing{.no_history = voter.no_history(),
                                          .forms_new = voter.election().forms_new(),
-                                         .zabd_leader = inquiry.is_zabd(winner)};
+                                         .zabd_leader = failure_detector.is_zabd(winner)};
         learner.emplace(replica, winner, standing, now);
         learner->begin(out);
     }
@@ -430,14 +432,14 @@ std::string Participant::why_not_serving() const {
     return impl_->serving || impl_->alone ? "" : impl_->why_not_serving();
 }
 bool Participant::disk_full() const { return impl_->replica.disk().full(); }
-bool Participant::stays_out() const {
-    return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->self_check.claim().empty());
+bool Participant::diverged() const {
+    return !impl_->serving && (impl_->voter.election().outvoted() || !impl_->consistency_check.claim().empty());
 }
 
 bool Participant::partitioned() const { return impl_->partitioned(); }
-std::set<ServerId> Participant::unheard() const { return impl_->inquiry.unheard(); }
+std::set<ServerId> Participant::unheard() const { return impl_->failure_detector.unheard(); }
 
-Instant Participant::lived() const { return impl_->replica.lived(); }
+Instant Participant::uptime() const { return impl_->replica.uptime(); }
 bool Participant::lagging() const { return impl_->lagging; }
 const Lag& Participant::lag() const { return impl_->replica.lag(); }
 bool Participant::reports_touches() const { return impl_->learner && impl_->learner->reports_touches(); }
@@ -451,9 +453,9 @@ std::optional<ServerId> Participant::leader() const {
 }
 
 const Members& Participant::members() const { return impl_->replica.members(); }
-const MemberReview& Participant::review() const { return impl_->self_check.review(); }
-std::string Participant::why_unable(const Membership& next) const {
-    return impl_->leader->learners().why_unable(impl_->now, next);
+const PeerReports& Participant::peer_reports() const { return impl_->consistency_check.peer_reports(); }
+std::string Participant::why_cannot_reconfigure(const Membership& next) const {
+    return impl_->leader->learners().why_cannot_reconfigure(impl_->now, next);
 }
 std::optional<ServerId> Participant::learner_with_fixed_members() const {
     return impl_->leader->learners().learner_with_fixed_members();
@@ -472,8 +474,8 @@ std::vector<LearnerStatus> Participant::learners() const {
     return impl_->leader ? impl_->leader->learners().statuses() : std::vector<LearnerStatus>{};
 }
 
-std::string Participant::why_key_stays() const {
-    return impl_->serving && impl_->leader ? impl_->leader->learners().why_key_stays()
+std::string Participant::why_cannot_rotate_key() const {
+    return impl_->serving && impl_->leader ? impl_->leader->learners().why_cannot_rotate_key()
                                            : "this server is not the leader";
 }
 bool Participant::can_step_down() const { return impl_->serving && impl_->leader && impl_->leader->can_step_down(); }

@@ -17,8 +17,8 @@
 #include "wire/txn_dialect.hpp"
 #include "zab/events.hpp"
 #include "zab/lag.hpp"
-#include "zab/member_review.hpp"
 #include "zab/members.hpp"
+#include "zab/peer_reports.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -67,7 +67,7 @@ struct Options {
     std::vector<Branch> archived{};  // at the start: see why_behind_archive()
 
     /// How long an elected server and its voters wait for a sign of each other. 0: for init_limit.
-    [[nodiscard]] Millis election_patience() const { return silence * 3 / 2; }
+    [[nodiscard]] Millis election_timeout() const { return silence * 3 / 2; }
     [[nodiscard]] bool alone() const {
         return standalone_enabled && !reconfigurable && membership.voters() == std::set{self} &&
                membership.observers().empty();
@@ -118,15 +118,15 @@ public:
     /// See DiskFull.
     [[nodiscard]] bool disk_full() const;
     /// We do not serve, and our data are worse than stale: the ensemble serves another history.
-    [[nodiscard]] bool stays_out() const;
+    [[nodiscard]] bool diverged() const;
     /// We lead, and have heard a quorum within the last tick.
     [[nodiscard]] bool hears_quorum() const;
     /// We keep our role, but miss our leader or our quorum.
     [[nodiscard]] bool partitioned() const;
     /// Voters that do not answer on the election port, while we serve.
     [[nodiscard]] std::set<ServerId> unheard() const;
-    /// See Replica::lived().
-    [[nodiscard]] Instant lived() const;
+    /// See Replica::uptime().
+    [[nodiscard]] Instant uptime() const;
     /// Our own.
     [[nodiscard]] const Lag& lag() const;
     /// We have lagged by half of sync_limit, and have not served with less since. Clients should not wait for us.
@@ -144,9 +144,9 @@ public:
     /// As History::next().
     [[nodiscard]] const LogRecord* record_after(Zxid zxid) const;
     [[nodiscard]] const Members& members() const;
-    [[nodiscard]] const MemberReview& review() const;
+    [[nodiscard]] const PeerReports& peer_reports() const;
     /// Leader: why these members could not go on now; empty: they could.
-    [[nodiscard]] std::string why_unable(const Membership& next) const;
+    [[nodiscard]] std::string why_cannot_reconfigure(const Membership& next) const;
     /// Leader: a learner that would not follow a change of the members.
     [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
     [[nodiscard]] Zxid zxid_proposed() const;  // last one in our log, durable or not
@@ -160,8 +160,8 @@ public:
     [[nodiscard]] std::vector<LearnerStatus> learners() const;
     /// Leader: there is a follower that could lead after StepDown.
     [[nodiscard]] bool can_step_down() const;
-    /// Why RenewKey would be ignored; empty: it would not.
-    [[nodiscard]] std::string why_key_stays() const;
+    /// Why RotateKey would be ignored; empty: it would not.
+    [[nodiscard]] std::string why_cannot_rotate_key() const;
     /// The log must keep the records after this one: a learner still needs them.
     [[nodiscard]] Zxid log_needed() const;
 

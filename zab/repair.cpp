@@ -10,14 +10,14 @@
 namespace zabd::zab {
 namespace {
 
-bool recovered_from(const Survivor& child, const Survivor& parent) {
+bool recovered_from(const RecoverySource& child, const RecoverySource& parent) {
     const auto& lineage = child.hard_state.lineage;
     if (!lineage.restored()) return child.epoch() > parent.epoch() + kRestoreEpochGap;  // by 0.2.0
     return lineage.first.epoch() > parent.epoch();
 }
 
 /// Zxids of different histories say nothing about each other, unless one was recovered from the other.
-bool are_strangers(const Survivor& one, const Survivor& other) {
+bool unrelated(const RecoverySource& one, const RecoverySource& other) {
     const auto own = identity_of(one.hard_state, one.last), others = identity_of(other.hard_state, other.last);
     const bool siblings = own.ensemble == others.ensemble && own.unused && others.unused;
     return foreign(own, others) && !siblings && !recovered_from(one, other) && !recovered_from(other, one);
@@ -37,18 +37,18 @@ Repair repair_for(const Findings& found) {
 }
 
 /// The current epoch vouches only for a log that has lost nothing.
-Epoch Survivor::epoch() const { return std::max(whole_log ? hard_state.current_epoch : 0, last.epoch()); }
+Epoch RecoverySource::epoch() const { return std::max(log_intact ? hard_state.current_epoch : 0, last.epoch()); }
 
-std::expected<std::size_t, Rivals> best_survivor(std::span<const Survivor> survivors) {
-    ZABD_ASSERT(!survivors.empty());
-    const auto rank = [](const Survivor& one) { return std::tuple(one.whole_tree, one.epoch(), one.last); };
+std::expected<std::size_t, SourceConflict> best_recovery_source(std::span<const RecoverySource> sources) {
+    ZABD_ASSERT(!sources.empty());
+    const auto rank = [](const RecoverySource& one) { return std::tuple(one.tree_intact, one.epoch(), one.last); };
     std::size_t best = 0;
-    for (std::size_t next = 1; next < survivors.size(); ++next) {
-        if (are_strangers(survivors[best], survivors[next])) return std::unexpected(Rivals{best, next, false});
+    for (std::size_t next = 1; next < sources.size(); ++next) {
+        if (unrelated(sources[best], sources[next])) return std::unexpected(SourceConflict{best, next, false});
         for (std::size_t earlier = 0; earlier < next; ++earlier)
-            if (compare(survivors[earlier].branch(), survivors[next].branch()) == Relation::kForked)
-                return std::unexpected(Rivals{earlier, next, true});
-        if (rank(survivors[next]) > rank(survivors[best])) best = next;
+            if (compare(sources[earlier].branch(), sources[next].branch()) == Relation::kForked)
+                return std::unexpected(SourceConflict{earlier, next, true});
+        if (rank(sources[next]) > rank(sources[best])) best = next;
     }
     return best;
 }

@@ -19,7 +19,7 @@ enum class Fault : std::uint8_t {
     kCorrupt,     // a start cannot read the files
     kSuspect,     // a running server has found corruption, which a start may never meet
     kRemoved,     // somebody has removed or replaced files of a running server
-    kDistrusted,  // by the verdict of self_check.hpp, which covers the memory too
+    kDistrusted,  // by the verdict of consistency_check.hpp, which covers the memory too
 };
 
 /// Where everything still is that the server has acknowledged.
@@ -47,27 +47,27 @@ enum class Repair : std::uint8_t {
 [[nodiscard]] Repair repair_for(const Findings& found);
 
 /// What is left of a history in one directory.
-struct Survivor {
+struct RecoverySource {
     HardState hard_state{};  // the default if it is lost
     Zxid last{};
-    Zxid committed{};        // as far as the files show
-    bool whole_tree = true;  // the server had exactly this state, though perhaps not last
-    bool whole_log = true;   // and nothing after it
+    Zxid committed{};         // as far as the files show
+    bool tree_intact = true;  // the server had exactly this state, though perhaps not last
+    bool log_intact = true;   // and nothing after it
 
     [[nodiscard]] Epoch epoch() const;
     [[nodiscard]] Branch branch() const { return {hard_state.timelines, last, committed}; }
 };
 
 /// Two survivors between which only the operator can choose.
-struct Rivals {
+struct SourceConflict {
     std::size_t one = 0;
     std::size_t other = 0;
     bool forked = false;  // else they belong to different ensembles
-    friend bool operator==(const Rivals&, const Rivals&) = default;
+    friend bool operator==(const SourceConflict&, const SourceConflict&) = default;
 };
 
 /// Which one begins the new history. A tree that a server really had comes before one with holes. Then as in an
 /// election: the highest epoch, and within it the highest zxid. Among equals the first. Requires at least one.
-[[nodiscard]] std::expected<std::size_t, Rivals> best_survivor(std::span<const Survivor> survivors);
+[[nodiscard]] std::expected<std::size_t, SourceConflict> best_recovery_source(std::span<const RecoverySource> sources);
 
 }  // namespace zabd::zab

@@ -21,7 +21,7 @@ Replica::Replica(const Options& options, const Recovered& recovered)
 
 HistoryIdentity Replica::identity() const {
     auto identity = identity_of(hard_state_, history_.last());
-    if (!hard_state_.has_history || unfinished()) return identity;
+    if (!hard_state_.has_history || snapshot_incomplete()) return identity;
     // A restart forgets the commits after the checkpoint, but not that of a reconfig.
     const auto reconfig = members_.committed().version();
     const auto committed = reconfig > committed_ && history_.holds(reconfig) ? reconfig : committed_;
@@ -31,8 +31,8 @@ HistoryIdentity Replica::identity() const {
 
 Epoch Replica::epoch_in_votes() const {
     // An unfinished snapshot replaced a history that its sender still has, so nothing is lost: report no epoch.
-    if (unfinished()) return 0;
-    return earned_epoch(identity().branch, hard_state_.current_epoch);
+    if (snapshot_incomplete()) return 0;
+    return effective_epoch(identity().branch, hard_state_.current_epoch);
 }
 
 void Replica::begin_timeline(Zxid first) {
@@ -67,7 +67,7 @@ void Replica::recover(const Logged& logged) {
 Result<void> Replica::append(LogRecord record, Outputs& out) {
     if (auto valid = members_.log(record.zxid, record.txn.view()); !valid) return valid;
     save_members(out);
-    if (settled()) disk_.note_progress(lived_);
+    if (settled()) disk_.note_progress(uptime_);
     save_timelines_for(record.zxid, out);
     if (timelines_unsaved_) {
         held_appends_.push_back({record.zxid, record.txn});
@@ -84,7 +84,7 @@ void Replica::truncate(Zxid up_to, Outputs& out) {
     ZABD_ASSERT(up_to < history_.last());
     ZABD_ASSERT(up_to >= committed_);
     ZABD_ASSERT(held_appends_.empty());
-    if (settled()) disk_.note_progress(lived_);
+    if (settled()) disk_.note_progress(uptime_);
     history_.truncate(up_to);
     reading_ = 0;  // the answer may contain records that are truncated now
     durable_ = std::min(durable_, up_to);
@@ -100,7 +100,7 @@ void Replica::install(Zxid zxid, Outputs& out) {
     ZABD_ASSERT(zxid.epoch() <= hard_state_.accepted_epoch);
     ZABD_ASSERT(held_appends_.empty());
     save_timelines_for(zxid, out);  // the shell installs only after the saves before
-    if (settled()) disk_.note_progress(lived_);
+    if (settled()) disk_.note_progress(uptime_);
     history_.reset(zxid);
     in_flight_ = 0;
     reading_ = 0;
@@ -116,7 +116,7 @@ void Replica::save(const HardState& state, Outputs& out) {
     ZABD_ASSERT(state.accepted_epoch >= hard_state_.accepted_epoch);
     ZABD_ASSERT(state.current_epoch >= hard_state_.current_epoch);
     ZABD_ASSERT(state.current_epoch <= state.accepted_epoch);
-    if (settled()) disk_.note_progress(lived_);
+    if (settled()) disk_.note_progress(uptime_);
     timelines_unsaved_ = timelines_unsaved_ || state.timelines != hard_state_.timelines;
     hard_state_ = state;
     disk_.begin_save();
@@ -211,18 +211,18 @@ void Replica::on(const LogDurable& durable) {
     ZABD_ASSERT(durable.up_to <= history_.last());
     if (durable.up_to <= durable_) return;
     durable_ = durable.up_to;
-    disk_.note_progress(lived_);
+    disk_.note_progress(uptime_);
 }
 
 void Replica::on(const HardStateSaved&, Outputs& out) {
-    disk_.finish_save(lived_);
+    disk_.finish_save(uptime_);
     if (disk_.saving()) return;
     timelines_unsaved_ = false;
     for (auto& append : std::exchange(held_appends_, {})) out.emplace_back(std::move(append));
 }
 
 void Replica::on(const SnapshotInstalled& installed) {
-    disk_.finish_rewrite(lived_);
+    disk_.finish_rewrite(uptime_);
     durable_ = std::max(durable_, std::min(installed.zxid, history_.last()));
 }
 

@@ -47,8 +47,8 @@ public:
     [[nodiscard]] Millis ticks(int count) const { return options_.tick * count; }
     /// How long this process has been running, but for pauses: when it was stopped or starved itself, the others have
     /// not been silent, and its disk has not been slow.
-    [[nodiscard]] Instant lived() const { return lived_; }
-    void live_until(Instant now) { lived_ += std::min(now - std::exchange(now_, now), kPauseMin); }
+    [[nodiscard]] Instant uptime() const { return uptime_; }
+    void advance_uptime(Instant now) { uptime_ += std::min(now - std::exchange(now_, now), kPauseMin); }
     /// Of our history as it is now; see ensemble_id.hpp.
     [[nodiscard]] HistoryIdentity identity() const;
     /// With the last zxid, it ranks our history in elections and promises.
@@ -69,17 +69,17 @@ public:
 
     /// No write to the disk is pending.
     [[nodiscard]] bool settled() const { return !disk_.rewriting() && durable_ == history_.last() && !disk_.saving(); }
-    /// How long the disk has made no progress although writes are pending, in lived().
-    [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : lived_ - disk_.progress_at(); }
+    /// How long the disk has made no progress although writes are pending, in uptime().
+    [[nodiscard]] Millis stalled() const { return settled() ? Millis(0) : uptime_ - disk_.progress_at(); }
     [[nodiscard]] const Lag& lag() const { return lag_; }
     /// Too far to begin serving. Twice as far ends a role.
     [[nodiscard]] bool lags_far() const { return lag_.current() > ticks(options_.sync_limit) / 2; }
     /// At every tick. See Lag::Progress.
-    void measure_lag(Zxid committed, Zxid finished) { lag_.measure(lived_, {committed, finished, stalled()}); }
+    void measure_lag(Zxid committed, Zxid finished) { lag_.measure(uptime_, {committed, finished, stalled()}); }
     /// "our disk has not finished a write for 1200 ms", or the like.
     [[nodiscard, gnu::cold]] std::string lag_text() const;
     /// We hold a fuzzy snapshot without all the records that make it consistent.
-    [[nodiscard]] bool unfinished() const { return history_.last() < hard_state_.fuzzy_until; }
+    [[nodiscard]] bool snapshot_incomplete() const { return history_.last() < hard_state_.fuzzy_until; }
     [[nodiscard]] const DiskState& disk() const { return disk_; }
     [[nodiscard]] DiskState& disk() { return disk_; }  // for the shell's reports. Writes begin in this class
 
@@ -142,7 +142,7 @@ private:
     Members members_;
     std::optional<std::uint64_t> revision_saved_;  // of the members
     Instant now_{};
-    Instant lived_{};
+    Instant uptime_{};
     Zxid durable_;
     Zxid committed_;
     Zxid delivered_;

@@ -37,7 +37,7 @@ bool was_standalone(const server::StoredState& stored) {
     return stored.hard_state && stored.hard_state->accepted_epoch == 0;
 }
 
-std::string rivals_text(const zab::Rivals& rivals, std::span<const zab::Survivor> all,
+std::string rivals_text(const zab::SourceConflict& rivals, std::span<const zab::RecoverySource> all,
                         std::span<const fs::path> places) {
     const auto one = places[rivals.one].string(), other = places[rivals.other].string();
     if (!rivals.forked)
@@ -130,10 +130,10 @@ Result<bool> Survivors::consider(const storage::DataPlace& place, server::Stored
     candidates_.push_back({.hard_state = hard,
                            .last = zxid,
                            .committed = hard.provisional ? Zxid{} : stored.checkpointed,
-                           .whole_tree = stored.whole_tree,
-                           .whole_log = stored.losses.empty()});
+                           .tree_intact = stored.tree_intact,
+                           .log_intact = stored.losses.empty()});
     places_.push_back(place.root);
-    const auto best = zab::best_survivor(candidates_);  // at each one, so that only two states are in memory
+    const auto best = zab::best_recovery_source(candidates_);  // at each one, so that only two states are in memory
     if (!best) return failure(ErrorKind::kBadConfig, rivals_text(best.error(), candidates_, places_));
     const auto id = zab::lineage_of(hard, zxid).id;
     note(place,
@@ -158,7 +158,7 @@ std::string Survivors::plan() const {
         "- All sessions end, and their ephemerals and locks are gone: sessions={}.\n"
         "{}",
         findings_, best_place_.string(), targets,
-        best_.whole_tree ? "" : "- Its tree has holes, as said above. A backup may be the better choice.\n",
+        best_.tree_intact ? "" : "- Its tree has holes, as said above. A backup may be the better choice.\n",
         hex(best_.state->zxid()), best_.state->sessions().size(),
         was_standalone(best_) ? "" : "- The other members must stay stopped until their directories are empty.\n");
 }

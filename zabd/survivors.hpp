@@ -40,7 +40,7 @@ private:
     std::vector<storage::DataPlace> targets_;
     std::optional<Error> irreplaceable_;  // the damage of a directory that would otherwise be a target
     std::string findings_;
-    std::vector<zab::Survivor> candidates_;
+    std::vector<zab::RecoverySource> candidates_;
     std::vector<std::filesystem::path> places_;  // of the candidates
     server::StoredState best_;
     std::filesystem::path best_place_;

@@ -13,11 +13,11 @@ namespace {
 
 boost::asio::awaitable<http::Response> renew_key(Services& services, Call call) {
     Parameters(call.request).finish();
-    core::RenewKey renew;
+    core::RotateKey renew;
     if (::RAND_priv_bytes(renew.random.data(), kClusterSecretBytes) != 1)
         co_return error_reply(500, "Failed", "the system has no random numbers");
     auto query = [renew](server::QueryContext& context) {
-        auto obstacle = context.core().why_key_stays();
+        auto obstacle = context.core().why_cannot_rotate_key();
         if (obstacle.empty()) context.give(renew);
         return obstacle;
     };

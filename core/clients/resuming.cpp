@@ -53,7 +53,7 @@ void Resuming::take_up_waiting(Outputs& out) {
 
 void Resuming::time_passed(Outputs& out) {
     const bool evicted = core_.pipeline.residence() != Residence::kInMemory;
-    const bool unreadable = evicted || core_.zab().stays_out();
+    const bool unreadable = evicted || core_.zab().diverged();
     if (availability_.read_only().active() && unreadable) {
         end_read_only(out);
         out.items.emplace_back(Event{Event::Kind::kRole, SessionId::kNone, core_.zxid_applied(),

@@ -38,18 +38,18 @@ void ElectionMessages::send(const zab::SendHeartbeat& send, Outputs& out) {
 
 void ElectionMessages::send_frame(ServerId to, std::string_view notification, Outputs& out) const {
     const auto begin = out.bytes.size();
-    out.bytes.append(notification).append(wire::report_trailer(core_.zab().review().report_for(to)));
+    out.bytes.append(notification).append(wire::report_trailer(core_.zab().peer_reports().report_for(to)));
     out.items.emplace_back(SendElection{to, begin, out.bytes.size() - begin, notification.empty()});
 }
 
 void ElectionMessages::review_if_due(Outputs& out) {
     if (core_.pipeline.alone() || core_.now.monotonic < review_at_) return;
-    review_at_ = core_.now.monotonic + zab::kReviewRound;
+    review_at_ = core_.now.monotonic + zab::kReportInterval;
     // The others remember this state, and take a member that restarts with less for a stale copy.
     const auto durable = core_.pipeline.durable_state();
     const auto& samples = core_.pipeline.machine().digests().samples();
     const auto end = std::ranges::upper_bound(samples, durable.zxid, {}, &DigestSample::zxid);
-    zab::OwnData own{{samples.begin(), end}, damaged_, core_.pipeline.proposer().state_room().shares()};
+    zab::LocalDigests own{{samples.begin(), end}, damaged_, core_.pipeline.proposer().state_room().shares()};
     own.digests.push_back(durable);
     core_.pipeline.step_zab(own, out);
 }

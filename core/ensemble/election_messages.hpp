@@ -2,7 +2,7 @@
 //
 // Frames    a frame holds a heartbeat, a notification, a report, or a notification and then a report. Each notification
 //           that is sent has a report. Of a frame that is received, zab gets the report first.
-// Own data  once in each zab::kReviewRound zab gets this server's digests, which it reports and compares with those of
+// Own data  once in each zab::kReportInterval zab gets this server's digests, which it reports and compares with those of
 //           the others. A standalone server has nobody to compare with.
 // Errors    a notification that does not decode is ignored. One from a ZooKeeper that is too old gives an event.
 #pragma once

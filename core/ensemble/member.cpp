@@ -134,7 +134,7 @@ AttachmentsSeen Member::begin_serving(Outputs& out) {
     ZABD_ASSERT(window().writes() == 0);  // those of an earlier role are in the history by now, or lost
     const auto seen = role_.begin_serving();
     if (!core_.pipeline.alone()) core_.pipeline.set_config(core_.now.wall);
-    lived_ = core_.zab().lived();  // this may be within a tick, whose time has passed before
+    lived_ = core_.zab().uptime();  // this may be within a tick, whose time has passed before
     if (leads()) sessions_.begin_leading(core_.pipeline.sessions());
     if (seen != AttachmentsSeen::kAll) own_sessions_.clear();
     report_ages(out);
@@ -173,7 +173,7 @@ Millis Member::time_passed(Outputs& out) {
         report_at_ = core_.now.monotonic + core_.options.tick / 2;
         core_.pipeline.step_zab(zab::ReportTouches{own_sessions_.take_report()}, out);
     }
-    const auto lived = zab.lived() - std::exchange(lived_, zab.lived());
+    const auto lived = zab.uptime() - std::exchange(lived_, zab.uptime());
     if (lived == Millis(0) || !sessions_age()) return Millis(0);
     sessions_.advance_clock(lived);
     return lived;

@@ -157,7 +157,7 @@ private:
     Peers peers_;
     SharedSessions sessions_;
     OwnSessions own_sessions_;
-    Instant lived_{};      // zab::Participant::lived(), up to which the session clock is advanced
+    Instant lived_{};      // zab::Participant::uptime(), up to which the session clock is advanced
     Instant report_at_{};  // when the next report of own_sessions_ is due
     Attachments attachments_;
     Syncs syncs_;

@@ -117,7 +117,7 @@ std::expected<zab::Configuration, ReconfigRefusal> next_members(const CoreContex
     if (auto why = why_ports_collide(core, next->lines); !why.empty()) return refuse(kBadArguments, std::move(why));
     if (next->membership.voters().size() < core.options.voters_min)
         return refuse(kBadArguments, "a single participant needs standaloneEnabled=false");
-    if (const auto why = zab.why_unable(next->membership); !why.empty())
+    if (const auto why = zab.why_cannot_reconfigure(next->membership); !why.empty())
         return refuse(kNewConfigNoQuorum, "the new members would have no quorum: " + why);
     return std::move(*next);
 }
@@ -146,7 +146,7 @@ bool Reconfigs::propose(LinkId origin, const Asker& asker, std::string_view body
                        .identities = {asker.identities.begin(), asker.identities.end()},
                        .body = std::string(body),
                        .unanswered = std::move(servers),
-                       .deadline = core_.zab().lived() + kCheckTimeout};
+                       .deadline = core_.zab().uptime() + kCheckTimeout};
     core_.pipeline.pause_proposals(true);
     return false;
 }

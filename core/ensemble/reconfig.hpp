@@ -34,7 +34,7 @@ public:
     bool propose(LinkId origin, const Asker& asker, std::string_view body, Outputs& out);
     void on(const LineChecked& checked);
     [[nodiscard]] bool is_checked() const {
-        return waiting_ && (waiting_->unanswered.empty() || core_.zab().lived() >= waiting_->deadline) &&
+        return waiting_ && (waiting_->unanswered.empty() || core_.zab().uptime() >= waiting_->deadline) &&
                core_.pipeline.proposer().may_prepare();
     }
     /// Requires is_checked(), and that zab accepts proposals. Returns the request's origin.

@@ -36,8 +36,8 @@ void Repairs::note(zab::Fault fault, std::string why) {
 void Repairs::note(const core::DistrustData& verdict, bool fits_twice) {
     using enum core::DistrustData::Cause;
     note(zab::Fault::kDistrusted, verdict.why);
-    if (verdict.cause != kOldCopy) last_at_ = instant_of(std::chrono::steady_clock::now());
-    tree_is_odd_ = verdict.cause == kOddTree && fits_twice;
+    if (verdict.cause != kStaleDirectory) last_at_ = instant_of(std::chrono::steady_clock::now());
+    tree_is_odd_ = verdict.cause == kDigestMismatch && fits_twice;
 }
 
 Result<void> Repairs::carry_out(const Config& config, const std::optional<Memory>& memory) {

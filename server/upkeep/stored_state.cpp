@@ -124,7 +124,7 @@ Result<StoredState> read_stored_state(const storage::DataPlace& place) {
                        .hard_state = remains.hard_state,
                        .checkpointed = checkpoint->zxid(),
                        .fits_format = remains.identity && remains.identity == log->identity(),
-                       .whole_tree = checkpoint->whole(),
+                       .tree_intact = checkpoint->whole(),
                        .losses = checkpoint->losses()};
     auto recovered = checkpoint->finish();
     if (!recovered) return std::unexpected(recovered.error());

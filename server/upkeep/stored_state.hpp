@@ -21,7 +21,7 @@ struct StoredState {
     Result<HardState> hard_state{};
     Zxid checkpointed{};
     bool fits_format = false;           // the file `format` is whole, and names log and checkpoint as its own
-    bool whole_tree = true;             // the server had exactly this state, though perhaps not last
+    bool tree_intact = true;            // the server had exactly this state, though perhaps not last
     std::vector<std::string> losses{};  // for the operator. Empty: the state is all that the server had
 
     /// False if the server was empty, or was still receiving the state from a leader.

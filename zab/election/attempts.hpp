@@ -14,7 +14,7 @@
 
 namespace zabd::zab {
 
-class Attempts {
+class ElectionBackoff {
 public:
     static constexpr Millis kPauseFirst{50};
     static constexpr Millis kPauseMax{800};

@@ -18,36 +18,36 @@
 
 namespace zabd::zab {
 
-class Backing {
+class WinnerSupport {
 public:
-    static constexpr Millis kAskEvery{200};
+    static constexpr Millis kPollInterval{200};
 
-    /// `patience`: how long an answer counts, and how long the first one may take.
-    explicit Backing(Millis patience) : patience_(patience) {}
+    /// `timeout`: how long an answer counts, and how long the first one may take.
+    explicit WinnerSupport(Millis timeout) : timeout_(timeout) {}
 
     /// What another server says about itself, at any time.
     void on(Instant now, const ElectionMessage& message);
     /// Our election has ended.
     void begin(Instant now, ServerId winner, std::int64_t round);
 
-    /// Whether to ask now. True at most every kAskEvery.
+    /// Whether to ask now. True at most every kPollInterval.
     [[nodiscard]] bool asks(Instant now);
     /// The others have had the time to answer.
-    [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > patience_; }
-    [[nodiscard]] std::set<ServerId> backers(Instant now) const;
+    [[nodiscard]] bool due(Instant now) const { return now - begun_at_ > timeout_; }
+    [[nodiscard]] std::set<ServerId> supporters(Instant now) const;
     /// By its last message.
     [[nodiscard]] bool is_zabd(ServerId server) const;
 
 private:
-    struct Said {
+    struct LastMessage {
         Instant at{};
         bool zabd = false;
         bool decided = false;  // it follows or leads
         std::int64_t leader = 0;
         std::int64_t round = 0;
     };
-    Millis patience_;
-    std::map<ServerId, Said> said_;
+    Millis timeout_;
+    std::map<ServerId, LastMessage> last_messages_;
     ServerId winner_{};
     std::int64_t round_ = 0;
     Instant begun_at_{};

@@ -12,24 +12,24 @@ namespace {
 using wire::Notification;
 using wire::PeerState;
 
-constexpr Millis kBetterVotes{200};     // to wait for a better vote, from the last one on
+constexpr Millis kFinalizeWait{200};    // to wait for a better vote, from the last one on
 constexpr Millis kSuccessorTime{1000};  // for our successor to be heard and elected
 constexpr Millis kSendPauseFirst{200};
 constexpr Millis kSendPauseMax{400};
-constexpr Millis kVoteLasts{1000};  // of a zabd server, which repeats it more often
-static_assert(2 * kSendPauseMax < kVoteLasts && kVoteLasts < NewEnsemble::kAbsence);
+constexpr Millis kVoteLifetime{1000};  // of a zabd server, which repeats it more often
+static_assert(2 * kSendPauseMax < kVoteLifetime && kVoteLifetime < Bootstrap::kAbsence);
 
 std::int64_t number(ServerId server) { return static_cast<std::int64_t>(server); }
 
 /// 0 if the epoch is out of range.
-Epoch epoch_in(const Notification& said) {
-    return said.epoch > 0 && said.epoch < kEpochMax ? static_cast<Epoch>(said.epoch) : 0;
+Epoch epoch_in(const Notification& received) {
+    return received.epoch > 0 && received.epoch < kEpochMax ? static_cast<Epoch>(received.epoch) : 0;
 }
 
 /// A leader that no quorum has followed yet still does. Without us it may never have one.
-bool wants_votes(const Notification& said) {
-    return said.state == PeerState::kLooking ||
-           (said.state == PeerState::kLeading && said.zabd && !said.zabd->established);
+bool wants_votes(const Notification& received) {
+    return received.state == PeerState::kLooking ||
+           (received.state == PeerState::kLeading && received.zabd && !received.zabd->established);
 }
 
 }  // namespace
@@ -40,9 +40,9 @@ Election::Election(ServerId self, Membership membership, std::string config_text
       membership_(std::move(membership)),
       config_text_(std::move(config_text)),
       may_form_(may_form_ensemble),
-      new_ensemble_(self_, membership_),
-      attendance_(self_, membership_, new_ensemble_),
-      kin_(self_, new_ensemble_, std::move(archived)),
+      bootstrap_(self_, membership_),
+      availability_(self_, membership_, bootstrap_),
+      peer_timelines_(self_, bootstrap_, std::move(archived)),
       ranking_(membership_) {}
 
 // --- a round ---------------------------------------------------------------------------------------------------------
@@ -51,13 +51,13 @@ void Election::begin(Instant now, const Begin& own, std::vector<Output>& out) {
     part_ = Part::kTakes;
     state_ = PeerState::kLooking;
     ranking_.begin(now);
-    ranking_.note(self_, {.has_room = !own.disk_full, .priority = own.priority});
+    ranking_.note(self_, {.has_disk_space = !own.disk_full, .priority = own.priority});
     established_ = false;
     tally_.begin_round();
     standing_ = own.zxid ? Standing::kHistory : Standing::kNone;
     disk_is_new_ = !own.zxid && own.disk_is_new;
-    kin_.begin(own.identity, own.current_epoch, own.zxid.value_or(Zxid{}) != Zxid{});
-    new_ensemble_.begin(now);
+    peer_timelines_.begin(own.identity, own.current_epoch, own.zxid.value_or(Zxid{}) != Zxid{});
+    bootstrap_.begin(now);
     decide_at_.reset();
     successor_.reset();
     own_ = {};
@@ -105,41 +105,42 @@ void Election::abstain(std::vector<Output>& out) {
 }
 
 void Election::on(Instant now, const ElectionMessage& message, std::vector<Output>& out) {
-    attendance_.hear(message.from);
-    const auto& said = message.notification;
-    const auto extension = said.zabd.value_or(wire::NotificationExtension{});
+    availability_.note_activity(message.from);
+    const auto& received = message.notification;
+    const auto extension = received.zabd.value_or(wire::NotificationExtension{});
     if (membership_.votes(message.from))
-        ranking_.note(message.from, {.has_room = !extension.disk_full, .priority = extension.priority});
-    if (said.state == PeerState::kLooking && said.leader == wire::kNoVote && membership_.votes(message.from)) {
-        attendance_.note_abstains(message.from);
+        ranking_.note(message.from, {.has_disk_space = !extension.disk_full, .priority = extension.priority});
+    if (received.state == PeerState::kLooking && received.leader == wire::kNoVote && membership_.votes(message.from)) {
+        availability_.note_abstains(message.from);
         tally_.withdraw(message.from);
         return look_for_quorum(now);  // no answer: two voters that abstain would answer each other for ever
     }
     if (part_ != Part::kLeft) answer(message, out);
     if (!admissible(message)) {
-        if (membership_.votes(message.from)) attendance_.note_astray(message.from);
+        if (membership_.votes(message.from)) availability_.note_misconfigured(message.from);
         return;
     }
     if (part_ != Part::kTakes) return;
-    if (wants_votes(said)) tally_.note_looking(message.from, said);
-    new_ensemble_.on(now, message);
-    const bool stands = takes_part() && said.state == PeerState::kLooking && said.leader == number(message.from);
-    if (kin_.foreign(message.from) || (stands && !kin_.may_elect(vote_of(said), own_)))
-        kin_.report(now, message.from, out);
+    if (wants_votes(received)) tally_.note_looking(message.from, received);
+    bootstrap_.on(now, message);
+    const bool stands =
+        takes_part() && received.state == PeerState::kLooking && received.leader == number(message.from);
+    if (peer_timelines_.foreign(message.from) || (stands && !peer_timelines_.may_elect(vote_of(received), own_)))
+        peer_timelines_.report(now, message.from, out);
     if (!looking()) return check_superseded(message);
-    const bool leads = said.state == PeerState::kLeading && said.leader == number(message.from);
+    const bool leads = received.state == PeerState::kLeading && received.leader == number(message.from);
     if (leads && reconfigurable_) {
-        if (!membership_.may_lead(self_) && kin_.may_lead(message.from)) return decide(vote_of(said));
+        if (!membership_.may_lead(self_) && peer_timelines_.may_lead(message.from)) return decide(vote_of(received));
         // Its quorum may not be enough without us.
-        tally_.note_settled(message.from, {vote_of(said), said.round, said.state});
+        tally_.note_settled(message.from, {vote_of(received), received.round, received.state});
     }
     update_standing(now, out);
-    if (wants_votes(said)) {
+    if (wants_votes(received)) {
         if (takes_part()) handle_looking(now, message, out);
         reconsider(now, out);
         look_for_quorum(now);
-    } else if (said.state != PeerState::kObserving) {
-        handle_settled(message.from, {vote_of(said), said.round, said.state});
+    } else if (received.state != PeerState::kObserving) {
+        handle_settled(message.from, {vote_of(received), received.round, received.state});
     }
 }
 
@@ -152,14 +153,14 @@ bool Election::admissible(const ElectionMessage& message) const {
 void Election::handle_looking(Instant now, const ElectionMessage& message, std::vector<Output>& out) {
     ZABD_ASSERT(looking());
     ZABD_ASSERT(takes_part());
-    const auto& said = message.notification;
-    if (said.round < tally_.round()) return;
-    const bool newer_round = said.round > tally_.round();
+    const auto& received = message.notification;
+    if (received.round < tally_.round()) return;
+    const bool newer_round = received.round > tally_.round();
     if (newer_round) {
-        tally_.join_round(said.round);
+        tally_.join_round(received.round);
         vote_ = own_;
     }
-    if (said.zxid != -1) tally_.count(message.from, {vote_of(said), said.round, PeerState::kLooking});
+    if (received.zxid != -1) tally_.count(message.from, {vote_of(received), received.round, PeerState::kLooking});
     if (newer_round) change_vote(now, best_vote(), out);
 }
 
@@ -187,7 +188,7 @@ Vote Election::best_vote() const {
     for (const auto& [from, heard] : tally_.votes()) {
         if (successor_ && from == self_) continue;  // our vote from before we heard our successor
         if (heard.state != PeerState::kLooking || !ranking_.beats(heard.vote, best)) continue;
-        if (!kin_.may_elect(heard.vote, own_)) continue;
+        if (!peer_timelines_.may_elect(heard.vote, own_)) continue;
         const auto leader = *server_id(heard.vote.leader);
         if (leader == self_ || (tally_.looked_in(leader) == tally_.round() && !refused(leader))) best = heard.vote;
     }
@@ -198,10 +199,11 @@ Vote Election::best_vote() const {
 bool Election::refused(ServerId candidate) const {
     std::set voters{self_};
     for (const auto& [voter, heard] : tally_.votes()) voters.insert(voter);
-    if (std::erase_if(voters, [&](ServerId voter) { return kin_.refuses(voter, candidate); }) == 0) return false;
+    if (std::erase_if(voters, [&](ServerId voter) { return peer_timelines_.refuses(voter, candidate); }) == 0)
+        return false;
     if (!voters.contains(self_)) return true;
     // The promise of a voter without a history counts only if all voters give theirs.
-    std::erase_if(voters, [&](ServerId voter) { return kin_.branch_of(voter) == nullptr; });
+    std::erase_if(voters, [&](ServerId voter) { return peer_timelines_.branch_of(voter) == nullptr; });
     return !membership_.has_quorum(voters);
 }
 
@@ -220,15 +222,15 @@ void Election::handle_settled(ServerId from, const PeerVote& peer) {
 /// Do a quorum and the leader itself agree with this voter?
 bool Election::quorum_agrees(Tally::Among among, const PeerVote& peer) const {
     return membership_.has_quorum(tally_.agreeing(among, peer)) && leader_agrees(among, peer) &&
-           kin_.may_lead(*server_id(peer.vote.leader));
+           peer_timelines_.may_lead(*server_id(peer.vote.leader));
 }
 
 /// The server that we elected may have been too late, so that a quorum follows another one.
 void Election::check_superseded(const ElectionMessage& message) {
     ZABD_ASSERT(!looking());
-    const auto& said = message.notification;
-    if (said.state != PeerState::kFollowing && said.state != PeerState::kLeading) return;
-    const PeerVote peer{vote_of(said), said.round, said.state};
+    const auto& received = message.notification;
+    if (received.state != PeerState::kFollowing && received.state != PeerState::kLeading) return;
+    const PeerVote peer{vote_of(received), received.round, received.state};
     tally_.note_settled(message.from, peer);
     const bool another = peer.vote.leader != vote_.leader && peer.vote.leader != number(self_);
     if (another && quorum_agrees(Tally::Among::kSettled, peer)) superseded_ = true;
@@ -244,15 +246,15 @@ bool Election::leader_agrees(Tally::Among among, const PeerVote& peer) const {
 // --- without a history -----------------------------------------------------------------------------------------------
 
 void Election::update_standing(Instant now, std::vector<Output>& out) {
-    using enum NewEnsemble::Verdict;
+    using enum Bootstrap::Verdict;
     if (standing_ == Standing::kHistory || !looking() || !membership_.votes(self_)) return;
     if (standing_ == Standing::kNew) {
-        if (new_ensemble_.history_exists()) set_standing(now, Standing::kNone, out);
+        if (bootstrap_.history_exists()) set_standing(now, Standing::kNone, out);
         return;
     }
-    const auto verdict = new_ensemble_.judge(now, attendance_.unreachable(), disk_is_new_ && may_form_);
+    const auto verdict = bootstrap_.judge(now, availability_.unreachable(), disk_is_new_ && may_form_);
     if (verdict == kNew || verdict == kAssumedNew) {
-        if (verdict == kAssumedNew) out.emplace_back(attendance_.assumption(now));
+        if (verdict == kAssumedNew) out.emplace_back(availability_.assumption(now));
         set_standing(now, Standing::kNew, out);
     } else if (const auto standing =
                    verdict == kSupport && may_form_ && own_.epoch == 0 ? Standing::kSupports : Standing::kNone;
@@ -272,10 +274,10 @@ void Election::set_standing(Instant now, Standing standing, std::vector<Output>&
     own_.zxid = standing == Standing::kNew ? 0 : -1;
     change_vote(now, own_, out);
     if (!takes_part()) return;
-    for (const auto& [voter, message] : new_ensemble_.messages()) {
-        const auto& said = message.notification;
-        if (said.state != PeerState::kLooking || said.zxid == -1) continue;
-        if (standing == Standing::kNew) epoch_reported_ = std::max(epoch_reported_, epoch_in(said));
+    for (const auto& [voter, message] : bootstrap_.messages()) {
+        const auto& received = message.notification;
+        if (received.state != PeerState::kLooking || received.zxid == -1) continue;
+        if (standing == Standing::kNew) epoch_reported_ = std::max(epoch_reported_, epoch_in(received));
         handle_looking(now, message, out);
     }
     reconsider(now, out);
@@ -291,22 +293,23 @@ void Election::change_vote(Instant now, const Vote& vote, std::vector<Output>& o
     ZABD_ASSERT(looking());  // a decision stands until the next round
     vote_ = vote;
     if (counted()) tally_.count(self_, {vote_, tally_.round(), PeerState::kLooking});
-    if (decide_at_) decide_at_ = now + kBetterVotes;
+    if (decide_at_) decide_at_ = now + kFinalizeWait;
     send_to_all(out);
 }
 
 void Election::look_for_quorum(Instant now) {
     if (!looking() || part_ != Part::kTakes) return;
     auto servers = tally_.voters_for(vote_);
-    if (vote_.leader == number(self_) && (standing_ == Standing::kSupports || !kin_.may_lead(self_))) servers.clear();
+    if (vote_.leader == number(self_) && (standing_ == Standing::kSupports || !peer_timelines_.may_lead(self_)))
+        servers.clear();
     if (!membership_.has_quorum(servers)) return decide_at_.reset();
     if (all_heard()) return decide(vote_);
-    if (!decide_at_) decide_at_ = now + kBetterVotes;
+    if (!decide_at_) decide_at_ = now + kFinalizeWait;
 }
 
 bool Election::all_heard() const {
     return std::ranges::all_of(membership_.voters(), [&](ServerId voter) {
-        return voter == self_ || tally_.votes().contains(voter) || attendance_.excused(voter);
+        return voter == self_ || tally_.votes().contains(voter) || availability_.unavailable(voter);
     });
 }
 
@@ -331,11 +334,11 @@ std::optional<ServerId> Election::winner() const {
 
 void Election::on(Instant now, const ElectionLink& link, std::vector<Output>& out) {
     if (link.up) {
-        const bool back = attendance_.link_up(link.peer);
+        const bool back = availability_.link_up(link.peer);
         // What we sent last may have been lost with the old link.
         if (back && looking()) out.emplace_back(SendNotification{{link.peer}, notification()});
     } else {
-        attendance_.link_down(link.peer);
+        availability_.link_down(link.peer);
         if (successor_ && successor_->server == link.peer) drop_successor(now, out);
         look_for_quorum(now);
     }
@@ -358,9 +361,9 @@ void Election::tick(Instant now, std::vector<Output>& out) {
 /// Else we might stay with a candidate that died before the others heard it, and that they will never vote for.
 void Election::forget_silent_voters(Instant now, std::vector<Output>& out) {
     bool forgotten = false;
-    for (const auto voter : tally_.lookers()) {
-        const bool zabd = new_ensemble_.messages().at(voter).notification.zabd.has_value();
-        if (!zabd || new_ensemble_.silent_for(now, voter) <= kVoteLasts) continue;
+    for (const auto voter : tally_.candidates()) {
+        const bool zabd = bootstrap_.messages().at(voter).notification.zabd.has_value();
+        if (!zabd || bootstrap_.silent_for(now, voter) <= kVoteLifetime) continue;
         tally_.forget(voter);
         forgotten = true;
     }
@@ -370,16 +373,16 @@ void Election::forget_silent_voters(Instant now, std::vector<Output>& out) {
 // --- what we send ----------------------------------------------------------------------------------------------------
 
 void Election::answer(const ElectionMessage& message, std::vector<Output>& out) const {
-    const auto& said = message.notification;
+    const auto& received = message.notification;
     // Observers do not answer: their vote counts nowhere, and two observers would answer each other for ever.
-    if (said.state != PeerState::kLooking || !membership_.votes(self_)) return;
+    if (received.state != PeerState::kLooking || !membership_.votes(self_)) return;
     const bool outsider = !membership_.votes(message.from);
-    const bool behind = looking() && said.round < tally_.round();
+    const bool behind = looking() && received.round < tally_.round();
     // When we sent our vote, this voter may still have been following a leader and ignored it. It must hear us in this
     // round even if it agrees with us, or it would wait for our vote.
-    const bool first = admissible(message) && tally_.looked_in(message.from) != said.round;
-    const bool unaware = looking() && said.round == tally_.round() && takes_part() && said.zxid != -1 &&
-                         (first || ranking_.beats(vote_, vote_of(said)));
+    const bool first = admissible(message) && tally_.looked_in(message.from) != received.round;
+    const bool unaware = looking() && received.round == tally_.round() && takes_part() && received.zxid != -1 &&
+                         (first || ranking_.beats(vote_, vote_of(received)));
     const bool asks = !looking();
     if (outsider || behind || unaware || asks) out.emplace_back(SendNotification{{message.from}, notification()});
 }
@@ -390,7 +393,7 @@ void Election::send_to_all(std::vector<Output>& out) const {
 }
 
 Notification Election::notification() const {
-    const auto merit = ranking_.merit_of(self_);
+    const auto preference = ranking_.preference_of(self_);
     return {.state = state_,
             .leader = vote_.leader,
             .zxid = vote_.zxid,
@@ -398,24 +401,24 @@ Notification Election::notification() const {
             .epoch = vote_.epoch,
             .version = 2,
             .config = config_text_,
-            .zabd = wire::NotificationExtension{.ensemble = kin_.identity().ensemble,
+            .zabd = wire::NotificationExtension{.ensemble = peer_timelines_.identity().ensemble,
                                                 .established = established_,
-                                                .disk_full = !merit.has_room,
-                                                .priority = merit.priority,
-                                                .history = kin_.identity().history,
-                                                .branch = kin_.identity().branch}};
+                                                .disk_full = !preference.has_disk_space,
+                                                .priority = preference.priority,
+                                                .history = peer_timelines_.identity().history,
+                                                .branch = peer_timelines_.identity().branch}};
 }
 
 // --- for the operator ------------------------------------------------------------------------------------------------
 
 void Election::established(Epoch epoch, const HistoryIdentity& identity) {
     vote_.epoch = epoch;
-    kin_.established(identity, epoch);
+    peer_timelines_.established(identity, epoch);
     established_ = true;
 }
 
 std::string Election::why_no_leader(Instant now) const {
-    auto text = attendance_.why_no_leader(now, config_text_);
+    auto text = availability_.why_no_leader(now, config_text_);
     if (membership_.votes(self_) && own_.zxid == -1) {
         text += disk_is_new_ ? " This server is empty" : " This server has lost its history";
         text += ", so its vote does not count until it has synchronised with a leader";
@@ -424,7 +427,7 @@ std::string Election::why_no_leader(Instant now) const {
                 " (db.autocreate=false). If the ensemble is new, create the file initialize in dataDir and start again";
         text += ".";
     }
-    return text + kin_.obstacles();
+    return text + peer_timelines_.why_blocked();
 }
 
 }  // namespace zabd::zab

@@ -14,8 +14,8 @@
 // Successor a leader that stepped down first votes for the follower that it chose as its successor: for 1 s, or
 //           until the link to that follower breaks. Then it votes as usual.
 // Lost disk a voter without a history sends zxid -1. Nobody counts its vote, and it counts no votes, because its disk
-//           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: new_ensemble.hpp.
-// Foreign   a voter with a history follows no leader that would take it away (kin.hpp).
+//           may have lost transactions that it acknowledged (hazard Z-15). Exceptions: bootstrap.hpp.
+// Foreign   a voter with a history follows no leader that would take it away (peer_timelines.hpp).
 // Members   only the committed ones elect. During a change their leader needs servers that have no vote yet, so these
 //           follow a server as soon as it says that it leads.
 // Lifetime  one object for the whole process: it answers voters that look for a leader also while we do not.
@@ -26,11 +26,11 @@
 #include "base/time.hpp"
 #include "wire/election_packets.hpp"
 #include "zab/configuration.hpp"
-#include "zab/election/attendance.hpp"
-#include "zab/election/kin.hpp"
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
+#include "zab/election/peer_timelines.hpp"
 #include "zab/election/ranking.hpp"
 #include "zab/election/tally.hpp"
+#include "zab/election/voter_availability.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
@@ -44,7 +44,7 @@ namespace zabd::zab {
 
 class Election {
 public:
-    /// `may_form_ensemble`: voters without a history may form a new ensemble. `archived`: see kin.hpp.
+    /// `may_form_ensemble`: voters without a history may form a new ensemble. `archived`: see peer_timelines.hpp.
     Election(ServerId self, Membership membership, std::string config_text, bool may_form_ensemble = true,
              std::vector<Branch> archived = {});
     Election(const Election&) = delete;
@@ -78,7 +78,7 @@ public:
     /// After the decision, a quorum reported that it follows another server, which says that it leads.
     [[nodiscard]] bool superseded() const { return superseded_; }
     /// See Kin.
-    [[nodiscard]] bool outvoted() const { return kin_.outvoted(); }
+    [[nodiscard]] bool outvoted() const { return peer_timelines_.outvoted(); }
     /// We treat the ensemble as new: our empty log is its whole history.
     [[nodiscard]] bool forms_new() const { return standing_ == Standing::kNew; }
     /// The highest epoch that other voters reported when we treated the ensemble as new. We may have promised it
@@ -90,7 +90,7 @@ public:
     [[nodiscard, gnu::cold]] std::string why_no_leader(Instant now) const;
     /// What we say to other voters now.
     [[nodiscard]] wire::Notification notification() const;
-    [[nodiscard]] std::vector<ServerId> other_voters() const { return attendance_.other_voters(); }
+    [[nodiscard]] std::vector<ServerId> other_voters() const { return availability_.other_voters(); }
 
 private:
     /// What our history, or the lack of one, permits.
@@ -151,9 +151,9 @@ private:
     Instant send_at_{};                 // when to send our vote again
     Millis send_pause_{0};
 
-    NewEnsemble new_ensemble_;
-    Attendance attendance_;
-    Kin kin_;
+    Bootstrap bootstrap_;
+    VoterAvailability availability_;
+    PeerTimelines peer_timelines_;
     Ranking ranking_;
     Tally tally_;
 };

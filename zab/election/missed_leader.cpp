@@ -4,21 +4,21 @@
 
 namespace zabd::zab {
 
-void MissedLeader::on(Instant now, const ElectionMessage& message) {
+void PreVote::on(Instant now, const ElectionMessage& message) {
     if (!membership_.votes(message.from)) return;
-    const auto& said = message.notification;
-    const bool settled = said.state == wire::PeerState::kFollowing || said.state == wire::PeerState::kLeading;
-    const bool misses = said.zabd && said.zabd->misses_leader;
-    answers_[message.from] = {now, settled ? server_id(said.leader) : std::nullopt, misses};
+    const auto& received = message.notification;
+    const bool settled = received.state == wire::PeerState::kFollowing || received.state == wire::PeerState::kLeading;
+    const bool misses = received.zabd && received.zabd->misses_leader;
+    answers_[message.from] = {now, settled ? server_id(received.leader) : std::nullopt, misses};
 }
 
-bool MissedLeader::asks(Instant now) {
+bool PreVote::asks(Instant now) {
     if (now < ask_at_) return false;
-    ask_at_ = now + kAskEvery;
+    ask_at_ = now + kPollInterval;
     return true;
 }
 
-bool MissedLeader::by_quorum(Instant now, ServerId leader) const {
+bool PreVote::by_quorum(Instant now, ServerId leader) const {
     const bool outage = unreachable_at_ && now - *unreachable_at_ <= 2 * kFresh;
     const bool missing_counts = leader != self_ && !outage;
     std::set<ServerId> without{self_};
@@ -28,7 +28,7 @@ bool MissedLeader::by_quorum(Instant now, ServerId leader) const {
     return membership_.has_quorum(without);
 }
 
-Millis MissedLeader::quorum_reachable_for(Instant now) {
+Millis PreVote::quorum_reachable_for(Instant now) {
     std::set<ServerId> reachable{self_};
     for (const auto& [voter, answer] : answers_)
         if (now - answer.at <= kFresh) reachable.insert(voter);

@@ -20,16 +20,16 @@
 
 namespace zabd::zab {
 
-class MissedLeader {
+class PreVote {
 public:
-    static constexpr Millis kAskEvery{100};
+    static constexpr Millis kPollInterval{100};
     static constexpr Millis kFresh{350};  // three questions, one of which may be late
 
-    MissedLeader(ServerId self, Membership membership) : self_(self), membership_(std::move(membership)) {}
+    PreVote(ServerId self, Membership membership) : self_(self), membership_(std::move(membership)) {}
 
     /// What another server says about itself.
     void on(Instant now, const ElectionMessage& message);
-    /// Whether to ask now. True at most every kAskEvery.
+    /// Whether to ask now. True at most every kPollInterval.
     [[nodiscard]] bool asks(Instant now);
     /// We miss this leader. Does a quorum, too? Only voters that have left it count if we are the leader, or after
     /// an outage of the whole network: then the others may hear it again in a moment.

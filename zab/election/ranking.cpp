@@ -5,11 +5,11 @@
 namespace zabd::zab {
 namespace {
 
-constexpr Millis kMeritCounts{1000};  // from the beginning of a round on
+constexpr Millis kPreferenceWindow{1000};  // from the beginning of a round on
 
 }  // namespace
 
-void Ranking::begin(Instant now) { counts_until_ = now + kMeritCounts; }
+void Ranking::begin(Instant now) { counts_until_ = now + kPreferenceWindow; }
 
 bool Ranking::expire(Instant now) {
     if (!counts_until_ || now < *counts_until_) return false;
@@ -22,14 +22,15 @@ bool Ranking::beats(const Vote& vote, const Vote& other) const {
     if (!leader || !membership_.may_lead(*leader)) return false;
     const auto rank = [this](const Vote& one) {
         const auto server = server_id(one.leader);
-        return std::tuple(one.epoch, one.zxid, counts_until_ && server ? merit_of(*server) : Merit{}, one.leader);
+        return std::tuple(one.epoch, one.zxid, counts_until_ && server ? preference_of(*server) : Preference{},
+                          one.leader);
     };
     return rank(vote) > rank(other);
 }
 
-Ranking::Merit Ranking::merit_of(ServerId voter) const {
-    const auto found = merits_.find(voter);
-    return found == merits_.end() ? Merit{} : found->second;
+Ranking::Preference Ranking::preference_of(ServerId voter) const {
+    const auto found = preferences_.find(voter);
+    return found == preferences_.end() ? Preference{} : found->second;
 }
 
 }  // namespace zabd::zab

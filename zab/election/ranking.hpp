@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
 #include "zab/membership.hpp"
 
 #include <compare>
@@ -21,10 +21,10 @@ namespace zabd::zab {
 
 class Ranking {
 public:
-    struct Merit {
-        bool has_room = true;
+    struct Preference {
+        bool has_disk_space = true;
         std::uint8_t priority = 0;
-        friend auto operator<=>(const Merit&, const Merit&) = default;
+        friend auto operator<=>(const Preference&, const Preference&) = default;
     };
 
     /// `membership` outlives this, and may change.
@@ -33,17 +33,17 @@ public:
     /// We begin a round.
     void begin(Instant now);
     /// What a voter says of itself, or we of ourselves.
-    void note(ServerId voter, Merit merit) { merits_[voter] = merit; }
+    void note(ServerId voter, Preference preference) { preferences_[voter] = preference; }
     /// True: merits have just stopped counting, so another vote may be the best one.
     [[nodiscard]] bool expire(Instant now);
 
     /// A vote for a server that may not lead beats none.
     [[nodiscard]] bool beats(const Vote& vote, const Vote& other) const;
-    [[nodiscard]] Merit merit_of(ServerId voter) const;
+    [[nodiscard]] Preference preference_of(ServerId voter) const;
 
 private:
     const Membership& membership_;
-    std::map<ServerId, Merit> merits_;
+    std::map<ServerId, Preference> preferences_;
     std::optional<Instant> counts_until_;  // nullopt: merits do not count any more
 };
 

@@ -33,11 +33,11 @@ void Tally::note_settled(ServerId voter, const PeerVote& vote) {
 }
 
 /// A voter that lost its history must not be elected any more, whatever others remember of it.
-void Tally::note_looking(ServerId voter, const wire::Notification& said) {
-    if (said.zxid == -1) {
+void Tally::note_looking(ServerId voter, const wire::Notification& received) {
+    if (received.zxid == -1) {
         looked_in_.erase(voter);
     } else {
-        looked_in_[voter] = said.round;
+        looked_in_[voter] = received.round;
     }
 }
 
@@ -78,7 +78,7 @@ std::optional<std::int64_t> Tally::looked_in(ServerId voter) const {
     return found == looked_in_.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::vector<ServerId> Tally::lookers() const {
+std::vector<ServerId> Tally::candidates() const {
     std::vector<ServerId> voters;
     voters.reserve(looked_in_.size());
     for (const auto& [voter, last_round] : looked_in_) voters.push_back(voter);

@@ -11,7 +11,7 @@
 
 #include "base/ids.hpp"
 #include "wire/election_packets.hpp"
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
 
 #include <cstdint>
 #include <map>
@@ -45,7 +45,7 @@ public:
     void note_settled(ServerId voter, const PeerVote& vote);
     void clear_settled() { settled_.clear(); }
     /// The voter wants votes, as this notification of its own says.
-    void note_looking(ServerId voter, const wire::Notification& said);
+    void note_looking(ServerId voter, const wire::Notification& received);
     /// The voter has fallen silent: it neither votes nor stands any more.
     void forget(ServerId voter);
 
@@ -57,7 +57,7 @@ public:
     [[nodiscard]] std::set<ServerId> agreeing(Among among, const PeerVote& peer) const;
     [[nodiscard]] bool says_it_leads(Among among, ServerId voter) const;
     [[nodiscard]] std::optional<std::int64_t> looked_in(ServerId voter) const;
-    [[nodiscard]] std::vector<ServerId> lookers() const;
+    [[nodiscard]] std::vector<ServerId> candidates() const;
 
 private:
     [[nodiscard]] const Votes& of(Among among) const { return among == Among::kRound ? votes_ : settled_; }

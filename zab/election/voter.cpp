@@ -11,10 +11,10 @@ namespace zabd::zab {
 namespace {
 
 /// How long our disk may keep us from an election before we tell the others.
-constexpr Millis kVotePatience{100};
+constexpr Millis kAbstainAfter{100};
 /// How long a designated leader waits for its disk and for a quorum, before an election decides.
-constexpr Millis kDesignatedPatience{2000};
-constexpr Millis kTellPause{100};  // between two answers to servers that know older members
+constexpr Millis kDesignationTimeout{2000};
+constexpr Millis kCorrectionInterval{100};  // between two answers to servers that know older members
 
 }  // namespace
 
@@ -27,10 +27,10 @@ void Voter::tick(Instant now, Outputs& out) {
     if (looking()) election_.tick(now, out);
 }
 
-void Voter::tell(std::vector<ServerId> to, Remarks remarks, Outputs& out) const {
+void Voter::notify(std::vector<ServerId> to, NotificationFlags flags, Outputs& out) const {
     auto state = election_.notification();
-    state.zabd->misses_leader = remarks.misses_leader;
-    state.zabd->asks = remarks.asks;
+    state.zabd->misses_leader = flags.misses_leader;
+    state.zabd->asks = flags.asks;
     out.emplace_back(SendNotification{std::move(to), std::move(state)});
 }
 
@@ -42,7 +42,7 @@ std::optional<ServerId> Voter::elect(Instant now, Outputs& out) {
     const auto winner = looking() ? election_.winner() : std::nullopt;
     if (!winner) return std::nullopt;
     phase_ = Phase::kInRole;
-    attempts_.begin(now);
+    backoff_.begin(now);
     // A lost disk may have held a promise that established an epoch, even if nothing was ever logged in that epoch.
     replica_.note_epoch(election_.epoch_reported());
     return winner;
@@ -54,18 +54,18 @@ void Voter::begin_round(Instant now, Outputs& out) {
     ZABD_ASSERT(replica_.durable() == last);
     phase_ = Phase::kLooking;
     abstains_ = false;
-    const auto heirs = std::exchange(heirs_, {});
+    const auto next_leader = std::exchange(next_leader_, {});
     std::optional<Zxid> zxid;
     if (!no_history()) zxid = last;
     election_.begin(now,
                     {.zxid = zxid,
                      .current_epoch = replica_.epoch_in_votes(),
-                     .successor = heirs.successor,
+                     .successor = next_leader.successor,
                      .disk_is_new = state.accepted_epoch == 0 && last == Zxid{},
                      .identity = replica_.identity(),
                      .disk_full = replica_.disk().full(),
                      .priority = replica_.options().priority,
-                     .designated = heirs.designated},
+                     .designated = next_leader.designated},
                     out);
 }
 
@@ -76,7 +76,7 @@ void Voter::leave_round() {
 
 void Voter::serve(Epoch epoch) {
     ZABD_ASSERT(!looking());
-    attempts_.serves(epoch);
+    backoff_.serves(epoch);
     election_.established(epoch, replica_.identity());
 }
 
@@ -85,26 +85,26 @@ void Voter::announce_identity() {
     election_.established(replica_.hard_state().current_epoch, replica_.identity());
 }
 
-void Voter::end_role(Instant now, const Heirs& heirs) {
+void Voter::end_role(Instant now, const NextLeader& next_leader) {
     ZABD_ASSERT(!looking());
-    ZABD_ASSERT(heirs.successor != replica_.options().self);
+    ZABD_ASSERT(next_leader.successor != replica_.options().self);
     phase_ = Phase::kPausing;
-    heirs_ = heirs;
-    designated_until_ = heirs.designated ? std::optional(now + kDesignatedPatience) : std::nullopt;
+    next_leader_ = next_leader;
+    designated_until_ = next_leader.designated ? std::optional(now + kDesignationTimeout) : std::nullopt;
     election_.leave();
-    look_again_at_ = attempts_.end(now);
+    look_again_at_ = backoff_.end(now);
 }
 
 bool Voter::designation_expires(Instant now) {
     if (!designated_until_ || now < *designated_until_) return false;
     designated_until_.reset();
-    heirs_.designated.reset();
+    next_leader_.designated.reset();
     return true;
 }
 
 bool Voter::abstain_if_late(Instant now, Outputs& out) {
-    if (phase_ != Phase::kPausing || abstains_ || heirs_.designated) return false;
-    if (!look_again_at_ || now < *look_again_at_ + kVotePatience) return false;
+    if (phase_ != Phase::kPausing || abstains_ || next_leader_.designated) return false;
+    if (!look_again_at_ || now < *look_again_at_ + kAbstainAfter) return false;
     abstains_ = true;
     election_.abstain(out);
     return true;
@@ -117,7 +117,7 @@ void Voter::withdraw(Outputs& out) {
 
 bool Voter::no_history() const {
     const auto& state = replica_.hard_state();
-    return (!state.has_history && !founder(state)) || replica_.unfinished();
+    return (!state.has_history && !founder(state)) || replica_.snapshot_incomplete();
 }
 
 std::string Voter::why_no_leader(Instant now) const {
@@ -130,7 +130,7 @@ std::string Voter::why_no_leader(Instant now) const {
 
 // --- the members -----------------------------------------------------------------------------------------------------
 
-bool Voter::follow_members() {
+bool Voter::update_members() {
     const auto& members = replica_.members().committed();
     if (replica_.members().fixed() || members_version_ == members.version()) return false;
     ZABD_ASSERT(members_version_ < members.version());
@@ -139,20 +139,20 @@ bool Voter::follow_members() {
     return true;
 }
 
-bool Voter::corrects(Instant now, const wire::Notification& said) {
+bool Voter::corrects(Instant now, const wire::Notification& received) {
     if (phase_ == Phase::kPausing || now < correct_at_) return false;
-    if (wire::version_in(said.config) >= replica_.members().committed().version()) return false;
-    correct_at_ = now + kTellPause;
+    if (wire::version_in(received.config) >= replica_.members().committed().version()) return false;
+    correct_at_ = now + kCorrectionInterval;
     return true;
 }
 
-std::optional<Configuration> Voter::newer_members(const wire::Notification& said) const {
-    const auto theirs = wire::version_in(said.config);
+std::optional<Configuration> Voter::newer_members(const wire::Notification& received) const {
+    const auto theirs = wire::version_in(received.config);
     if (theirs <= replica_.members().committed().version()) return std::nullopt;
     if (replica_.history().last() != Zxid{} &&
-        kinship(replica_.identity(), replica_.hard_state().current_epoch, said) != Kinship::kSame)
+        match_history(replica_.identity(), replica_.hard_state().current_epoch, received) != HistoryMatch::kSame)
         return std::nullopt;
-    auto members = Configuration::parse(said.config);
+    auto members = Configuration::parse(received.config);
     if (!members || members->version() != theirs) return std::nullopt;
     return std::move(*members);
 }

@@ -30,12 +30,12 @@ namespace zabd::zab {
 class Voter {
 public:
     /// Who shall lead after a role has ended.
-    struct Heirs {
+    struct NextLeader {
         std::optional<ServerId> successor{};   // chosen when we stepped down; we vote for it
         std::optional<ServerId> designated{};  // by a leader that a change has removed: it leads without an election
     };
     /// What a notification says besides our vote.
-    struct Remarks {
+    struct NotificationFlags {
         bool misses_leader = false;
         bool asks = false;
     };
@@ -48,7 +48,7 @@ public:
     void on(Instant now, const ElectionMessage& message, Outputs& out) { election_.on(now, message, out); }
     void on(Instant now, const ElectionLink& link, Outputs& out) { election_.on(now, link, out); }
     void tick(Instant now, Outputs& out);
-    void tell(std::vector<ServerId> to, Remarks remarks, Outputs& out) const;
+    void notify(std::vector<ServerId> to, NotificationFlags flags, Outputs& out) const;
 
     /// We have no role. Begins a round if that is due. Returns the winner when there is one, and then our role begins.
     [[nodiscard]] std::optional<ServerId> elect(Instant now, Outputs& out);
@@ -56,7 +56,7 @@ public:
     void serve(Epoch epoch);
     /// Our history has got its id while we serve.
     void announce_identity();
-    [[gnu::cold]] void end_role(Instant now, const Heirs& heirs);
+    [[gnu::cold]] void end_role(Instant now, const NextLeader& next_leader);
     /// True: the time is over in which a designated leader may gather its quorum.
     [[nodiscard]] bool designation_expires(Instant now);
     /// True: our disk has kept us from the election for too long, and we have just said so.
@@ -65,11 +65,11 @@ public:
     void withdraw(Outputs& out);
 
     /// True: the committed members are others now, and the election has got them.
-    [[nodiscard]] bool follow_members();
+    [[nodiscard]] bool update_members();
     /// True: the sender goes by older members, and it is time to tell it ours.
-    [[nodiscard]] bool corrects(Instant now, const wire::Notification& said);
+    [[nodiscard]] bool corrects(Instant now, const wire::Notification& received);
     /// The sender's members, if they are newer than ours and of our ensemble.
-    [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& said) const;
+    [[nodiscard]] std::optional<Configuration> newer_members(const wire::Notification& received) const;
     /// We have no role.
     void learn(Instant now, Configuration members, Outputs& out);
 
@@ -92,11 +92,11 @@ private:
 
     Replica& replica_;
     Election election_;
-    Attempts attempts_;
+    ElectionBackoff backoff_;
     Phase phase_ = Phase::kPausing;
     bool abstains_ = false;
     std::optional<Instant> look_again_at_;  // when to begin the next round
-    Heirs heirs_;                           // for that round
+    NextLeader next_leader_;                // for that round
     std::optional<Instant> designated_until_;
     std::optional<Zxid> members_version_;  // that the election has
     Instant correct_at_{};

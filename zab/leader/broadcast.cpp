@@ -15,7 +15,7 @@ void Broadcast::begin(Instant now, Outputs& out) {
     replica_.members().commit_announced();
     replica_.save_members(out);
     replica_.commit(epoch_.history_initial(), out);
-    follow_members();
+    update_members();
     replica_.deliver(out);
     for (auto& [link, learner] : learners_)
         if (learner.phase() == LearnerHandler::Phase::kAcked) add(now, learner, out);
@@ -57,7 +57,7 @@ void Broadcast::propose(Instant now, const Submit& submit, Outputs& out) {
     slow_commits_.proposed(now, submit.zxid);
     const auto appended = replica_.append({submit.zxid, Bytes::copy_of(submit.txn)}, out);
     ZABD_ASSERT(appended.has_value());
-    if (replica_.members().proposed()) follow_members();
+    if (replica_.members().proposed()) update_members();
     for (auto& [link, learner] : learners_) learner.send_records(now, out);
 }
 
@@ -99,16 +99,16 @@ void Broadcast::commit(Instant now, Outputs& out) {
 
 // --- changes of the members ------------------------------------------------------------------------------------------
 
-void Broadcast::follow_members() {
+void Broadcast::update_members() {
     for (auto& [link, learner] : learners_) {
-        learner.follow_members();
+        learner.update_members();
         if (learner.votes() && learner.up_to_date()) durable_[learner.server()] = learner.feed().acked();
     }
 }
 
 /// A quorum of the new members has our whole history, so one of them can lead if we may not.
 void Broadcast::activate(Outputs& out) {
-    follow_members();
+    update_members();
     learners_.end_mixed_if_all_are_zabd(out);
     const auto self = replica_.options().self;
     // If all disks are full there is no successor, and an election decides.

@@ -43,7 +43,7 @@ public:
     void commit(Instant now, Outputs& out);
 
 private:
-    void follow_members();
+    void update_members();
     void activate(Outputs& out);
 
     Replica& replica_;

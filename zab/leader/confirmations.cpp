@@ -21,8 +21,8 @@ void Confirmations::begin_round(Outputs& out) {
     for (auto& [link, learner] : learners_) {
         if (!learner.up_to_date() || !learner.votes()) continue;
         learner.ping(out);
-        round_[link] = learner.pulse().pings_sent();
-        ZABD_ASSERT(!learner.pulse().has_answered(round_[link]));  // no earlier answer counts
+        round_[link] = learner.liveness().pings_sent();
+        ZABD_ASSERT(!learner.liveness().has_answered(round_[link]));  // no earlier answer counts
     }
     check(out);
 }
@@ -34,7 +34,7 @@ void Confirmations::check(Outputs& out) {
     for (const auto& [link, ping] : round_) {
         const auto* learner = learners_.find(link);
         ZABD_ASSERT(learner != nullptr);
-        if (learner->pulse().has_answered(ping)) confirmed.insert(learner->server());
+        if (learner->liveness().has_answered(ping)) confirmed.insert(learner->server());
     }
     if (!replica_.members().joint().has_quorum(confirmed)) return;
     for (auto left = std::exchange(confirming_, 0); left > 0; --left) out.emplace_back(Confirmed{});

@@ -18,8 +18,8 @@ using LeaderPhase = LeaderEpoch::Phase;
 
 namespace {
 
-Objection against_learner(std::string why) { return {Objection::Against::kLearner, std::move(why)}; }
-Objection against_leader(std::string why) { return {Objection::Against::kLeader, std::move(why)}; }
+Rejection against_learner(std::string why) { return {Rejection::Against::kLearner, std::move(why)}; }
+Rejection against_leader(std::string why) { return {Rejection::Against::kLeader, std::move(why)}; }
 
 /// For a leader whose voters are all present, but without a quorum that has a history.
 std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>& with_history, Zxid last) {
@@ -33,7 +33,7 @@ std::string loss_note(const std::set<ServerId>& voters, const std::set<ServerId>
 
 }  // namespace
 
-std::optional<Objection> Discovery::begin(Outputs& out) {
+std::optional<Rejection> Discovery::begin(Outputs& out) {
     ZABD_ASSERT(epoch_.phase() == LeaderPhase::kCollecting);
     ZABD_ASSERT(infos_.all.empty());
     const auto& state = replica_.hard_state();
@@ -50,10 +50,10 @@ bool Discovery::enough(const Voters& voters) const {
 
 // --- admission -------------------------------------------------------------------------------------------------------
 
-std::optional<Objection> Discovery::admit(Instant now, LearnerHandler& learner, Epoch accepted, Outputs& out) {
+std::optional<Rejection> Discovery::admit(Instant now, LearnerHandler& learner, Epoch accepted, Outputs& out) {
     ZABD_ASSERT(learner.phase() == LearnerHandler::Phase::kInfo);
     ZABD_ASSERT(accepted < kEpochMax);
-    if (auto objection = examine(learner)) return objection;
+    if (auto rejection = examine(learner)) return rejection;
     const auto& members = replica_.members();
     // Where members may change, every learner may become one.
     const bool member = learner.votes() || members.joint().observers().contains(learner.server()) || !members.fixed();
@@ -82,7 +82,7 @@ std::optional<Objection> Discovery::admit(Instant now, LearnerHandler& learner, 
 }
 
 /// Whether the learner and we can be in one ensemble at all.
-std::optional<Objection> Discovery::examine(const LearnerHandler& learner) const {
+std::optional<Rejection> Discovery::examine(const LearnerHandler& learner) const {
     const auto& info = learner.info();
     if (foreign({.ensemble = info.ensemble, .history = info.history}, replica_.identity())) {
         if (!epoch_.established() && epoch_.history_initial() == Zxid{})
@@ -122,13 +122,13 @@ void Discovery::forget(ServerId server) {
 
 // --- the epoch -------------------------------------------------------------------------------------------------------
 
-std::optional<Objection> Discovery::choose_epoch(Outputs& out) {
+std::optional<Rejection> Discovery::choose_epoch(Outputs& out) {
     if (!enough(infos_)) return std::nullopt;
     if (accepted_max_ >= kEpochMax - 1)
         return against_leader("no epoch is left: a member has accepted " + std::to_string(accepted_max_));
     const Epoch chosen = accepted_max_ + 1;
     wire::RecordedEpochs recorded;
-    if (!replica_.disk().log_short()) recorded = {first_recorded_epoch(chosen), chosen};
+    if (!replica_.disk().log_space_low()) recorded = {first_recorded_epoch(chosen), chosen};
     epoch_.choose(chosen, recorded);
     replica_.begin_timeline(Zxid::of(chosen, 1));
     auto state = replica_.hard_state();
@@ -167,7 +167,7 @@ void Discovery::send_leader_infos(Instant now, Outputs& out) {
 
 // --- promises --------------------------------------------------------------------------------------------------------
 
-std::optional<Objection> Discovery::handle_ack_epoch(Instant now, LearnerHandler& learner,
+std::optional<Rejection> Discovery::handle_ack_epoch(Instant now, LearnerHandler& learner,
                                                      const wire::QuorumPacket& packet, Outputs& out) {
     wire::Decoder in(packet.data.view());
     const auto current = in.get_int();

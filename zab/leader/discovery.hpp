@@ -26,7 +26,7 @@
 
 namespace zabd::zab {
 
-struct Objection {
+struct Rejection {
     enum class Against : std::uint8_t { kLearner, kLeader } against{};
     /// Against a learner, it continues a sentence that begins with its name. Else it says why we cannot lead.
     std::string why;
@@ -39,11 +39,11 @@ public:
         : replica_(replica), epoch_(epoch), learners_(learners) {}
 
     /// Counts ourselves. An objection is against the leader.
-    [[nodiscard]] std::optional<Objection> begin(Outputs& out);
+    [[nodiscard]] std::optional<Rejection> begin(Outputs& out);
     /// The learner has just introduced itself, and has accepted that epoch.
-    [[nodiscard, gnu::cold]] std::optional<Objection> admit(Instant now, LearnerHandler& learner, Epoch accepted,
+    [[nodiscard, gnu::cold]] std::optional<Rejection> admit(Instant now, LearnerHandler& learner, Epoch accepted,
                                                             Outputs& out);
-    [[nodiscard, gnu::cold]] std::optional<Objection> handle_ack_epoch(Instant now, LearnerHandler& learner,
+    [[nodiscard, gnu::cold]] std::optional<Rejection> handle_ack_epoch(Instant now, LearnerHandler& learner,
                                                                        const wire::QuorumPacket& packet, Outputs& out);
     /// The server's link has closed. A promise that it has given stays.
     void forget(ServerId server);
@@ -63,9 +63,9 @@ private:
     };
 
     [[nodiscard]] bool enough(const Voters& voters) const;
-    [[nodiscard, gnu::cold]] std::optional<Objection> examine(const LearnerHandler& learner) const;
+    [[nodiscard, gnu::cold]] std::optional<Rejection> examine(const LearnerHandler& learner) const;
     void note_zookeeper(Instant now, Outputs& out);
-    [[nodiscard, gnu::cold]] std::optional<Objection> choose_epoch(Outputs& out);
+    [[nodiscard, gnu::cold]] std::optional<Rejection> choose_epoch(Outputs& out);
     [[nodiscard]] Epoch first_recorded_epoch(Epoch chosen) const;
     void send_leader_infos(Instant now, Outputs& out);
     [[gnu::cold]] void begin_sync(Instant now, Outputs& out);

@@ -22,7 +22,7 @@ void EarlyLearners::on(const Packet& packet, std::vector<Output>& out) {
 
 void EarlyLearners::tick(Instant now, std::vector<Output>& out) {
     std::erase_if(waiting_, [&](const auto& entry) {
-        const bool late = now - entry.second.since > patience_;
+        const bool late = now - entry.second.since > timeout_;
         if (late) out.emplace_back(CloseLink{entry.first, "no leader was elected within initLimit"});
         return late;
     });

@@ -26,8 +26,8 @@ public:
         std::optional<Packet> first_packet;
     };
 
-    /// `patience`: how long a link may wait.
-    explicit EarlyLearners(Millis patience) : patience_(patience) {}
+    /// `timeout`: how long a link may wait.
+    explicit EarlyLearners(Millis timeout) : timeout_(timeout) {}
 
     /// A learner has connected to us.
     void add(Instant now, const LinkOpened& opened);
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
 private:
-    Millis patience_;
+    Millis timeout_;
     std::map<LinkId, Waiting> waiting_;
 };
 

@@ -38,14 +38,14 @@ Leader::Leader(Replica& replica, bool alone, Instant now)
       discovery_(replica, epoch_, learners_),
       broadcast_(replica, epoch_, learners_),
       confirmations_(replica, learners_),
-      hand_over_(replica, epoch_, learners_) {}
+      transfer_(replica, epoch_, learners_) {}
 
 void Leader::begin(Instant now, Outputs& out) {
     if (epoch_.alone()) {
         broadcast_.count_own_log(now);
         return commit(now, out);
     }
-    if (auto objection = discovery_.begin(out)) fail(std::move(objection->why));
+    if (auto rejection = discovery_.begin(out)) fail(std::move(rejection->why));
 }
 
 void Leader::fail(std::string why) {
@@ -77,14 +77,15 @@ void Leader::drop(Instant now, const LearnerHandler& learner, const std::string&
     on(now, LinkClosed{link}, out);
 }
 
-void Leader::carry_out(Instant now, std::optional<Objection> objection, const LearnerHandler& learner, Outputs& out) {
-    if (!objection) return;
-    if (objection->against == Objection::Against::kLeader) return fail(std::move(objection->why));
-    drop(now, learner, objection->why, out);
+void Leader::handle_rejection(Instant now, std::optional<Rejection> rejection, const LearnerHandler& learner,
+                              Outputs& out) {
+    if (!rejection) return;
+    if (rejection->against == Rejection::Against::kLeader) return fail(std::move(rejection->why));
+    drop(now, learner, rejection->why, out);
 }
 
 void Leader::on(Instant now, const LinkActive& active) {
-    if (auto* learner = learners_.find(active.link)) learner->pulse().hear(now);
+    if (auto* learner = learners_.find(active.link)) learner->liveness().note_activity(now);
 }
 
 void Leader::on(Instant now, const LinkCongested& congested, Outputs& out) {
@@ -97,7 +98,7 @@ void Leader::on(Instant now, const LinkCongested& congested, Outputs& out) {
 void Leader::on(Instant now, const Packet& packet, Outputs& out) {
     auto* learner = learners_.find(packet.link);
     if (!learner || failure_) return;
-    learner->pulse().hear(now);
+    learner->liveness().note_activity(now);
     handle(now, *learner, packet.packet, out);
 }
 
@@ -105,12 +106,12 @@ void Leader::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
     const auto* sender = learners_.find(received.from);
     if (!sender || failure_) return;
     auto& learner = *learners_.find(sender->link());
-    learner.pulse().on_heartbeat(received.data);
-    take_alives(now, learner, out);
+    learner.liveness().on_heartbeat(received.data);
+    process_heartbeats(now, learner, out);
 }
 
-void Leader::take_alives(Instant now, LearnerHandler& learner, Outputs& out) {
-    learner.take_alives(now, out);
+void Leader::process_heartbeats(Instant now, LearnerHandler& learner, Outputs& out) {
+    learner.process_heartbeats(now, out);
     learners_.count_confirmations(now);
 }
 
@@ -119,13 +120,15 @@ void Leader::handle(Instant now, LearnerHandler& learner, const wire::QuorumPack
         case PacketType::kFollowerInfo:
         case PacketType::kObserverInfo: return handle_info(now, learner, packet, out);
         case PacketType::kAckEpoch:
-            return carry_out(now, discovery_.handle_ack_epoch(now, learner, packet, out), learner, out);
+            return handle_rejection(now, discovery_.handle_ack_epoch(now, learner, packet, out), learner, out);
         case PacketType::kAck: return handle_ack(now, learner, packet.zxid, out);
-        case PacketType::kAlive: learner.pulse().on_alive(packet.data.view()); return take_alives(now, learner, out);
+        case PacketType::kAlive:
+            learner.liveness().on_alive(packet.data.view());
+            return process_heartbeats(now, learner, out);
         case PacketType::kPing:
             // Before that it is no answer: the learner reports that it is still loading.
             if (!learner.up_to_date()) return epoch_.note_progress(now);
-            learner.pulse().count_answer();
+            learner.liveness().count_answer();
             confirmations_.check(out);
             [[fallthrough]];
         case PacketType::kRequest:
@@ -153,7 +156,7 @@ void Leader::handle_info(Instant now, LearnerHandler& learner, const wire::Quoru
     if (const auto* older = learners_.find(*server_id(info->server)))
         drop(now, *older, "has connected again: closing its older link", out);
     learner.introduce(*info, packet.type == PacketType::kObserverInfo);
-    carry_out(now, discovery_.admit(now, learner, accepted, out), learner, out);
+    handle_rejection(now, discovery_.admit(now, learner, accepted, out), learner, out);
 }
 
 void Leader::on(Instant now, const SnapshotOpened& opened, Outputs& out) {
@@ -206,8 +209,8 @@ void Leader::establish(Instant now, Outputs& out) {
 
 bool Leader::accepts() const {
     if (!epoch_.may_serve() || failure_) return false;
-    return epoch_.alone() ||
-           (!hand_over_.stepping_down() && !replica_.members().proposed() && !epoch_.removed() && !epoch_.used_up());
+    return epoch_.alone() || (!transfer_.stepping_down() && !replica_.members().proposed() && !epoch_.removed() &&
+                              !epoch_.counter_exhausted());
 }
 
 void Leader::on(Instant now, const Submit& submit, Outputs& out) {
@@ -238,13 +241,13 @@ void Leader::on_disk(Instant now, Outputs& out) {
 
 void Leader::commit(Instant now, Outputs& out) {
     broadcast_.commit(now, out);
-    if (auto why = hand_over_.finish()) fail(std::move(*why));
+    if (auto why = transfer_.finish()) fail(std::move(*why));
 }
 
-void Leader::on(const RenewKey& renew, Outputs& out) {
-    if (!learners_.why_key_stays().empty()) return;
+void Leader::on(const RotateKey& rotate, Outputs& out) {
+    if (!learners_.why_cannot_rotate_key().empty()) return;
     auto state = replica_.hard_state();
-    state.secret = wire::renewed(state.secret, renew.random);
+    state.secret = wire::renewed(state.secret, rotate.random);
     replica_.save(state, out);
     for (const auto& [link, learner] : learners_)
         if (learner.up_to_date()) learner.send_key(out);
@@ -253,9 +256,9 @@ void Leader::on(const RenewKey& renew, Outputs& out) {
 // --- the end of our leadership ---------------------------------------------------------------------------------------
 
 void Leader::on(Instant now, const StepDown&) {
-    if (hand_over_.stepping_down() || !can_step_down()) return;
-    hand_over_.step_down(now);
-    if (auto why = hand_over_.finish()) fail(std::move(*why));
+    if (transfer_.stepping_down() || !can_step_down()) return;
+    transfer_.step_down(now);
+    if (auto why = transfer_.finish()) fail(std::move(*why));
 }
 
 void Leader::tick(Instant now, Outputs& out) {
@@ -273,8 +276,8 @@ void Leader::tick(Instant now, Outputs& out) {
                  " ms (initLimit)");
         return;
     }
-    if (accepts() && !hand_over_.pauses(now) && hand_over_.wanted_for_priority(now, out)) on(now, StepDown{});
-    hand_over_.tick(now, out);
+    if (accepts() && !transfer_.cooling_down(now) && transfer_.wanted_for_priority(now, out)) on(now, StepDown{});
+    transfer_.tick(now, out);
     confirmations_.include_newcomers(out);
 }
 
@@ -295,9 +298,9 @@ void Leader::check_lag() {
 }
 
 void Leader::check_disk_space(Instant now, Outputs& out) {
-    if (!replica_.disk().full() || !accepts() || hand_over_.pauses(now)) return;
-    if (hand_over_.wanted_for_room(now, out)) return on(now, StepDown{});
-    if (replica_.disk().log_short() && epoch_.recorded().first != 0)
+    if (!replica_.disk().full() || !accepts() || transfer_.cooling_down(now)) return;
+    if (transfer_.wanted_for_disk_space(now, out)) return on(now, StepDown{});
+    if (replica_.disk().log_space_low() && epoch_.recorded().first != 0)
         fail("the disks are full: beginning an epoch in which reconnects need no space");
 }
 

@@ -3,7 +3,7 @@
 //
 // Parts     Each uses only those before it. LeaderEpoch has the phase. Learners has a LearnerHandler for each link.
 //           Discovery gets the epoch and admits learners. Broadcast proposes and commits. Confirmations answers
-//           Confirm. HandOver ends the epoch in good order.
+//           Confirm. LeadershipTransfer ends the epoch in good order.
 // Sync      Each learner gets the records that it lacks, then NEWLEADER. When a quorum has ACKed that, our history is
 //           committed and we begin to serve.
 // End       failure() is set if a voter's link ends and we hear no quorum without it; a silent learner's link ends
@@ -19,8 +19,8 @@
 #include "zab/leader/broadcast.hpp"
 #include "zab/leader/confirmations.hpp"
 #include "zab/leader/discovery.hpp"
-#include "zab/leader/hand_over.hpp"
 #include "zab/leader/leader_epoch.hpp"
+#include "zab/leader/leadership_transfer.hpp"
 #include "zab/leader/learner_handler.hpp"
 #include "zab/leader/learners.hpp"
 #include "zab/replica.hpp"
@@ -51,7 +51,7 @@ public:
     void on(Instant now, const Submit& submit, Outputs& out);
     void on(const Confirm&, Outputs& out) { confirmations_.request(out); }
     void on(Instant now, const StepDown& step_down);
-    void on(const RenewKey& renew, Outputs& out);
+    void on(const RotateKey& rotate, Outputs& out);
     /// The log or the hard state made progress.
     void on_disk(Instant now, Outputs& out);
     void tick(Instant now, Outputs& out);
@@ -64,9 +64,9 @@ public:
     [[nodiscard, gnu::cold]] std::string why_not_serving() const;
     [[nodiscard]] bool accepts() const;
     [[nodiscard]] Zxid next_zxid() const { return broadcast_.next_zxid(); }
-    [[nodiscard]] bool can_step_down() const { return !failure_ && hand_over_.possible(); }
-    /// See HandOver.
-    [[nodiscard]] std::optional<ServerId> successor() const { return hand_over_.successor(); }
+    [[nodiscard]] bool can_step_down() const { return !failure_ && transfer_.possible(); }
+    /// See LeadershipTransfer.
+    [[nodiscard]] std::optional<ServerId> successor() const { return transfer_.successor(); }
 
 private:
     void handle(Instant now, LearnerHandler& learner, const wire::QuorumPacket& packet, Outputs& out);
@@ -78,11 +78,11 @@ private:
     void commit(Instant now, Outputs& out);
 
     void check_learners(Instant now, Outputs& out);
-    void take_alives(Instant now, LearnerHandler& learner, Outputs& out);
+    void process_heartbeats(Instant now, LearnerHandler& learner, Outputs& out);
     void check_lag();
     void check_disk_space(Instant now, Outputs& out);
 
-    void carry_out(Instant now, std::optional<Objection> objection, const LearnerHandler& learner, Outputs& out);
+    void handle_rejection(Instant now, std::optional<Rejection> rejection, const LearnerHandler& learner, Outputs& out);
     /// Closes the learner's link and forgets the learner. `why` continues a sentence that begins with its name.
     void drop(Instant now, const LearnerHandler& learner, const std::string& why, Outputs& out);
     void fail(std::string why);
@@ -93,7 +93,7 @@ private:
     Discovery discovery_;
     Broadcast broadcast_;
     Confirmations confirmations_;
-    HandOver hand_over_;
+    LeadershipTransfer transfer_;
     std::optional<std::string> failure_;
 };
 

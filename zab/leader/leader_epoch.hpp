@@ -67,7 +67,9 @@ public:
     [[nodiscard]] Zxid proposed() const;
     [[nodiscard]] Zxid committed_for_learners() const;
     /// The counter has run out, so the ensemble needs another epoch.
-    [[nodiscard]] bool used_up() const { return !alone_ && proposed().counter() >= replica_.options().counter_max; }
+    [[nodiscard]] bool counter_exhausted() const {
+        return !alone_ && proposed().counter() >= replica_.options().counter_max;
+    }
     /// The committed members do not let us lead.
     [[nodiscard]] bool removed() const;
     /// The leader of the members that this transaction has brought. nullopt: it is no committed reconfig of this epoch.

@@ -34,7 +34,7 @@ LearnerHandler::LearnerHandler(Replica& replica, const LeaderEpoch& epoch, Insta
       link_(opened.link),
       exposed_(opened.exposed),
       feed_(replica, epoch, opened.link),
-      pulse_(replica, opened.link, now) {}
+      liveness_(replica, opened.link, now) {}
 
 // --- discovery -------------------------------------------------------------------------------------------------------
 
@@ -45,11 +45,11 @@ void LearnerHandler::introduce(const wire::LearnerInfo& info, bool observes) {
     phase_ = Phase::kInfo;
     info_ = info;
     feed_.introduce(info, observes);
-    pulse_.introduce(info);
-    follow_members();
+    liveness_.introduce(info);
+    update_members();
 }
 
-void LearnerHandler::follow_members() {
+void LearnerHandler::update_members() {
     if (phase_ == Phase::kNew) return;
     const bool voter = replica_.members().joint().votes(server());
     if (voter) feed_.promote();
@@ -113,7 +113,7 @@ void LearnerHandler::on(Instant now, const SnapshotOpened& opened, Outputs& out)
     ZABD_ASSERT(opened.zxid <= replica_.delivered());
     phase_ = Phase::kStreaming;
     feed_.place(opened.zxid);
-    pulse_.note_progress(now);
+    liveness_.note_progress(now);
     // Our checkpoint may still be a ZooKeeper leader's snapshot, which is consistent only with the records after it.
     const bool fuzzy = opened.zxid < replica_.hard_state().fuzzy_until;
     feed_.send_members(out);
@@ -125,7 +125,7 @@ void LearnerHandler::on(Instant now, const SnapshotStreamed&, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kStreaming);
     phase_ = Phase::kCatchingUp;
     feed_.start();
-    pulse_.note_progress(now);
+    liveness_.note_progress(now);
     send_records(now, out);
 }
 
@@ -140,11 +140,11 @@ void LearnerHandler::send_records(Instant now, Outputs& out) {
     if (!caught_up) return;
     ZABD_ASSERT(phase_ == Phase::kCatchingUp);
     phase_ = Phase::kNewLeader;
-    pulse_.note_progress(now);
+    liveness_.note_progress(now);
 }
 
 bool LearnerHandler::on(Instant now, const LogRead& read, Outputs& out) {
-    pulse_.note_progress(now);
+    liveness_.note_progress(now);
     if (!feed_.send_read(read, out)) return false;
     send_records(now, out);
     return true;
@@ -152,7 +152,7 @@ bool LearnerHandler::on(Instant now, const LogRead& read, Outputs& out) {
 
 void LearnerHandler::on(Instant now, const LinkCongested& congested, Outputs& out) {
     feed_.set_congested(congested.congested);
-    pulse_.note_progress(now);  // it reads what we send
+    liveness_.note_progress(now);  // it reads what we send
     send_records(now, out);
 }
 
@@ -171,8 +171,8 @@ void LearnerHandler::acknowledge_newleader() {
 void LearnerHandler::finish_sync(Instant now, Instant confirmed_at, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kAcked);
     phase_ = Phase::kUpToDate;
-    finished_at_ = replica_.lived();
-    lag_.note_peak(replica_.lived(), Lag::kUnproven);
+    finished_at_ = replica_.uptime();
+    lag_.note_peak(replica_.uptime(), Lag::kUnproven);
     send_alive(now, {confirmed_at}, out);  // so that it may answer its clients at once
     send(PacketType::kUpToDate, kZxidUnknown, {}, out);
     feed_.go_live();
@@ -187,17 +187,17 @@ void LearnerHandler::ping(Outputs& out) {
     // To a zabd learner, data in a PING mean that a ZooKeeper server is a member.
     const bool mixed = info_.zabd && replica_.hard_state().mixed();
     send(PacketType::kPing, epoch_.proposed(), mixed ? Bytes::copy_of("m") : Bytes{}, out);
-    if (up_to_date()) pulse_.count_ping();  // the others do not answer
+    if (up_to_date()) liveness_.count_ping();  // the others do not answer
 }
 
 void LearnerHandler::send_alive(Instant now, const QuorumContact& quorum, Outputs& out) {
     if (!info_.knows_alive || phase_ == Phase::kStreaming) return;
-    pulse_.send_alive(now, quorum, up_to_date() ? std::optional(server()) : std::nullopt, out);
+    liveness_.send_alive(now, quorum, up_to_date() ? std::optional(server()) : std::nullopt, out);
 }
 
-void LearnerHandler::take_alives(Instant now, Outputs& out) {
-    while (const auto alive = pulse_.next_alive(now)) {
-        lag_.note_peak(replica_.lived(), Millis(alive->lag_ms));
+void LearnerHandler::process_heartbeats(Instant now, Outputs& out) {
+    while (const auto alive = liveness_.next_alive(now)) {
+        lag_.note_peak(replica_.uptime(), Millis(alive->lag_ms));
         if (alive->touches && up_to_date())
             out.emplace_back(
                 PacketForCore{link_, server(), {PacketType::kPing, Zxid{}, Bytes::copy_of(*alive->touches)}});
@@ -207,7 +207,7 @@ void LearnerHandler::take_alives(Instant now, Outputs& out) {
 /// An observer sends no ACKs, so only its link shows here.
 void LearnerHandler::measure_lag() {
     if (!up_to_date()) return;
-    const auto now = replica_.lived();
+    const auto now = replica_.uptime();
     const auto before =
         std::exchange(finished_, feed_.observes() ? feed_.cursor() : std::max(finished_, feed_.acked()));
     if (finished_ != before || finished_ == feed_.cursor()) finished_at_ = now;
@@ -241,7 +241,7 @@ LearnerStatus LearnerHandler::status() const {
             .link = link(),
             .checks_lines = info_.checks_lines,
             .votes = votes_,
-            .disk_full = pulse().disk_full(),
+            .disk_full = liveness().disk_full(),
             .ack_ms = ack_ms_,
             .backlog = backlog_};
 }
@@ -250,14 +250,14 @@ std::string LearnerHandler::why_lost(Instant now) const {
     const auto& options = replica_.options();
     const auto limit = replica_.ticks(phase_ >= Phase::kAcked ? options.sync_limit : options.init_limit);
     const auto for_too_long = [&] { return " for more than " + std::to_string(limit.count()) + " ms"; };
-    if (pulse_.silent_for(now) > limit) return "has been silent" + for_too_long();
+    if (liveness_.silent_for(now) > limit) return "has been silent" + for_too_long();
     if (lag_.current() > limit) return "has not acknowledged the records after " + hex(finished_) + for_too_long();
     return "";
 }
 
 std::string LearnerHandler::why_not_ready(Instant now) const {
     if (!up_to_date()) return "is still synchronising";
-    if (!pulse_.heard_within(now, replica_.ticks(2))) return "is silent";
+    if (!liveness_.heard_within(now, replica_.ticks(2))) return "is silent";
     if (feed_.observes() && !info_.reconfigures) return "is a ZooKeeper observer, which acknowledges nothing";
     if (lag_.current() > replica_.ticks(2) || feed_.reading() != 0) return "lags at " + hex(status().acked);
     return "";

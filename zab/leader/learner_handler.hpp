@@ -6,7 +6,7 @@
 //           promised, and gets UPTODATE after the epoch is established.
 // Votes     It votes if the members say so, old or new, and if it gets proposals on this link. A follower that loses
 //           its vote goes on getting proposals, and its ACKs do not count.
-// Parts     LearnerFeed has its records and ACKs, and LearnerPulse its signs of life.
+// Parts     LearnerFeed has its records and ACKs, and LearnerLiveness its signs of life.
 #pragma once
 
 #include "base/bytes.hpp"
@@ -16,7 +16,7 @@
 #include "zab/events.hpp"
 #include "zab/leader/leader_epoch.hpp"
 #include "zab/leader/learner_feed.hpp"
-#include "zab/leader/learner_pulse.hpp"
+#include "zab/leader/learner_liveness.hpp"
 #include "zab/participant.hpp"
 #include "zab/replica.hpp"
 
@@ -73,10 +73,10 @@ public:
 
     void on(Instant now, const LinkCongested& congested, Outputs& out);
     /// The members may be others now.
-    void follow_members();
+    void update_members();
     void send_alive(Instant now, const QuorumContact& quorum, Outputs& out);
-    /// Takes the ALIVEs that pulse() has received, and passes their reports on to the core.
-    void take_alives(Instant now, Outputs& out);
+    /// Takes the ALIVEs that liveness() has received, and passes their reports on to the core.
+    void process_heartbeats(Instant now, Outputs& out);
     /// At every tick.
     void measure_lag();
     /// A second LEADERINFO carries the renewed key.
@@ -107,8 +107,8 @@ public:
     /// Why it would not acknowledge a proposal soon; empty: it would.
     [[nodiscard, gnu::cold]] std::string why_not_ready(Instant now) const;
     [[nodiscard]] const LearnerFeed& feed() const { return feed_; }
-    [[nodiscard]] const LearnerPulse& pulse() const { return pulse_; }
-    [[nodiscard]] LearnerPulse& pulse() { return pulse_; }
+    [[nodiscard]] const LearnerLiveness& liveness() const { return liveness_; }
+    [[nodiscard]] LearnerLiveness& liveness() { return liveness_; }
 
 private:
     void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
@@ -124,13 +124,13 @@ private:
     Zxid last_;  // of its log. kZxidUnknown: it has none that it may keep
     Lag lag_;
     Zxid finished_;          // by it, at the last tick
-    Instant finished_at_{};  // when that last rose, or was all that it was sent; in Replica::lived()
+    Instant finished_at_{};  // when that last rose, or was all that it was sent; in Replica::uptime()
     Zxid timed_;             // the proposal whose ACK is being timed; 0: none
     Instant timed_since_{};
     Summary ack_ms_;  // this and the next: see LearnerStatus
     Summary backlog_;
     LearnerFeed feed_;
-    LearnerPulse pulse_;
+    LearnerLiveness liveness_;
 };
 
 }  // namespace zabd::zab

@@ -61,7 +61,7 @@ void Learners::keep_alive(Instant now, Outputs& out) {
         for (auto& [link, learner] : by_link_)
             if (learner.phase() >= LearnerPhase::kNewLeader) learner.ping(out);
     }
-    if (now - alive_at_ >= kAliveEvery) {
+    if (now - alive_at_ >= kHeartbeatInterval) {
         alive_at_ = now;
         count_confirmations(now);
         for (auto& [link, learner] : by_link_) learner.send_alive(now, quorum_, out);
@@ -72,7 +72,7 @@ void Learners::count_confirmations(Instant now) {
     std::vector<std::pair<Instant, ServerId>> times{{now, self()}};
     for (const auto& [link, learner] : by_link_) {
         if (!learner.votes()) continue;
-        if (const auto time = learner.pulse().confirmed_at(now)) times.emplace_back(*time, learner.server());
+        if (const auto time = learner.liveness().confirmed_at(now)) times.emplace_back(*time, learner.server());
     }
     std::ranges::sort(times, std::greater{});
     ZABD_ASSERT(times.front().first == now);  // no learner confirms the future
@@ -99,7 +99,7 @@ std::string Learners::why_partitioned(Instant now) const {
 std::set<ServerId> Learners::voters_heard(Instant now, Millis within) const {
     std::set<ServerId> heard{self()};
     for (const auto& [link, learner] : by_link_)
-        if (learner.votes() && learner.phase() >= LearnerPhase::kAcked && learner.pulse().heard_within(now, within))
+        if (learner.votes() && learner.phase() >= LearnerPhase::kAcked && learner.liveness().heard_within(now, within))
             heard.insert(learner.server());
     return heard;
 }
@@ -116,7 +116,7 @@ std::set<ServerId> Learners::voters_connected(Instant now) const {
     std::set<ServerId> connected{self()};
     for (const auto& [link, learner] : by_link_)
         if (learner.votes() && !(learner.promised_before() && needs_promises) &&
-            learner.pulse().heard_within(now, Millis::max()))
+            learner.liveness().heard_within(now, Millis::max()))
             connected.insert(learner.server());
     return connected;
 }
@@ -164,12 +164,13 @@ bool Learners::quorum_lags_less(Millis lag) const {
 std::optional<ServerId> Learners::best_successor(std::uint8_t priority_min) const {
     const LearnerHandler* best = nullptr;
     const auto rank = [](const LearnerHandler& learner) {
-        return std::tuple(!learner.pulse().disk_full(), learner.lag().recent() <= Lag::kSlow, learner.info().priority,
-                          learner.server());
+        return std::tuple(!learner.liveness().disk_full(), learner.lag().recent() <= Lag::kSlow,
+                          learner.info().priority, learner.server());
     };
     for (const auto& [link, learner] : by_link_) {
         if (!learner.could_succeed() || learner.feed().acked() != replica_.history().last()) continue;
-        if ((replica_.disk().full() && learner.pulse().disk_full()) || learner.info().priority < priority_min) continue;
+        if ((replica_.disk().full() && learner.liveness().disk_full()) || learner.info().priority < priority_min)
+            continue;
         if (!best || rank(learner) > rank(*best)) best = &learner;
     }
     return best ? std::optional(best->server()) : std::nullopt;
@@ -206,7 +207,7 @@ std::vector<LearnerStatus> Learners::statuses() const {
     return all;
 }
 
-std::string Learners::why_unable(Instant now, const Membership& next) const {
+std::string Learners::why_cannot_reconfigure(Instant now, const Membership& next) const {
     std::set<ServerId> ready;
     std::string reasons;
     for (const auto voter : next.voters()) {
@@ -222,7 +223,7 @@ std::string Learners::why_unable(Instant now, const Membership& next) const {
 }
 
 /// A member that missed the new key could become leader, and bring the former one back.
-std::string Learners::why_key_stays() const {
+std::string Learners::why_cannot_rotate_key() const {
     if (replica_.hard_state().mixed()) return "a ZooKeeper server is a member, so passwords do not depend on the key";
     if (replica_.members().proposed()) return "the members are changing";
     auto missing = membership().voters();

@@ -82,8 +82,8 @@ public:
     // For Participant's status; see there.
     [[nodiscard]] std::size_t synced(bool observers) const;
     [[nodiscard]] std::vector<LearnerStatus> statuses() const;
-    [[nodiscard, gnu::cold]] std::string why_unable(Instant now, const Membership& next) const;
-    [[nodiscard, gnu::cold]] std::string why_key_stays() const;
+    [[nodiscard, gnu::cold]] std::string why_cannot_reconfigure(Instant now, const Membership& next) const;
+    [[nodiscard, gnu::cold]] std::string why_cannot_rotate_key() const;
     [[nodiscard]] std::optional<ServerId> learner_with_fixed_members() const;
     [[nodiscard]] Zxid log_needed() const;
 

@@ -17,57 +17,57 @@ void LeaderLink::open(Instant now, LinkId link) {
     ZABD_ASSERT(leader_ != replica_.options().self);
     id_ = link;
     heartbeats_.emplace(now, link);
-    hear(now);
+    note_activity(now);
 }
 
 void LeaderLink::send(PacketType type, Zxid zxid, Bytes data, Outputs& out) const {
     out.emplace_back(SendPacket{id_, {type, zxid, std::move(data)}});
 }
 
-void LeaderLink::hear(Instant now) {
+void LeaderLink::note_activity(Instant now) {
     ZABD_ASSERT(now >= heard_);
     heard_ = now;
-    heard_lived_ = replica_.lived();
+    heard_uptime_ = replica_.uptime();
 }
 
 void LeaderLink::on_alive(Instant now, std::string_view data, Outputs& out) {
-    pulses_ = true;
+    sends_heartbeats_ = true;
     if (auto alive = wire::decode_alive(data)) heartbeats_->receive(std::move(*alive));
-    take_alives(now, out);
+    process_heartbeats(now, out);
 }
 
 void LeaderLink::on_heartbeat(Instant now, std::string_view data, Outputs& out) {
     auto alive = wire::decode_alive(data);
     if (!alive || !heartbeats_) return;
     heartbeats_->receive_copy(std::move(*alive));
-    take_alives(now, out);
+    process_heartbeats(now, out);
 }
 
-void LeaderLink::take_alives(Instant now, Outputs& out) {
+void LeaderLink::process_heartbeats(Instant now, Outputs& out) {
     while (auto alive = heartbeats_->next()) {
         last_alive_ = std::move(*alive);
-        contact_.on(now, last_alive_);
+        echo_.on(now, last_alive_);
     }
     send_alive(now, out);
 }
 
 void LeaderLink::send_alive(Instant now, Outputs& out) {
-    if (!pulses_ || now - alive_sent_ < kAliveEvery) return;
+    if (!sends_heartbeats_ || now - alive_sent_ < kHeartbeatInterval) return;
     alive_sent_ = now;
-    if (!contact_.exists())
+    if (!echo_.exists())
         return send(PacketType::kAlive, Zxid{}, replica_.disk().full() ? Bytes::copy_of(kDiskFull) : Bytes{}, out);
     heartbeats_->send(next_alive(now), leader_, out);
 }
 
 void LeaderLink::send_touches(Instant now, std::string_view touches, Outputs& out) {
-    ZABD_ASSERT(takes_touches());
+    ZABD_ASSERT(accepts_touches());
     auto alive = next_alive(now);
     alive.touches.emplace(touches);
     heartbeats_->send(std::move(alive), leader_, out);
 }
 
 wire::Alive LeaderLink::next_alive(Instant now) const {
-    auto alive = contact_.next(now, now);
+    auto alive = echo_.next(now, now);
     alive.disk_full = replica_.disk().full();
     alive.lag_ms = static_cast<std::int32_t>(replica_.lag().recent().count());
     return alive;
@@ -79,14 +79,16 @@ void LeaderLink::report_progress(Instant now, Outputs& out) {
     send(PacketType::kPing, Zxid{}, Bytes::copy_of(""), out);
 }
 
-void LeaderLink::blame(const std::string& what) { fail(server_name(leader_) + " " + what); }
+void LeaderLink::fail_by_leader(const std::string& what) { fail(server_name(leader_) + " " + what); }
 
-void LeaderLink::reject(const char* packet) { blame(std::string("sent an unexpected or malformed ") + packet); }
+void LeaderLink::reject(const char* packet) {
+    fail_by_leader(std::string("sent an unexpected or malformed ") + packet);
+}
 
 /// Other leaders do not say what they have heard. One without ALIVE speaks only twice a tick.
 Instant LeaderLink::confirmed_at(Instant now) const {
-    if (contact_.exists()) return contact_.confirmed_at().value_or(Instant::min());
-    return pulses_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);
+    if (echo_.exists()) return echo_.confirmed_at().value_or(Instant::min());
+    return sends_heartbeats_ ? heard_ : std::min(heard_ + replica_.options().tick / 2, now);
 }
 
 }  // namespace zabd::zab

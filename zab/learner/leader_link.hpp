@@ -2,7 +2,7 @@
 //
 // Lifetime  A learner has one link. When that fails, the role ends, and a new election decides whom to follow.
 // Silence   A zabd leader sends ALIVE ten times a second, and we answer. Silence is measured twice: by the clock, and
-//           in Replica::lived(), which leaves out our own pauses.
+//           in Replica::uptime(), which leaves out our own pauses.
 // Loading   While we load, we send PINGs to a zabd leader to report progress, and only if there is some.
 #pragma once
 
@@ -31,14 +31,14 @@ public:
     void send(wire::PacketType type, Zxid zxid, Bytes data, Outputs& out) const;
 
     /// A packet has come, or a part of one.
-    void hear(Instant now);
+    void note_activity(Instant now);
     /// The leader has been waiting for our disk, so its silence until now does not count.
-    void excuse(Instant now) { heard_ = now; }
+    void reset_timeout(Instant now) { heard_ = now; }
     /// The data of the leader's ALIVE.
     void on_alive(Instant now, std::string_view data, Outputs& out);
     /// The same, from the election link. It says nothing about this link, so it does not end the silence.
     void on_heartbeat(Instant now, std::string_view data, Outputs& out);
-    /// Requires takes_touches().
+    /// Requires accepts_touches().
     void send_touches(Instant now, std::string_view touches, Outputs& out);
     /// These two send only what is due.
     void send_alive(Instant now, Outputs& out);
@@ -46,7 +46,7 @@ public:
 
     void fail(std::string why) { failure_ = std::move(why); }
     /// `what` continues a sentence that begins with the leader's name.
-    [[gnu::cold]] void blame(const std::string& what);
+    [[gnu::cold]] void fail_by_leader(const std::string& what);
     [[gnu::cold]] void reject(const char* packet);
 
     [[nodiscard]] ServerId leader() const { return leader_; }
@@ -54,29 +54,29 @@ public:
     [[nodiscard]] LinkId id() const { return id_; }
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
     /// The leader sends ALIVE.
-    [[nodiscard]] bool pulses() const { return pulses_; }
-    [[nodiscard]] bool takes_touches() const { return heartbeats_ && heartbeats_->peer_is_current(); }
+    [[nodiscard]] bool sends_heartbeats() const { return sends_heartbeats_; }
+    [[nodiscard]] bool accepts_touches() const { return heartbeats_ && heartbeats_->peer_is_current(); }
     /// Its newest ALIVE, which may have overtaken proposals.
     [[nodiscard]] const wire::Alive& last_alive() const { return last_alive_; }
     [[nodiscard]] Millis silent_for(Instant now) const { return now - heard_; }
-    /// The last packet, in Replica::lived().
-    [[nodiscard]] Instant heard_lived() const { return heard_lived_; }
+    /// The last packet, in Replica::uptime().
+    [[nodiscard]] Instant heard_uptime() const { return heard_uptime_; }
     /// See Participant::confirmed_at().
     [[nodiscard]] Instant confirmed_at(Instant now) const;
 
 private:
-    void take_alives(Instant now, Outputs& out);
+    void process_heartbeats(Instant now, Outputs& out);
     [[nodiscard]] wire::Alive next_alive(Instant now) const;
 
     const Replica& replica_;
     ServerId leader_;
     LinkId id_ = LinkId::kNone;
-    bool pulses_ = false;
+    bool sends_heartbeats_ = false;
     Instant heard_;
-    Instant heard_lived_{};
+    Instant heard_uptime_{};
     Instant alive_sent_{};
     Instant progress_sent_;
-    Contact contact_;
+    ClockEcho echo_;
     std::optional<Heartbeats> heartbeats_;  // once the link is open
     wire::Alive last_alive_;
     std::optional<std::string> failure_;

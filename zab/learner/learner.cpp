@@ -16,10 +16,10 @@ Learner::Learner(Replica& replica, ServerId leader, Promise::Standing standing, 
     : replica_(replica),
       link_(replica, leader, now),
       promise_(replica, link_, standing),
-      intake_(replica, link_, promise_) {}
+      receiver_(replica, link_, promise_) {}
 
 void Learner::end(Outputs& out) const {
-    if (intake_.phase() == Intake::Phase::kReceiving) out.emplace_back(DropSnapshot{});
+    if (receiver_.phase() == ReplicationReceiver::Phase::kReceiving) out.emplace_back(DropSnapshot{});
     if (link() != LinkId::kNone) out.emplace_back(CloseLink{link(), failure().value_or("")});
 }
 
@@ -31,7 +31,7 @@ void Learner::on(Instant now, const LinkOpened& opened, Outputs& out) {
         return;
     }
     link_.open(now, opened.link);
-    promise_.send_info(intake_.observes(), out);
+    promise_.send_info(receiver_.observes(), out);
 }
 
 void Learner::on(const DialFailed&) {
@@ -47,83 +47,85 @@ void Learner::on(const LinkClosed& closed) {
 }
 
 void Learner::on(Instant now, const LinkActive& active) {
-    if (active.link == link()) link_.hear(now);
+    if (active.link == link()) link_.note_activity(now);
 }
 
 // --- packets and the disk --------------------------------------------------------------------------------------------
 
 void Learner::on(Instant now, const Packet& packet, Outputs& out) {
     if (packet.link != link() || failure()) return;
-    link_.hear(now);
+    link_.note_activity(now);
     handle(now, packet.packet, out);
 }
 
 void Learner::handle(Instant now, const wire::QuorumPacket& packet, Outputs& out) {
     switch (packet.type) {
-        case PacketType::kLeaderInfo: return promise_.handle_leader_info(packet, intake_.up_to_date(), out);
+        case PacketType::kLeaderInfo: return promise_.handle_leader_info(packet, receiver_.up_to_date(), out);
         case PacketType::kDiff:
         case PacketType::kTrunc:
-        case PacketType::kSnap: return intake_.handle_sync_start(packet, out);
-        case PacketType::kProposal: return intake_.handle_proposal(packet, out);
-        case PacketType::kCommit: return intake_.handle_commit(packet.zxid, out);
+        case PacketType::kSnap: return receiver_.handle_sync_start(packet, out);
+        case PacketType::kProposal: return receiver_.handle_proposal(packet, out);
+        case PacketType::kCommit: return receiver_.handle_commit(packet.zxid, out);
         case PacketType::kInform:
-            intake_.handle_proposal(packet, out);
-            if (!failure()) intake_.handle_commit(packet.zxid, out);
+            receiver_.handle_proposal(packet, out);
+            if (!failure()) receiver_.handle_commit(packet.zxid, out);
             return;
         case PacketType::kCommitAndActivate:
-        case PacketType::kInformAndActivate: return intake_.handle_activation(packet, out);
-        case PacketType::kMembers: return intake_.handle_members(packet, out);
-        case PacketType::kNewLeader: return intake_.handle_newleader(packet, out);
-        case PacketType::kUpToDate: return intake_.handle_up_to_date(out);
+        case PacketType::kInformAndActivate: return receiver_.handle_activation(packet, out);
+        case PacketType::kMembers: return receiver_.handle_members(packet, out);
+        case PacketType::kNewLeader: return receiver_.handle_newleader(packet, out);
+        case PacketType::kUpToDate: return receiver_.handle_up_to_date(out);
         case PacketType::kPing:
             if (promise_.zabd_leader()) replica_.set_mixed(!packet.data.view().empty(), out);
-            if (intake_.up_to_date()) out.emplace_back(AnswerPing{link(), packet.zxid});
+            if (receiver_.up_to_date()) out.emplace_back(AnswerPing{link(), packet.zxid});
             return;
-        case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return intake_.follow_alive(out);
+        case PacketType::kAlive: link_.on_alive(now, packet.data.view(), out); return receiver_.follow_alive(out);
         case PacketType::kRevalidate:
         case PacketType::kSync:
         case PacketType::kCheckLine:
-            if (intake_.up_to_date()) out.emplace_back(PacketForCore{link(), leader(), packet});
+            if (receiver_.up_to_date()) out.emplace_back(PacketForCore{link(), leader(), packet});
             return;
         default:
-            return link_.blame("sent a packet of type " + std::to_string(static_cast<std::int32_t>(packet.type)) +
-                               ", which is not for a learner");
+            return link_.fail_by_leader("sent a packet of type " +
+                                        std::to_string(static_cast<std::int32_t>(packet.type)) +
+                                        ", which is not for a learner");
     }
 }
 
 void Learner::on(Instant now, const SnapshotProgress& progress, Outputs& out) {
-    if (progress.link != link() || intake_.phase() != Intake::Phase::kReceiving) return;
-    link_.hear(now);
-    intake_.on(progress, out);
+    if (progress.link != link() || receiver_.phase() != ReplicationReceiver::Phase::kReceiving) return;
+    link_.note_activity(now);
+    receiver_.on(progress, out);
 }
 
 void Learner::on(Instant now, const HeartbeatReceived& received, Outputs& out) {
     if (received.from != leader() || failure()) return;
     link_.on_heartbeat(now, received.data, out);
-    intake_.follow_alive(out);
+    receiver_.follow_alive(out);
 }
 
 void Learner::on_disk(Instant now, Outputs& out) {
     if (failure()) return;
-    ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven || intake_.phase() == Intake::Phase::kWaiting);
-    if (promise_.phase() != Promise::Phase::kSaving) return intake_.on_disk(now, out);
+    ZABD_ASSERT(promise_.phase() == Promise::Phase::kGiven ||
+                receiver_.phase() == ReplicationReceiver::Phase::kWaiting);
+    if (promise_.phase() != Promise::Phase::kSaving) return receiver_.on_disk(now, out);
     if (replica_.disk().saving()) return;
-    link_.excuse(now);
+    link_.reset_timeout(now);
     promise_.send_ack_epoch(out);
 }
 
 // --- timeouts --------------------------------------------------------------------------------------------------------
 
 void Learner::tick(Instant now, bool serving, Outputs& out) {
-    using enum Intake::Phase;
+    using enum ReplicationReceiver::Phase;
     const auto& options = replica_.options();
-    const auto phase = intake_.phase();
+    const auto phase = receiver_.phase();
     const bool syncing = phase < kAcked;
-    if (phase == kFlushing || phase == kSavingEpoch) link_.excuse(now);
+    if (phase == kFlushing || phase == kSavingEpoch) link_.reset_timeout(now);
     if (promise_.zabd_leader() && phase > kWaiting && syncing) link_.report_progress(now, out);
     const auto limit = replica_.ticks(syncing ? options.init_limit : options.sync_limit);
     link_.send_alive(now, out);
-    if (!intake_.up_to_date()) check_link();
+    if (!receiver_.up_to_date()) check_link();
     if (replica_.lag().current() > replica_.ticks(serving ? options.sync_limit : options.init_limit))
         link_.fail(replica_.lag_text());
     if (link_.silent_for(now) > limit)
@@ -136,25 +138,28 @@ void Learner::tick(Instant now, bool serving, Outputs& out) {
 void Learner::check_link() {
     const auto silence = replica_.options().silence;
     const bool expects_alive = promise_.zabd_leader() && promise_.phase() == Promise::Phase::kInfoSent;
-    if (silence == Millis(0) || !(link_.pulses() || expects_alive)) return;
-    auto limit = replica_.options().election_patience();
-    if (intake_.phase() == Intake::Phase::kReceiving) limit += link_.heard_lived() - intake_.snapshot()->since_lived;
-    if (replica_.lived() - link_.heard_lived() > limit)
-        link_.blame("has sent nothing for more than " + std::to_string(limit.count()) + " ms");
+    if (silence == Millis(0) || !(link_.sends_heartbeats() || expects_alive)) return;
+    auto limit = replica_.options().election_timeout();
+    if (receiver_.phase() == ReplicationReceiver::Phase::kReceiving)
+        limit += link_.heard_uptime() - receiver_.snapshot()->since_uptime;
+    if (replica_.uptime() - link_.heard_uptime() > limit)
+        link_.fail_by_leader("has sent nothing for more than " + std::to_string(limit.count()) + " ms");
 }
 
 Zxid Learner::committed_known() const {
-    return std::max(replica_.committed(), intake_.up_to_date() ? link_.last_alive().committed : Zxid{});
+    return std::max(replica_.committed(), receiver_.up_to_date() ? link_.last_alive().committed : Zxid{});
 }
 
-bool Learner::may_serve() const { return intake_.may_serve() && !replica_.lags_far(); }
+bool Learner::may_serve() const { return receiver_.may_serve() && !replica_.lags_far(); }
 
 /// While a snapshot is sent, its progress counts instead.
 bool Learner::misses_leader() const {
     const auto silence = replica_.options().silence;
-    if (!link_.pulses() || failure() || silence == Millis(0) || intake_.phase() == Intake::Phase::kReceiving)
+    if (!link_.sends_heartbeats() || failure() || silence == Millis(0) ||
+        receiver_.phase() == ReplicationReceiver::Phase::kReceiving)
         return false;
-    return replica_.lived() - link_.heard_lived() > silence || (intake_.up_to_date() && link_.last_alive().partitioned);
+    return replica_.uptime() - link_.heard_uptime() > silence ||
+           (receiver_.up_to_date() && link_.last_alive().partitioned);
 }
 
 void Learner::leave_missed_leader(const std::string& why) {
@@ -171,7 +176,7 @@ Role Learner::role() const {
 }
 
 std::string Learner::why_not_serving() const {
-    using enum Intake::Phase;
+    using enum ReplicationReceiver::Phase;
     const auto whom = "the leader " + server_name(leader());
     const auto waits_for_disk = [&] {
         return "following " + whom + ", but our disk has not finished a write for " + seconds_text(replica_.stalled()) +
@@ -179,10 +184,10 @@ std::string Learner::why_not_serving() const {
     };
     if (dialling()) return "connecting to " + whom + ".";
     if (promise_.phase() == Promise::Phase::kSaving) return waits_for_disk();
-    switch (intake_.phase()) {
+    switch (receiver_.phase()) {
         case kWaiting: return whom + " is elected, and waits for a quorum or prepares our synchronisation.";
         case kReceiving:
-            return "receiving a snapshot from " + whom + ": " + std::to_string(intake_.snapshot()->bytes >> 20) +
+            return "receiving a snapshot from " + whom + ": " + std::to_string(receiver_.snapshot()->bytes >> 20) +
                    " MiB so far.";
         case kSyncing:
             return "receiving transactions from " + whom + ": now at " + hex(replica_.history().last()) + ".";

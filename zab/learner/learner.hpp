@@ -15,9 +15,9 @@
 #include "base/time.hpp"
 #include "wire/quorum.hpp"
 #include "zab/events.hpp"
-#include "zab/learner/intake.hpp"
 #include "zab/learner/leader_link.hpp"
 #include "zab/learner/promise.hpp"
+#include "zab/learner/replication_receiver.hpp"
 #include "zab/replica.hpp"
 
 #include <optional>
@@ -71,8 +71,8 @@ public:
     [[nodiscard]] Instant confirmed_at(Instant now) const { return link_.confirmed_at(now); }
     [[nodiscard]] Epoch epoch() const { return promise_.epoch(); }
     [[nodiscard]] bool has_leaders_key() const { return promise_.has_leaders_key(); }
-    [[nodiscard]] std::optional<ServerId> designated() const { return intake_.designated(); }
-    [[nodiscard]] bool reports_touches() const { return link_.takes_touches(); }
+    [[nodiscard]] std::optional<ServerId> designated() const { return receiver_.designated(); }
+    [[nodiscard]] bool reports_touches() const { return link_.accepts_touches(); }
 
 private:
     void handle(Instant now, const wire::QuorumPacket& packet, Outputs& out);
@@ -81,7 +81,7 @@ private:
     Replica& replica_;
     LeaderLink link_;
     Promise promise_;
-    Intake intake_;
+    ReplicationReceiver receiver_;
 };
 
 }  // namespace zabd::zab

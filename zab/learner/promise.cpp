@@ -55,12 +55,14 @@ void Promise::handle_leader_info(const wire::QuorumPacket& packet, bool up_to_da
     zabd_ = info->secret || info->withholds_secret;
     const auto known = std::max(replica_.hard_state().accepted_epoch, replica_.history().last().epoch());
     if (epoch_ < known)
-        return link_.blame("leads in the old epoch " + std::to_string(epoch_) + ": we know of " +
-                           std::to_string(known));
-    if (epoch_ >= kEpochMax) return link_.blame("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
+        return link_.fail_by_leader("leads in the old epoch " + std::to_string(epoch_) + ": we know of " +
+                                    std::to_string(known));
+    if (epoch_ >= kEpochMax)
+        return link_.fail_by_leader("leads in epoch " + std::to_string(epoch_) + ", which is out of range");
     const auto ours = replica_.identity().branch;
-    if (const auto offered = whole_epoch(info->timelines, epoch_); compare(ours, offered) == Relation::kForked)
-        return link_.blame("offers " + branch_text(offered) + ", which does not continue our " + branch_text(ours));
+    if (const auto offered = epoch_branch(info->timelines, epoch_); compare(ours, offered) == Relation::kForked)
+        return link_.fail_by_leader("offers " + branch_text(offered) + ", which does not continue our " +
+                                    branch_text(ours));
     replica_.follow_timelines(info->timelines);
     secret_ = info->secret;
     lineage_ = info->lineage;

@@ -34,7 +34,7 @@ TEST_CASE("after a renewal of the key, former passwords hold only for a while", 
     Server server;
     const auto former = server.connect(40'000);
     const auto before = server.core().status();
-    server.step(RenewKey{{1, 2, 3}});
+    server.step(RotateKey{{1, 2, 3}});
     CHECK(server.core().status().zxid_applied > before.zxid_applied);
     CHECK(server.core().status().nodes == before.nodes);
     server.advance(5s);
@@ -42,7 +42,7 @@ TEST_CASE("after a renewal of the key, former passwords hold only for a while", 
     auto renewed = server.reattach(former);
     CHECK(renewed.id == former.id);
     CHECK(renewed.password != former.password);
-    while (!server.core().why_key_stays().empty()) {
+    while (!server.core().why_cannot_rotate_key().empty()) {
         server.advance(1s);
         server.ask(renewed, wire::kXidPing, wire::OpCode::kPing);
     }

@@ -9,14 +9,14 @@ namespace {
 
 /// The pauses after attempts that each last so long, and serve in these epochs. 0: it does not serve.
 std::vector<std::int64_t> pauses_after(Millis length, const std::vector<Epoch>& epochs) {
-    Attempts attempts;
+    ElectionBackoff backoff;
     Instant now{};
     std::vector<std::int64_t> pauses;
     for (const auto epoch : epochs) {
-        attempts.begin(now);
-        if (epoch != 0) attempts.serves(epoch);
+        backoff.begin(now);
+        if (epoch != 0) backoff.serves(epoch);
         const auto ended = now + length;
-        now = attempts.end(ended);
+        now = backoff.end(ended);
         pauses.push_back((now - ended).count());
     }
     return pauses;

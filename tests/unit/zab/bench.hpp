@@ -43,7 +43,7 @@ struct Bench {
     }
     /// The process runs all that time.
     void wait(Millis time) {
-        for (const auto until = now + time; now < until;) replica.live_until(now += Millis(50));
+        for (const auto until = now + time; now < until;) replica.advance_uptime(now += Millis(50));
     }
 
     Instant now{};
@@ -62,7 +62,7 @@ struct LeaderBench : Bench {
         learners.find(link)->introduce(info, observes);
         return *learners.find(link);
     }
-    std::optional<Objection> promise(LearnerHandler& learner, std::int32_t current_epoch, Zxid last) {
+    std::optional<Rejection> promise(LearnerHandler& learner, std::int32_t current_epoch, Zxid last) {
         const auto data = Bytes::copy_of(wire::encoded(current_epoch));
         return discovery.handle_ack_epoch(now, learner, {wire::PacketType::kAckEpoch, last, data}, out);
     }

@@ -4,7 +4,7 @@
 #include "tests/unit/zab/bench.hpp"
 #include "wire/election_packets.hpp"
 #include "wire/ensemble_key.hpp"
-#include "zab/self_check.hpp"
+#include "zab/consistency_check.hpp"
 
 namespace zabd::zab {
 namespace {
@@ -38,13 +38,13 @@ TEST_CASE("Z-52: timelines tell a fork from what crashes leave", "[zab][branches
         {"a leader that no quorum followed", {{kFirstEpoch, kSecondAgain}, at_five.last}, second, kBehind},
         {"proposals of a dead leader", at_seven, second, kTail},
         {"an epoch that only we logged", second, {{kFirstEpoch, kSecondEpoch, kThirdEpoch}, Zxid::of(3, 1)}, kTail},
-        {"an old message of a leader", whole_epoch({kFirstEpoch}, 1), second, kTail},
+        {"an old message of a leader", epoch_branch({kFirstEpoch}, 1), second, kTail},
         {"a standalone restart", standalone, restarted, kBehind},
         {"they lost what was committed", {{kFirstEpoch}, at_seven.last, Zxid::of(1, 6)}, second, kForked},
         {"an epoch twice", second, {{kFirstEpoch, kSecondAgain}, second.last}, kForked},
         {"they never heard of our epoch", second, {{kFirstEpoch, kThirdEpoch}, Zxid::of(3, 1)}, kForked},
         {"a member alone, the same zxid", at_seven, standalone, kForked},
-        {"a member alone, and an idle leader", standalone, whole_epoch({kFirstEpoch}, 1), kForked},
+        {"a member alone, and an idle leader", standalone, epoch_branch({kFirstEpoch}, 1), kForked},
         {"a sole voter cannot outvote a quorum", at_seven, {{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, kForked},
         {"a copy of a running standalone server", {standalone.timelines, Zxid::of(1, 8)}, restarted, kForked},
         {"nor can one with reconfiguration", at_seven, {{kFirstEpoch, kMayGrow}, Zxid::of(2, 1)}, kForked},
@@ -68,8 +68,8 @@ TEST_CASE("a chain is bounded, and a standalone server leaves no empty timelines
     CHECK(writer_of(timelines, Zxid::of(100, 9)) == TimelineId::kNone);
     CHECK(extended({kFirstEpoch, kStandalone}, kSecondEpoch) == Timelines{kFirstEpoch, kSecondEpoch});
     CHECK(writer_of(extended({kFirstEpoch, kStandalone, kSecondEpoch}, kThirdEpoch), Zxid::of(1, 6)) == kFirstEpoch.id);
-    const auto observed = whole_epoch({kFirstEpoch, kSoleVoter}, 2);
-    CHECK(compare(observed, whole_epoch(extended(observed.timelines, kThirdEpoch), 3)) == Relation::kTail);
+    const auto observed = epoch_branch({kFirstEpoch, kSoleVoter}, 2);
+    CHECK(compare(observed, epoch_branch(extended(observed.timelines, kThirdEpoch), 3)) == Relation::kTail);
     CHECK(extended({kStandalone}, kRestarted) == Timelines{kStandalone, kRestarted});
 }
 
@@ -81,10 +81,10 @@ TEST_CASE("a voter may follow a candidate that lacks only what may be a tail", "
 }
 
 TEST_CASE("a sole voter earns an epoch only by a write", "[zab][branches]") {
-    CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(1, 5)}, 2) == 1);
-    CHECK(earned_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, 2) == 2);
-    CHECK(earned_epoch({{kFirstEpoch, kSecondEpoch}, Zxid::of(1, 5)}, 2) == 2);
-    CHECK(earned_epoch({{}, Zxid::of(1, 5)}, 2) == 2);
+    CHECK(effective_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(1, 5)}, 2) == 1);
+    CHECK(effective_epoch({{kFirstEpoch, kSoleVoter}, Zxid::of(2, 1)}, 2) == 2);
+    CHECK(effective_epoch({{kFirstEpoch, kSecondEpoch}, Zxid::of(1, 5)}, 2) == 2);
+    CHECK(effective_epoch({{}, Zxid::of(1, 5)}, 2) == 2);
 }
 
 TEST_CASE("timelines pass the wire, but no more than a slot holds", "[zab][branches]") {
@@ -130,7 +130,7 @@ TEST_CASE("Z-15: a member that starts with less than it had is an old copy", "[z
         auto state = bench.replica.hard_state();
         wire::mark_as_new(state.secret, 7);
         bench.replica.save(state, bench.out);
-        SelfCheck check(bench.replica);
+        ConsistencyCheck check(bench.replica);
         check.start();
         check.on(ReportReceived{ServerId{2}, {.receiver = remembered}}, bench.out);
         return check.distrusts();

@@ -11,7 +11,7 @@ TEST_CASE("a round of pings confirms only the requests that came before it", "[z
     auto& follower = bench.join({.server = 2, .zabd = true});
     Confirmations confirmations(bench.replica, bench.learners);
     const auto answer = [&] {
-        follower.pulse().count_answer();
+        follower.liveness().count_answer();
         confirmations.check(bench.out);
     };
     for (int i = 0; i < 3; ++i) confirmations.request(bench.out);

@@ -10,7 +10,7 @@ namespace {
 constexpr Instant at_ms(std::int64_t ms) { return Instant(Millis(ms)); }
 
 TEST_CASE("an echo confirms the time of the question, however late it comes", "[zab][contact]") {
-    Contact ours, theirs;
+    ClockEcho ours, theirs;
     CHECK_FALSE(theirs.next(at_ms(7000), at_ms(7000)).echoes);
     theirs.on(at_ms(7010), ours.next(at_ms(100), at_ms(100)));
     CHECK_FALSE(theirs.confirmed_at());
@@ -19,7 +19,7 @@ TEST_CASE("an echo confirms the time of the question, however late it comes", "[
 }
 
 TEST_CASE("a leader confirms no later time than it was confirmed itself", "[zab][contact]") {
-    Contact learner, leader;
+    ClockEcho learner, leader;
     leader.on(at_ms(7500), learner.next(at_ms(1000), at_ms(1000)));
     learner.on(at_ms(1010), leader.next(at_ms(7505), at_ms(7200)));
     CHECK(learner.confirmed_at() == at_ms(700));
@@ -27,7 +27,7 @@ TEST_CASE("a leader confirms no later time than it was confirmed itself", "[zab]
 
 TEST_CASE("clocks that cannot be confirm no future and overflow nothing", "[zab][contact]") {
     const auto wild = GENERATE(std::numeric_limits<std::int64_t>::min(), std::numeric_limits<std::int64_t>::max());
-    Contact contact;
+    ClockEcho contact;
     contact.on(at_ms(500), {.clock_ms = wild, .echoes = true, .echo_ms = wild});
     CHECK(contact.confirmed_at() <= at_ms(500));
     CHECK((contact.next(at_ms(600), at_ms(0)).echo_ms < 0) == (wild < 0));

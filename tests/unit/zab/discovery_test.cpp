@@ -17,9 +17,9 @@ TEST_CASE("the epoch is above those of a quorum, and a learner hears of it when 
     bench.discovery.on_disk(bench.now, bench.out);
     CHECK(bench.sent() == Types{wire::PacketType::kLeaderInfo});
 
-    const auto objection = bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}), 8, bench.out);
-    REQUIRE(objection);
-    CHECK(objection->against == Objection::Against::kLeader);
+    const auto rejection = bench.discovery.admit(bench.now, bench.connect({.server = 3, .zabd = true}), 8, bench.out);
+    REQUIRE(rejection);
+    CHECK(rejection->against == Rejection::Against::kLeader);
 }
 
 TEST_CASE("a promise counts if it is the first one, from a voter without a newer history", "[zab][leader]") {

@@ -222,8 +222,8 @@ bool Ensemble::work_link(std::size_t index) {
         const bool broken = random_() % 20 == 0;
         learner.received = *snapshot;
         input(learner, SnapshotProgress{at_learner, SnapshotProgress::Kind::kMore});
-        input(learner,
-              SnapshotProgress{at_learner, broken ? SnapshotProgress::Kind::kBroken : SnapshotProgress::Kind::kWhole});
+        input(learner, SnapshotProgress{at_learner,
+                                        broken ? SnapshotProgress::Kind::kBroken : SnapshotProgress::Kind::kComplete});
     }
     if (relieved) input(leader, LinkCongested{at_leader, false});
     return true;

@@ -20,16 +20,16 @@ TEST_CASE("what a founder was fed, and never had to its end, is of no ensemble",
 }
 
 TEST_CASE("an ensemble without an id and a restored member keep apart", "[zab][ensemble_id]") {
-    const auto said = [](std::uint64_t ensemble, std::int64_t epoch, std::int64_t zxid = 1) {
+    const auto received = [](std::uint64_t ensemble, std::int64_t epoch, std::int64_t zxid = 1) {
         return wire::Notification{.zxid = zxid, .epoch = epoch, .zabd = wire::NotificationExtension{ensemble}};
     };
     const auto foreign = [](std::uint64_t own, std::int64_t epoch, const wire::Notification& other) {
-        return kinship({.ensemble = own}, epoch, other) == Kinship::kForeign;
+        return match_history({.ensemble = own}, epoch, other) == HistoryMatch::kForeign;
     };
-    CHECK(foreign(0, 1010, said(77, 2000)));  // of a backup from epoch 990
-    CHECK(foreign(77, 2000, said(0, 1010)));
-    CHECK_FALSE(foreign(0, 3, said(77, 40)));        // we were away
-    CHECK_FALSE(foreign(77, 2000, said(0, 3, -1)));  // it has moved its data to quarantine
+    CHECK(foreign(0, 1010, received(77, 2000)));  // of a backup from epoch 990
+    CHECK(foreign(77, 2000, received(0, 1010)));
+    CHECK_FALSE(foreign(0, 3, received(77, 40)));        // we were away
+    CHECK_FALSE(foreign(77, 2000, received(0, 3, -1)));  // it has moved its data to quarantine
 }
 
 TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper server is a member", "[zab][ensemble_id]") {
@@ -46,14 +46,14 @@ TEST_CASE("a migrated history gets the number of its key, once no ZooKeeper serv
 }
 
 TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
-    using enum Kinship;
+    using enum HistoryMatch;
     constexpr HistoryId kOurs{11}, kOther{12}, kNone{};
     struct Case {
         const char* name;
         HistoryIdentity own;
         std::uint64_t ensemble;
         HistoryId history;
-        Kinship expected;
+        HistoryMatch expected;
     };
     const auto c = GENERATE_COPY(values<Case>({
         {"migrated, and an ensemble that formed without us", {0, kOurs, 11}, 77, kNone, kForeign},
@@ -68,5 +68,5 @@ TEST_CASE("who is kin to whom", "[zab][ensemble_id]") {
     }));
     CAPTURE(c.name);
     const wire::NotificationExtension other{.ensemble = c.ensemble, .history = c.history};
-    CHECK(kinship(c.own, 3, {.zxid = 1, .epoch = 3, .zabd = other}) == c.expected);
+    CHECK(match_history(c.own, 3, {.zxid = 1, .epoch = 3, .zabd = other}) == c.expected);
 }

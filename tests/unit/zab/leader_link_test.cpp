@@ -21,7 +21,7 @@ TEST_CASE("a learner that loads reports progress only if there is some", "[zab][
     bench.wait(bench.replica.options().tick);
     bench.link.report_progress(bench.now, bench.out);
     CHECK(bench.sent().empty());
-    bench.link.hear(bench.now);
+    bench.link.note_activity(bench.now);
     bench.link.report_progress(bench.now, bench.out);
     CHECK(bench.sent() == Types{wire::PacketType::kPing});
 }

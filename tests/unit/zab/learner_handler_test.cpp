@@ -30,7 +30,7 @@ TEST_CASE("a follower that speaks and acknowledges nothing is lost after syncLim
     bench.propose();
     const auto why_lost_after = [&](Millis time) {
         bench.wait(time);
-        follower.pulse().hear(bench.now);
+        follower.liveness().note_activity(bench.now);
         follower.measure_lag();
         return follower.why_lost(bench.now);
     };

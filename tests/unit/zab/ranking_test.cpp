@@ -1,7 +1,7 @@
 #include "zab/election/ranking.hpp"
 
 #include "tests/catch.hpp"
-#include "tests/unit/zab/booth.hpp"
+#include "tests/unit/zab/test_election.hpp"
 
 namespace zabd::zab {
 namespace {
@@ -11,7 +11,7 @@ TEST_CASE("a merit decides only between equal histories, and only for a second",
     Ranking ranking(membership);
     ranking.begin(Instant{});
     ranking.note(kOne, {.priority = 9});
-    ranking.note(kThree, {.has_room = false, .priority = 10});
+    ranking.note(kThree, {.has_disk_space = false, .priority = 10});
     CHECK(ranking.beats({1, 7, 1}, {2, 7, 1}));
     CHECK(ranking.beats({2, 7, 1}, {3, 7, 1}));
     CHECK(ranking.beats({3, 8, 1}, {1, 7, 1}));

@@ -42,31 +42,33 @@ TEST_CASE("the best survivor is chosen, but never one of two branches", "[zab][r
     auto repeated = second;
     repeated.id = TimelineId{3};
     const auto at = [](Epoch epoch, Counter counter, const Timelines& timelines) {
-        return Survivor{.hard_state = {.current_epoch = epoch, .has_history = true, .timelines = timelines},
-                        .last = Zxid::of(epoch, counter)};
+        return RecoverySource{.hard_state = {.current_epoch = epoch, .has_history = true, .timelines = timelines},
+                              .last = Zxid::of(epoch, counter)};
     };
     const auto old = at(1, 3, {first}), tail = at(1, 9, {first}), newest = at(2, 4, {first, second});
     auto holes = newest, went_on = tail, ours = at(1, 3, {}), theirs = at(1, 4, {});
-    holes.whole_tree = false;
+    holes.tree_intact = false;
     went_on.committed = went_on.last;
     ours.hard_state.lineage.id = HistoryId{7};
     theirs.hard_state.lineage.id = HistoryId{8};
     const struct {
         const char* name;
-        std::vector<Survivor> survivors;
-        std::expected<std::size_t, Rivals> best;
+        std::vector<RecoverySource> sources;
+        std::expected<std::size_t, SourceConflict> best;
     } cases[] = {
         {"the epoch counts before a tail", {old, newest, tail}, 1},
         {"equals", {newest, newest}, 0},
         {"a tree with holes", {holes, old}, 1},
         {"no timelines", {newest, at(2, 5, {})}, 1},
-        {"the same zxid twice", {old, newest, at(2, 4, {first, repeated})}, std::unexpected(Rivals{1, 2, true})},
-        {"commits that the other lacks", {went_on, newest}, std::unexpected(Rivals{0, 1, true})},
-        {"a fork beside the best", {holes, old, went_on}, std::unexpected(Rivals{0, 2, true})},
-        {"two ensembles", {ours, theirs}, std::unexpected(Rivals{0, 1, false})},
+        {"the same zxid twice",
+         {old, newest, at(2, 4, {first, repeated})},
+         std::unexpected(SourceConflict{1, 2, true})},
+        {"commits that the other lacks", {went_on, newest}, std::unexpected(SourceConflict{0, 1, true})},
+        {"a fork beside the best", {holes, old, went_on}, std::unexpected(SourceConflict{0, 2, true})},
+        {"two ensembles", {ours, theirs}, std::unexpected(SourceConflict{0, 1, false})},
     };
     for (const auto& c : cases) {
         CAPTURE(c.name);
-        CHECK((best_survivor(c.survivors) == c.best));
+        CHECK((best_recovery_source(c.sources) == c.best));
     }
 }

@@ -21,10 +21,10 @@ TEST_CASE("a leader whose writes turn ten times slower names whom it waited for,
     };
     for (int n = 0; n < 1000; ++n) REQUIRE_FALSE(write(Millis(2), Millis(3)));
     REQUIRE_FALSE(write(Millis(2), Millis(60)));  // a single one may take its time
-    std::optional<std::string> said;
-    for (int n = 0; n < 10 && !said; ++n) said = write(Millis(2), Millis(300));
-    REQUIRE(said);
-    CHECK(*said ==
+    std::optional<std::string> received;
+    for (int n = 0; n < 10 && !received; ++n) received = write(Millis(2), Millis(300));
+    REQUIRE(received);
+    CHECK(*received ==
           "writes have become slow: the last one was on the disks of a quorum after 300 ms, usually 3 ms. Our disk had "
           "it "
           "after 2 ms. server=2 after 300 ms.");

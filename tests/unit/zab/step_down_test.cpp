@@ -1,7 +1,7 @@
 // A leader that is asked to leave its place to a follower.
 #include "tests/catch.hpp"
-#include "tests/unit/zab/booth.hpp"
 #include "tests/unit/zab/ensemble.hpp"
+#include "tests/unit/zab/test_election.hpp"
 #include "zab/election/election.hpp"
 
 #include <algorithm>
@@ -192,16 +192,16 @@ TEST_CASE("a leader tells how far its learners are", "[zab][stepdown]") {
 /// Server 3 of three voters, which has led epoch 1 up to 1:5, and steps down for server 2.
 struct SteppedDown {
     SteppedDown() { election.begin(now, {Zxid::of(1, 5), 1, kTwo}, out); }
-    void hear(ServerId from, const Notification& said) {
+    void hear(ServerId from, const Notification& received) {
         out.clear();
-        election.on(now, {from, said}, out);
+        election.on(now, {from, received}, out);
     }
     void wait(Millis time) {
         out.clear();
         now += time;
         election.tick(now, out);
     }
-    [[nodiscard]] Notification said() const {
+    [[nodiscard]] Notification received() const {
         REQUIRE_FALSE(out.empty());
         return std::get<SendNotification>(out.back()).notification;
     }
@@ -215,7 +215,7 @@ TEST_CASE("who has stepped down votes for the other, though it would win itself"
     SteppedDown server;
     Notification expected{PeerState::kLooking, 2, 0x100000005, 1, 1, 2, "version=0"};
     expected.zabd.emplace();
-    CHECK(server.said() == expected);
+    CHECK(server.received() == expected);
     server.hear(kTwo, {PeerState::kLooking, 2, 0x100000005, 1, 1});
     server.hear(kOne, {PeerState::kLooking, 1, 0x100000005, 1, 1});
     CHECK(server.election.winner() == kTwo);
@@ -225,9 +225,9 @@ TEST_CASE("what the favoured one says of itself counts for more than what was kn
           "[zab][election][stepdown]") {
     SteppedDown server;
     server.hear(kTwo, {PeerState::kLooking, 2, 0x100000004, 1, 1});
-    CHECK(server.said().zxid == 0x100000004);
+    CHECK(server.received().zxid == 0x100000004);
     server.hear(kOne, {PeerState::kLooking, 1, 0x100000005, 1, 1});
-    CHECK(server.said().leader == 1);
+    CHECK(server.received().leader == 1);
 }
 
 TEST_CASE("one that is not heard of is favoured for a second, one that is gone no longer",
@@ -239,10 +239,10 @@ TEST_CASE("one that is not heard of is favoured for a second, one that is gone n
         server.election.on(server.now, ElectionLink{kTwo, false}, server.out);
     } else {
         server.wait(Millis(999));
-        CHECK(server.said().leader == 2);
+        CHECK(server.received().leader == 2);
         server.wait(Millis(1));
     }
-    CHECK(server.said().leader == 3);
+    CHECK(server.received().leader == 3);
 }
 
 }  // namespace

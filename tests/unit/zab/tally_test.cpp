@@ -1,7 +1,7 @@
 #include "zab/election/tally.hpp"
 
 #include "tests/catch.hpp"
-#include "tests/unit/zab/booth.hpp"
+#include "tests/unit/zab/test_election.hpp"
 
 namespace zabd::zab {
 namespace {
@@ -30,7 +30,7 @@ TEST_CASE("a voter that reports no history has looked in no round", "[zab][elect
     tally.note_looking(kTwo, {.zxid = 7, .round = 3});
     CHECK(tally.looked_in(kTwo) == 3);
     tally.note_looking(kTwo, {.zxid = -1, .round = 3});
-    CHECK(tally.lookers().empty());
+    CHECK(tally.candidates().empty());
 }
 
 }  // namespace

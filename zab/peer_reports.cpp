@@ -1,10 +1,10 @@
-#include "zab/member_review.hpp"
+#include "zab/peer_reports.hpp"
 
 #include <algorithm>
 
 namespace zabd::zab {
 
-void MemberReview::on_report(ServerId from, const wire::MemberReport& report) {
+void PeerReports::on_report(ServerId from, const wire::MemberReport& report) {
     auto& peer = peers_[from];
     if (report.sender.epoch == 0) {
         peer.agrees.reset();  // it may come back with another tree
@@ -14,10 +14,10 @@ void MemberReview::on_report(ServerId from, const wire::MemberReport& report) {
     peer.report = report;
     peer.age_rounds = 0;
     if (const auto& memory = report.memory; memory.smallest != 0)
-        hearsay_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
+        relayed_budgets_[static_cast<ServerId>(memory.smallest_voter)] = static_cast<std::uint64_t>(memory.smallest);
 }
 
-void MemberReview::next_round(Own own) {
+void PeerReports::next_round(Own own) {
     own_ = std::move(own);
     for (auto& [server, peer] : peers_) {
         if (peer.age_rounds <= kFreshRounds) ++peer.age_rounds;
@@ -31,30 +31,30 @@ void MemberReview::next_round(Own own) {
                      });
     const bool spare =
         own_.damaged && is_majority([](const Peer& peer) { return peer.agrees != false && !peer.report.damaged; });
-    rounds_to_repair_ = odd || spare ? std::max(rounds_to_repair_ - 1, 0) : kPatienceRounds;
+    rounds_to_repair_ = odd || spare ? std::max(rounds_to_repair_ - 1, 0) : kRepairDelayRounds;
 }
 
-bool MemberReview::serves_with_us(const Peer& peer) const {
+bool PeerReports::serves_with_us(const Peer& peer) const {
     const auto& theirs = peer.report.sender;
     return peer.age_rounds <= kFreshRounds && theirs.epoch != 0 && theirs.epoch == own_.standing.epoch &&
            theirs.ensemble == own_.standing.ensemble;
 }
 
-void MemberReview::compare(Peer& peer, Zxid zxid, std::int64_t digest) const {
+void PeerReports::compare(Peer& peer, Zxid zxid, std::int64_t digest) const {
     const auto own = std::ranges::lower_bound(own_.digests, zxid, {}, &DigestSample::zxid);
     if (own == own_.digests.end() || own->zxid != zxid || (peer.agrees && zxid < peer.compared_at)) return;
     peer.compared_at = zxid;
     peer.agrees = own->digest == static_cast<std::uint64_t>(digest);
 }
 
-bool MemberReview::is_majority(bool (*counts)(const Peer&), std::size_t own_votes) const {
+bool PeerReports::is_majority(bool (*counts)(const Peer&), std::size_t own_votes) const {
     auto votes = own_votes;
     for (const auto& [server, peer] : peers_)
         if (own_.voters.contains(server) && serves_with_us(peer) && counts(peer)) ++votes;
     return 2 * votes > own_.voters.size();
 }
 
-wire::MemberReport MemberReview::report_for(ServerId receiver) const {
+wire::MemberReport PeerReports::report_for(ServerId receiver) const {
     wire::MemberReport report{.sender = own_.standing, .damaged = own_.damaged, .memory = own_.memory};
     if (const auto peer = peers_.find(receiver); peer != peers_.end()) report.receiver = peer->second.remembered;
     if (own_.digests.empty()) return report;
@@ -66,32 +66,32 @@ wire::MemberReport MemberReview::report_for(ServerId receiver) const {
     return report;
 }
 
-std::uint64_t MemberReview::state_bytes_max_of(ServerId server) const {
+std::uint64_t PeerReports::state_bytes_max_of(ServerId server) const {
     if (const auto peer = peers_.find(server); peer != peers_.end())
         return static_cast<std::uint64_t>(peer->second.report.memory.own);
-    const auto said = hearsay_.find(server);
-    return said == hearsay_.end() ? 0 : said->second;
+    const auto received = relayed_budgets_.find(server);
+    return received == relayed_budgets_.end() ? 0 : received->second;
 }
 
-std::uint64_t MemberReview::memory_reach_of(ServerId server) const {
+std::uint64_t PeerReports::memory_reach_of(ServerId server) const {
     const auto peer = peers_.find(server);
     if (peer == peers_.end() || !serves_with_us(peer->second)) return 0;
     return static_cast<std::uint64_t>(peer->second.report.memory.reach);
 }
 
-bool MemberReview::all_check_czxids(const std::set<ServerId>& servers) const {
+bool PeerReports::all_check_czxids(const std::set<ServerId>& servers) const {
     return std::ranges::all_of(servers, [this](ServerId server) {
         const auto peer = peers_.find(server);
         return server == self_ || (peer != peers_.end() && peer->second.report.checks_czxids);
     });
 }
 
-std::size_t MemberReview::count(bool agreeing) const {
+std::size_t PeerReports::count(bool agreeing) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(peers_, [&](const auto& entry) { return entry.second.agrees == agreeing; }));
 }
 
-std::map<ServerId, Zxid> MemberReview::differing() const {
+std::map<ServerId, Zxid> PeerReports::differing() const {
     std::map<ServerId, Zxid> found;
     for (const auto& [server, peer] : peers_)
         if (peer.agrees == false) found[server] = peer.compared_at;

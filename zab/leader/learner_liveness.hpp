@@ -1,7 +1,7 @@
 // When a leader last heard one learner, and what the learner has answered.
 //
 // Silence   Every learner may be silent for a number of ticks. One that knows ALIVE speaks ten times a second, so it
-//           counts as silent after Options::silence. That time is measured in Replica::lived(): our own pause is not
+//           counts as silent after Options::silence. That time is measured in Replica::uptime(): our own pause is not
 //           its silence.
 // Pings     A link is first in, first out, so the n-th answer belongs to the n-th ping. Surplus answers do not count.
 // Effects   It has none. Time is an argument.
@@ -26,18 +26,18 @@ struct QuorumContact {
     bool partitioned = false;  // we do not hear one now
 };
 
-class LearnerPulse {
+class LearnerLiveness {
 public:
     /// The link has just opened. `replica` outlives this.
-    LearnerPulse(const Replica& replica, LinkId link, Instant now)
+    LearnerLiveness(const Replica& replica, LinkId link, Instant now)
         : replica_(replica), link_(link), heartbeats_(now, link) {
-        hear(now);
+        note_activity(now);
     }
 
     /// Its FOLLOWERINFO says what it understands.
     void introduce(const wire::LearnerInfo& info);
     /// A packet has come, or a part of one.
-    void hear(Instant now);
+    void note_activity(Instant now);
     /// It has sent nothing, but its synchronisation has got further.
     void note_progress(Instant now) { heard_ = now; }
     /// The data of its ALIVE, from the quorum link or from the election link. Call next_alive() afterwards.
@@ -67,9 +67,9 @@ private:
     bool knows_alive_ = false;  // we send it ALIVE, and it answers
     bool echoes_ = false;       // it also understands the clocks in ALIVE
     bool disk_full_ = false;
-    Contact contact_;
-    Instant heard_{};        // its last packet, or other progress
-    Instant heard_lived_{};  // its last packet, in Replica::lived()
+    ClockEcho echo_;
+    Instant heard_{};         // its last packet, or other progress
+    Instant heard_uptime_{};  // its last packet, in Replica::uptime()
     std::uint64_t pings_sent_ = 0;
     std::uint64_t pings_answered_ = 0;
 };

@@ -1,4 +1,4 @@
-#include "zab/self_check.hpp"
+#include "zab/consistency_check.hpp"
 
 #include "base/assert.hpp"
 #include "base/text.hpp"
@@ -29,37 +29,37 @@ Branch branch_of(const wire::Standing& standing) {
 
 }  // namespace
 
-void SelfCheck::start() {
+void ConsistencyCheck::start() {
     const auto log_end = replica_.history().last();
     const auto& state = replica_.hard_state();
     if (state.has_history && log_end >= state.fuzzy_until) start_ = {state, log_end};
 }
 
-void SelfCheck::on(const ReportReceived& received, Outputs& out) {
+void ConsistencyCheck::on(const ReportReceived& received, Outputs& out) {
     const auto& [from, report] = received;
     reporting_.insert(from);
-    review_.on_report(from, report);
+    reports_.on_report(from, report);
     if (!start_ || !replica_.members().committed().membership.votes(from)) return;
     const auto had = standing_of(start_->state, start_->last);
     if (!known_as(start_->state, report.receiver.ensemble) || includes(branch_of(had), branch_of(report.receiver)))
         return;
-    distrust(
-        {DistrustData::Cause::kOldCopy, "this member's directory is an old copy: it has " + text_of(had) + ", but " +
-                                            server_name(from) + " knew it at " + text_of(report.receiver)},
-        out);
+    distrust({DistrustData::Cause::kStaleDirectory, "this member's directory is an old copy: it has " + text_of(had) +
+                                                        ", but " + server_name(from) + " knew it at " +
+                                                        text_of(report.receiver)},
+             out);
 }
 
-void SelfCheck::on(const ElectionMessage& message, Outputs& out) {
-    const auto& said = message.notification;
+void ConsistencyCheck::on(const ElectionMessage& message, Outputs& out) {
+    const auto& received = message.notification;
     const auto& state = replica_.hard_state();
     const auto& ours = replica_.members().latest();
     const auto self = replica_.options().self;
     // After a reconfig or a recovery, former members may have come back.
     const bool always_alone = ours.membership.voters().size() == 1 && ours.membership.votes(self) &&
                               ours.version().counter() == 0 && !state.lineage.restored();
-    if (distrusts_ || !always_alone || !state.has_history || !said.zabd || !said.zabd->established) return;
-    if (server_id(said.leader) == self) return;
-    const auto theirs = Configuration::parse(said.config);
+    if (distrusts_ || !always_alone || !state.has_history || !received.zabd || !received.zabd->established) return;
+    if (server_id(received.leader) == self) return;
+    const auto theirs = Configuration::parse(received.config);
     if (!theirs || !(theirs->membership.votes(self) || theirs->membership.observers().contains(self))) return;
     auto others = theirs->membership.voters();
     others.erase(self);
@@ -74,32 +74,32 @@ void SelfCheck::on(const ElectionMessage& message, Outputs& out) {
     out.emplace_back(Alarm{claim_});
 }
 
-void SelfCheck::on(Instant now, const OwnData& own, bool serving, Outputs& out) {
+void ConsistencyCheck::on(Instant now, const LocalDigests& own, bool serving, Outputs& out) {
     ZABD_ASSERT(!own.digests.empty());
-    const auto before = review_.differing();
+    const auto before = reports_.differing();
     if (serving && own.digests.back().zxid >= replica_.hard_state().fuzzy_until) {
         start_.reset();  // before the others hear how far it has come since
-        review_.next_round(reviewed(own));
+        reports_.next_round(local_state(own));
     } else {
-        review_.next_round({.memory = own.memory});
+        reports_.next_round({.memory = own.memory});
     }
-    for (const auto& [server, zxid] : review_.differing())
+    for (const auto& [server, zxid] : reports_.differing())
         if (!before.contains(server))
             out.emplace_back(
                 Note{"the tree differs from that of " + server_name(server) + " at zxid=" + hex(zxid), true});
     const auto& options = replica_.options();
-    if (review_.needs_repair() && options.repairs &&
+    if (reports_.needs_repair() && options.repairs &&
         (!options.repaired_at || now - *options.repaired_at > kRepairPause)) {
         using enum DistrustData::Cause;
-        distrust(own.damaged ? DistrustData{kDamage, "this member's files are damaged"}
-                             : DistrustData{kOddTree, "this member's tree differs from the majority's"},
+        distrust(own.damaged ? DistrustData{kCorruption, "this member's files are damaged"}
+                             : DistrustData{kDigestMismatch, "this member's tree differs from the majority's"},
                  out);
     }
     for (const auto server : reporting_) out.emplace_back(SendReport{server});
 }
 
 /// With groups, and during a change, a majority of the voters may be no quorum.
-MemberReview::Own SelfCheck::reviewed(const OwnData& own) const {
+PeerReports::Own ConsistencyCheck::local_state(const LocalDigests& own) const {
     const auto& members = replica_.members();
     const auto& membership = members.committed().membership;
     const bool plain = !members.proposed() && membership.has_quorums_of(Membership(membership.voters()));
@@ -107,7 +107,7 @@ MemberReview::Own SelfCheck::reviewed(const OwnData& own) const {
             plain ? membership.voters() : std::set<ServerId>(), own.memory};
 }
 
-void SelfCheck::distrust(DistrustData verdict, Outputs& out) {
+void ConsistencyCheck::distrust(DistrustData verdict, Outputs& out) {
     if (!std::exchange(distrusts_, true)) out.emplace_back(std::move(verdict));
 }
 

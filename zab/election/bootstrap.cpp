@@ -1,4 +1,4 @@
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
 
 #include <algorithm>
 
@@ -7,12 +7,13 @@ namespace {
 
 using wire::PeerState;
 
-constexpr Millis kObjections{200};  // time for newer messages to contradict: those that say "empty" may be old
+constexpr Millis kObjectionWindow{200};  // time for newer messages to contradict: those that say "empty" may be old
 
 /// The voter never logged anything, or lost log and hard state. If it lost only the log, it reports an epoch.
 bool is_empty(const ElectionMessage& message) {
-    const auto& said = message.notification;
-    return said.state == PeerState::kLooking && (said.zxid == 0 || (said.zxid == -1 && said.epoch == 0));
+    const auto& received = message.notification;
+    return received.state == PeerState::kLooking &&
+           (received.zxid == 0 || (received.zxid == -1 && received.epoch == 0));
 }
 
 /// The voter took part in an epoch and lost its log. That log may still be restored, from quarantine or a backup.
@@ -26,9 +27,9 @@ bool is_new(const ElectionMessage& message) { return is_empty(message) && messag
 /// The voter has a history, had one, or is in an ensemble that runs. Following and leading ZooKeeper servers report
 /// epoch 0 until their epoch is established.
 bool has_history(const ElectionMessage& message) {
-    const auto& said = message.notification;
-    if (said.zxid > 0 || has_lost_history(message)) return true;
-    return said.state != PeerState::kLooking && (said.zabd ? said.zabd->established : said.epoch > 0);
+    const auto& received = message.notification;
+    if (received.zxid > 0 || has_lost_history(message)) return true;
+    return received.state != PeerState::kLooking && (received.zabd ? received.zabd->established : received.epoch > 0);
 }
 
 }  // namespace
@@ -37,25 +38,25 @@ Vote vote_of(const wire::Notification& notification) {
     return {notification.leader, notification.zxid, notification.epoch};
 }
 
-void NewEnsemble::begin(Instant now) {
+void Bootstrap::begin(Instant now) {
     if (!begun_at_) begun_at_ = now;
 }
 
-void NewEnsemble::on(Instant now, const ElectionMessage& message) {
+void Bootstrap::on(Instant now, const ElectionMessage& message) {
     messages_.insert_or_assign(message.from, message);
     heard_at_[message.from] = now;
 }
 
-bool NewEnsemble::history_exists() const {
+bool Bootstrap::history_exists() const {
     return std::ranges::any_of(messages_, [](const auto& entry) { return has_history(entry.second); });
 }
 
-Millis NewEnsemble::silent_for(Instant now, ServerId voter) const {
+Millis Bootstrap::silent_for(Instant now, ServerId voter) const {
     const auto heard = heard_at_.find(voter);
     return now - (heard == heard_at_.end() ? begun_at_.value_or(now) : heard->second);
 }
 
-NewEnsemble::Verdict NewEnsemble::judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here) {
+Bootstrap::Verdict Bootstrap::judge(Instant now, const std::set<ServerId>& unreachable, bool empty_here) {
     std::set<ServerId> new_voters{self_};
     bool all_are_empty = true, all_are_present = true, others_are_absent = true;
     for (const auto voter : membership_.voters()) {
@@ -78,7 +79,7 @@ NewEnsemble::Verdict NewEnsemble::judge(Instant now, const std::set<ServerId>& u
     if (!all_are_empty) all_empty_since_.reset();
     if (all_are_empty && empty_here) {
         if (!all_empty_since_) all_empty_since_ = now;
-        const auto wait = membership_.voters().size() == 1 ? Millis(0) : kObjections;
+        const auto wait = membership_.voters().size() == 1 ? Millis(0) : kObjectionWindow;
         return now - *all_empty_since_ >= wait ? Verdict::kNew : Verdict::kWait;
     }
     if (all_are_present) return Verdict::kSupport;

@@ -13,9 +13,9 @@ namespace zabd::zab {
 inline constexpr ServerId kOne{1}, kTwo{2}, kThree{3}, kFour{4};
 
 /// Server 1 of three voters, and what it is told by hand.
-class Booth {
+class TestElection {
 public:
-    explicit Booth(Membership membership = Membership({kOne, kTwo, kThree}), bool may_form_ensemble = true)
+    explicit TestElection(Membership membership = Membership({kOne, kTwo, kThree}), bool may_form_ensemble = true)
         : election(kOne, std::move(membership), "version=0", may_form_ensemble) {}
 
     void begin(std::optional<Zxid> zxid, Epoch epoch = 0, std::uint64_t ensemble = 0) {
@@ -26,9 +26,9 @@ public:
                  std::int64_t epoch = 0) {
         hear(from, {wire::PeerState::kLooking, leader, zxid, round, epoch});
     }
-    void hear(ServerId from, wire::Notification said) {
+    void hear(ServerId from, wire::Notification received) {
         out.clear();
-        election.on(now, {from, std::move(said)}, out);
+        election.on(now, {from, std::move(received)}, out);
     }
     void wait(Millis time) {
         out.clear();
@@ -36,7 +36,7 @@ public:
         election.tick(now, out);
     }
     /// What it told last, and to how many.
-    [[nodiscard]] std::optional<SendNotification> said() const {
+    [[nodiscard]] std::optional<SendNotification> received() const {
         std::optional<SendNotification> last;
         for (const auto& output : out)
             if (const auto* sent = std::get_if<SendNotification>(&output)) last = *sent;

@@ -24,7 +24,7 @@
 
 namespace zabd::zab {
 
-class Intake {
+class ReplicationReceiver {
 public:
     enum class Phase : std::uint8_t {
         kWaiting,      // for DIFF, TRUNC or SNAP
@@ -39,12 +39,12 @@ public:
         Zxid zxid{};  // it is complete up to here
         /// It was written while transactions were being applied: consistent only with the records up to NEWLEADER.
         bool fuzzy = false;
-        Instant since_lived{};    // when it began, in Replica::lived()
+        Instant since_uptime{};   // when it began, in Replica::uptime()
         std::uint64_t bytes = 0;  // received
     };
 
     /// The arguments outlive this.
-    Intake(Replica& replica, LeaderLink& link, Promise& promise)
+    ReplicationReceiver(Replica& replica, LeaderLink& link, Promise& promise)
         : replica_(replica), link_(link), promise_(promise), observes_(is_observer()) {}
 
     /// DIFF, TRUNC or SNAP.

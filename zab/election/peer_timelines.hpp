@@ -13,7 +13,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
 #include "zab/ensemble_id.hpp"
 #include "zab/events.hpp"
 
@@ -24,10 +24,10 @@
 
 namespace zabd::zab {
 
-class Kin {
+class PeerTimelines {
 public:
     /// `heard` has the last message of each voter, and outlives this.
-    Kin(ServerId self, const NewEnsemble& heard, std::vector<Branch> archived)
+    PeerTimelines(ServerId self, const Bootstrap& heard, std::vector<Branch> archived)
         : self_(self), heard_(heard), archived_(std::move(archived)) {}
 
     /// We begin a round with this history.
@@ -36,7 +36,7 @@ public:
     void established(const HistoryIdentity& identity, Epoch epoch);
 
     [[nodiscard]] const HistoryIdentity& identity() const { return identity_; }
-    [[nodiscard]] bool foreign(ServerId server) const { return kinship_of(server) == Kinship::kForeign; }
+    [[nodiscard]] bool foreign(ServerId server) const { return match_of(server) == HistoryMatch::kForeign; }
     [[nodiscard]] bool may_lead(ServerId server) const { return !foreign(server) && !behind_archive(server); }
     /// Whether we may vote for the server that `vote` names. `own`: our vote for ourselves.
     [[nodiscard]] bool may_elect(const Vote& vote, const Vote& own) const;
@@ -47,17 +47,17 @@ public:
     /// Whether the voter would promise nothing to the candidate, as far as their timelines tell.
     [[nodiscard]] bool refuses(ServerId voter, ServerId candidate) const;
     /// Whole sentences, each after a space: what keeps us from electing somebody.
-    [[nodiscard, gnu::cold]] std::string obstacles() const;
+    [[nodiscard, gnu::cold]] std::string why_blocked() const;
     /// Tells the operator if the server is foreign, or a sibling. Call it when the server gets no vote.
     [[gnu::cold]] void report(Instant now, ServerId server, std::vector<Output>& out);
 
 private:
-    [[nodiscard]] Kinship kinship_of(ServerId server) const;
+    [[nodiscard]] HistoryMatch match_of(ServerId server) const;
     [[nodiscard]] bool behind_archive(ServerId server) const;
     [[nodiscard]] std::string why_foreign(ServerId server) const;
 
     ServerId self_;
-    const NewEnsemble& heard_;
+    const Bootstrap& heard_;
     std::vector<Branch> archived_;  // until we have served
     HistoryIdentity identity_;
     Epoch current_epoch_ = 0;

@@ -1,4 +1,4 @@
-#include "zab/leader/hand_over.hpp"
+#include "zab/leader/leadership_transfer.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/zab/bench.hpp"
@@ -10,35 +10,35 @@ TEST_CASE("a leader steps down when all is delivered, for the follower that has 
     LeaderBench bench;
     auto& follower = bench.join({.server = 2, .zabd = true});
     bench.join({.server = 3, .zabd = true});
-    HandOver hand_over(bench.replica, bench.epoch, bench.learners);
+    LeadershipTransfer transfer(bench.replica, bench.epoch, bench.learners);
     const auto zxid = bench.propose();
-    hand_over.step_down(bench.now);
+    transfer.step_down(bench.now);
     bench.ack(follower, zxid);
-    CHECK_FALSE(hand_over.finish());
+    CHECK_FALSE(transfer.finish());
 
     SECTION("in time") {
         bench.log(zxid);
-        CHECK(hand_over.finish() == "stepping down in favour of server=2");
+        CHECK(transfer.finish() == "stepping down in favour of server=2");
     }
     SECTION("too late") {
-        hand_over.tick(bench.now + bench.replica.options().tick, bench.out);
+        transfer.tick(bench.now + bench.replica.options().tick, bench.out);
         bench.log(zxid);
-        CHECK_FALSE(hand_over.finish());
+        CHECK_FALSE(transfer.finish());
     }
 }
 
 TEST_CASE("a follower with a higher priority takes over when it has kept up for 3 s", "[zab][leader]") {
     LeaderBench bench;
     auto& follower = bench.join({.server = 2, .zabd = true, .priority = 1});
-    HandOver hand_over(bench.replica, bench.epoch, bench.learners);
+    LeadershipTransfer transfer(bench.replica, bench.epoch, bench.learners);
     const auto wanted_after = [&](Millis time) {
         bench.wait(time);
         follower.measure_lag();
-        return hand_over.wanted_for_priority(bench.now, bench.out);
+        return transfer.wanted_for_priority(bench.now, bench.out);
     };
     CHECK_FALSE(wanted_after(Millis(2950)));
     CHECK(wanted_after(Millis(50)));
-    CHECK(hand_over.pauses(bench.now + Millis(9000)));
+    CHECK(transfer.cooling_down(bench.now + Millis(9000)));
 }
 
 }  // namespace

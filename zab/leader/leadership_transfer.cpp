@@ -1,4 +1,4 @@
-#include "zab/leader/hand_over.hpp"
+#include "zab/leader/leadership_transfer.hpp"
 
 #include "base/assert.hpp"
 #include "zab/events.hpp"
@@ -9,39 +9,39 @@
 namespace zabd::zab {
 namespace {
 
-constexpr Millis kHandOverPause{10'000};  // after an attempt to step down by ourselves
+constexpr Millis kTransferCooldown{10'000};  // after an attempt to step down by ourselves
 
 }  // namespace
 
-bool HandOver::possible() const {
+bool LeadershipTransfer::possible() const {
     return !epoch_.alone() && epoch_.may_serve() &&
            std::ranges::any_of(learners_, [](const auto& entry) { return entry.second.could_succeed(); });
 }
 
-bool HandOver::wanted_for_room(Instant now, Outputs& out) {
+bool LeadershipTransfer::wanted_for_disk_space(Instant now, Outputs& out) {
     ZABD_ASSERT(replica_.disk().full());
     ZABD_ASSERT(!stepping_down());
-    ZABD_ASSERT(!pauses(now));
-    const auto has_room = [](const auto& entry) {
-        return entry.second.could_succeed() && !entry.second.pulse().disk_full();
+    ZABD_ASSERT(!cooling_down(now));
+    const auto has_disk_space = [](const auto& entry) {
+        return entry.second.could_succeed() && !entry.second.liveness().disk_full();
     };
-    if (std::ranges::none_of(learners_, has_room)) return false;
-    attempt_at_ = now + kHandOverPause;
+    if (std::ranges::none_of(learners_, has_disk_space)) return false;
+    attempt_at_ = now + kTransferCooldown;
     out.emplace_back(Note{"our disk is full, and a follower's is not: stepping down", true});
     return true;
 }
 
-bool HandOver::wanted_for_priority(Instant now, Outputs& out) {
+bool LeadershipTransfer::wanted_for_priority(Instant now, Outputs& out) {
     ZABD_ASSERT(!stepping_down());
-    ZABD_ASSERT(!pauses(now));
+    ZABD_ASSERT(!cooling_down(now));
     for (const auto& [link, learner] : learners_) {
         const auto priority = learner.info().priority;
-        if (priority <= replica_.options().priority || !learner.could_succeed() || learner.pulse().disk_full())
+        if (priority <= replica_.options().priority || !learner.could_succeed() || learner.liveness().disk_full())
             continue;
         if (learner.lag().recent() > std::max(Lag::kNegligible, replica_.lag().recent()) ||
             !learner.why_not_ready(now).empty())
             continue;
-        attempt_at_ = now + kHandOverPause;
+        attempt_at_ = now + kTransferCooldown;
         priority_wanted_ = priority;
         out.emplace_back(Note{learner.name() + " has a higher zabd.leaderPriority: stepping down"});
         return true;
@@ -49,27 +49,27 @@ bool HandOver::wanted_for_priority(Instant now, Outputs& out) {
     return false;
 }
 
-void HandOver::step_down(Instant now) {
+void LeadershipTransfer::step_down(Instant now) {
     ZABD_ASSERT(!stepping_down());
     ZABD_ASSERT(possible());
     step_down_by_ = now + replica_.options().tick;
 }
 
 /// After the next election the ensemble has a new epoch.
-std::optional<std::string> HandOver::finish() {
+std::optional<std::string> LeadershipTransfer::finish() {
     ZABD_ASSERT(epoch_.established());
-    const bool used_up = epoch_.used_up();
+    const bool counter_exhausted = epoch_.counter_exhausted();
     const bool removed = epoch_.removed();
-    if (!used_up && !stepping_down() && !removed) return std::nullopt;
+    if (!counter_exhausted && !stepping_down() && !removed) return std::nullopt;
     if (replica_.delivered() != replica_.history().last()) return std::nullopt;
     if (removed) return "the members have changed, and this server may not lead them";
     if (stepping_down()) successor_ = learners_.best_successor(priority_wanted_);
-    if (used_up) return "epoch " + std::to_string(epoch_.number()) + " is used up";
+    if (counter_exhausted) return "epoch " + std::to_string(epoch_.number()) + " is used up";
     if (!successor_) return std::nullopt;
     return "stepping down in favour of " + server_name(*successor_);
 }
 
-void HandOver::tick(Instant now, Outputs& out) {
+void LeadershipTransfer::tick(Instant now, Outputs& out) {
     if (!step_down_by_ || now < *step_down_by_) return;
     step_down_by_.reset();
     priority_wanted_ = 0;

@@ -9,7 +9,7 @@
 
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "zab/election/new_ensemble.hpp"
+#include "zab/election/bootstrap.hpp"
 #include "zab/events.hpp"
 #include "zab/membership.hpp"
 
@@ -21,21 +21,21 @@
 
 namespace zabd::zab {
 
-class Attendance {
+class VoterAvailability {
 public:
     /// `heard` has the last message of each voter. It and `membership` outlive this.
-    Attendance(ServerId self, const Membership& membership, const NewEnsemble& heard)
+    VoterAvailability(ServerId self, const Membership& membership, const Bootstrap& heard)
         : self_(self), membership_(membership), heard_(heard) {}
 
-    void hear(ServerId server);
+    void note_activity(ServerId server);
     void note_abstains(ServerId voter);
-    void note_astray(ServerId voter);
+    void note_misconfigured(ServerId voter);
     /// True: the server was unreachable until now.
     bool link_up(ServerId server) { return unreachable_.erase(server) != 0; }
     void link_down(ServerId server) { unreachable_.insert(server); }
 
     [[nodiscard]] const std::set<ServerId>& unreachable() const { return unreachable_; }
-    [[nodiscard]] bool excused(ServerId voter) const {
+    [[nodiscard]] bool unavailable(ServerId voter) const {
         return unreachable_.contains(voter) || abstaining_.contains(voter);
     }
     [[nodiscard]] std::vector<ServerId> other_voters() const;
@@ -49,10 +49,10 @@ private:
 
     ServerId self_;
     const Membership& membership_;
-    const NewEnsemble& heard_;
+    const Bootstrap& heard_;
     std::set<ServerId> unreachable_;
     std::set<ServerId> abstaining_;
-    std::set<ServerId> astray_;
+    std::set<ServerId> misconfigured_;
 };
 
 }  // namespace zabd::zab

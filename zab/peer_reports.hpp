@@ -17,10 +17,10 @@
 
 namespace zabd::zab {
 
-class MemberReview {
+class PeerReports {
 public:
-    static constexpr int kFreshRounds = 4;     // an older report does not count
-    static constexpr int kPatienceRounds = 6;  // longer, so that two members with damage hear of each other first
+    static constexpr int kFreshRounds = 4;        // an older report does not count
+    static constexpr int kRepairDelayRounds = 6;  // longer, so that two members with damage hear of each other first
 
     struct Own {
         wire::Standing standing{};            // empty while this member does not serve
@@ -30,7 +30,7 @@ public:
         wire::MemoryShares memory{};
     };
 
-    explicit MemberReview(ServerId self) : self_(self) {}
+    explicit PeerReports(ServerId self) : self_(self) {}
 
     void on_report(ServerId from, const wire::MemberReport& report);
     void next_round(Own own);
@@ -66,8 +66,8 @@ private:
     ServerId self_;
     Own own_;
     std::map<ServerId, Peer> peers_;
-    std::map<ServerId, std::uint64_t> hearsay_;  // memory shares
-    int rounds_to_repair_ = kPatienceRounds;
+    std::map<ServerId, std::uint64_t> relayed_budgets_;  // memory shares
+    int rounds_to_repair_ = kRepairDelayRounds;
 };
 
 }  // namespace zabd::zab

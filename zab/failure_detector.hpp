@@ -30,16 +30,16 @@
 
 namespace zabd::zab {
 
-class Inquiry {
+class FailureDetector {
 public:
     /// The arguments outlive this.
-    Inquiry(const Replica& replica, Voter& voter);
+    FailureDetector(const Replica& replica, Voter& voter);
 
     /// What another server says about itself, at any time.
     void on(Instant now, const ElectionMessage& message);
     void on(const ElectionLink& link) { looking_zookeepers_.erase(link.peer); }
     /// The committed members are others now.
-    void follow_members();
+    void update_members();
     /// Our election has ended.
     void begin(Instant now, ServerId winner);
     /// At every tick. They return why the role must end; nullopt: it goes on.
@@ -47,27 +47,27 @@ public:
     [[nodiscard]] std::optional<std::string> check(Instant now, Learner& learner, Outputs& out);
 
     /// A notification or a report has come.
-    void hear(ServerId server) { silent_rounds_.erase(server); }
-    /// In each kReviewRound.
-    void call_silent_voters(bool serving, Outputs& out);
+    void note_activity(ServerId server) { silent_rounds_.erase(server); }
+    /// In each kReportInterval.
+    void probe_silent_voters(bool serving, Outputs& out);
     [[nodiscard]] std::set<ServerId> unheard() const;
 
     /// By its last message.
-    [[nodiscard]] bool is_zabd(ServerId server) const { return backing_.is_zabd(server); }
+    [[nodiscard]] bool is_zabd(ServerId server) const { return support_.is_zabd(server); }
 
 private:
-    void tell(std::vector<ServerId> servers, Voter::Remarks remarks, Outputs& out) const;
-    void call_absent_members(Instant now, const Learners& learners, Outputs& out);
-    enum class Verdict : std::uint8_t { kStay, kLeaderGivenUp, kLinksDead, kReadOnly };
+    void notify(std::vector<ServerId> servers, Voter::NotificationFlags flags, Outputs& out) const;
+    void notify_absent_members(Instant now, const Learners& learners, Outputs& out);
+    enum class Verdict : std::uint8_t { kStay, kLeaderAbandoned, kLinksDead, kReadOnly };
     [[nodiscard]] Verdict check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out);
     /// Asks the voters among these servers, if it is time to. True: they have had the time to answer.
-    [[nodiscard]] bool ask_for_backing(std::vector<ServerId> servers, Outputs& out);
+    [[nodiscard]] bool poll_support(std::vector<ServerId> servers, Outputs& out);
 
     const Replica& replica_;
     Voter& voter_;
-    MissedLeader missed_leader_;
-    Backing backing_;
-    Instant call_at_{};
+    PreVote pre_vote_;
+    WinnerSupport support_;
+    Instant notify_at_{};
     std::map<ServerId, std::uint64_t> silent_rounds_;
     std::set<ServerId> looking_zookeepers_;  // by the last message on the present link
 };

@@ -33,13 +33,13 @@ struct Vote {
 };
 [[nodiscard]] Vote vote_of(const wire::Notification& notification);
 
-class NewEnsemble {
+class Bootstrap {
 public:
     /// A voter that has been silent for so long counts as absent. Longer than the longest pause between two
     /// notifications of a looking voter, and than it takes to start the next server by hand.
     static constexpr Millis kAbsence{5000};
 
-    NewEnsemble(ServerId self, const Membership& membership) : self_(self), membership_(membership) {}
+    Bootstrap(ServerId self, const Membership& membership) : self_(self), membership_(membership) {}
 
     /// We begin to look for a leader. Only the first call has an effect.
     void begin(Instant now);

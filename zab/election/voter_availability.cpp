@@ -1,4 +1,4 @@
-#include "zab/election/attendance.hpp"
+#include "zab/election/voter_availability.hpp"
 
 #include "base/assert.hpp"
 #include "wire/server_lines.hpp"
@@ -25,44 +25,46 @@ std::string names_of(const std::vector<ServerId>& servers) {
 
 }  // namespace
 
-void Attendance::hear(ServerId server) {
+void VoterAvailability::note_activity(ServerId server) {
     unreachable_.erase(server);
     abstaining_.erase(server);
-    astray_.erase(server);
+    misconfigured_.erase(server);
 }
 
-void Attendance::note_abstains(ServerId voter) {
+void VoterAvailability::note_abstains(ServerId voter) {
     ZABD_ASSERT(membership_.votes(voter));
     abstaining_.insert(voter);
 }
 
-void Attendance::note_astray(ServerId voter) {
+void VoterAvailability::note_misconfigured(ServerId voter) {
     ZABD_ASSERT(membership_.votes(voter));
-    astray_.insert(voter);
+    misconfigured_.insert(voter);
 }
 
-std::vector<ServerId> Attendance::other_voters() const {
+std::vector<ServerId> VoterAvailability::other_voters() const {
     return voters_that([](ServerId) { return true; });
 }
 
-std::vector<ServerId> Attendance::voters_that(const std::function<bool(ServerId)>& predicate) const {
+std::vector<ServerId> VoterAvailability::voters_that(const std::function<bool(ServerId)>& predicate) const {
     std::vector<ServerId> found;
     for (const auto voter : membership_.voters())
         if (voter != self_ && predicate(voter)) found.push_back(voter);
     return found;
 }
 
-std::string Attendance::why_no_leader(Instant now, std::string_view config_text) const {
-    const auto astray = [&](ServerId voter) { return astray_.contains(voter) && !unreachable_.contains(voter); };
+std::string VoterAvailability::why_no_leader(Instant now, std::string_view config_text) const {
+    const auto misconfigured = [&](ServerId voter) {
+        return misconfigured_.contains(voter) && !unreachable_.contains(voter);
+    };
     const auto unheard = [&](ServerId voter) {
         return !heard_.messages().contains(voter) || heard_.absent(now, voter);
     };
-    const auto absent = voters_that([&](ServerId voter) { return unheard(voter) && !astray(voter); });
+    const auto absent = voters_that([&](ServerId voter) { return unheard(voter) && !misconfigured(voter); });
     const auto empty = voters_that(
         [&](ServerId voter) { return !unheard(voter) && heard_.messages().at(voter).notification.zxid == -1; });
     const auto others = voters_that([&](ServerId voter) {
         const auto last = heard_.messages().find(voter);
-        return astray(voter) ||
+        return misconfigured(voter) ||
                (last != heard_.messages().end() && !same_members(last->second.notification.config, config_text));
     });
     std::string text = "no leader yet:";
@@ -75,7 +77,7 @@ std::string Attendance::why_no_leader(Instant now, std::string_view config_text)
     return text;
 }
 
-Note Attendance::assumption(Instant now) const {
+Note VoterAvailability::assumption(Instant now) const {
     const auto absent = voters_that([&](ServerId voter) { return heard_.absent(now, voter); });
     return {"forming a new ensemble without " + names_of(absent) +
                 ": silent for 5 s, and assumed to be empty like the other voters. A server that has a history "

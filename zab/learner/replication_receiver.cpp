@@ -1,4 +1,4 @@
-#include "zab/learner/intake.hpp"
+#include "zab/learner/replication_receiver.hpp"
 
 #include "base/assert.hpp"
 #include "base/bytes.hpp"
@@ -26,11 +26,13 @@ bool is_error(const wire::QuorumPacket& proposal) {
 
 }  // namespace
 
-bool Intake::is_observer() const { return replica_.members().joint().observers().contains(replica_.options().self); }
+bool ReplicationReceiver::is_observer() const {
+    return replica_.members().joint().observers().contains(replica_.options().self);
+}
 
 // --- DIFF, TRUNC and SNAP --------------------------------------------------------------------------------------------
 
-void Intake::handle_sync_start(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_sync_start(const wire::QuorumPacket& packet, Outputs& out) {
     if (promise_.phase() != Promise::Phase::kGiven || phase_ != Phase::kWaiting)
         return link_.reject("DIFF, TRUNC or SNAP");
     ZABD_ASSERT(replica_.hard_state().accepted_epoch == promise_.epoch());
@@ -41,12 +43,12 @@ void Intake::handle_sync_start(const wire::QuorumPacket& packet, Outputs& out) {
     acked_ = commit_seen_ = snapshot_ ? snapshot_->zxid : replica_.history().last();
 }
 
-void Intake::truncate(Zxid up_to, Outputs& out) {
+void ReplicationReceiver::truncate(Zxid up_to, Outputs& out) {
     if (!replica_.history().holds(up_to))
-        return link_.blame("sent TRUNC to " + hex(up_to) + ", which is not in our history");
+        return link_.fail_by_leader("sent TRUNC to " + hex(up_to) + ", which is not in our history");
     if (up_to < replica_.committed())
-        return link_.blame("sent TRUNC to " + hex(up_to) + ", but all up to " + hex(replica_.committed()) +
-                           " is committed: has this ensemble lost transactions?");
+        return link_.fail_by_leader("sent TRUNC to " + hex(up_to) + ", but all up to " + hex(replica_.committed()) +
+                                    " is committed: has this ensemble lost transactions?");
     out.emplace_back(Note{"cutting our log back from " + hex(replica_.history().last()) + " to " + hex(up_to) +
                           ": the leader " + server_name(link_.leader()) + " does not have the rest"});
     replica_.truncate(up_to, out);
@@ -55,29 +57,29 @@ void Intake::truncate(Zxid up_to, Outputs& out) {
     if (up_to < replica_.hard_state().fuzzy_until) save_fuzzy_until(up_to, out);
 }
 
-void Intake::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::receive_snapshot(const wire::QuorumPacket& packet, Outputs& out) {
     const bool sure = !promise_.no_history() && !replica_.hard_state().provisional;
     if (sure && packet.zxid < replica_.committed())
-        return link_.blame("sent a snapshot up to " + hex(packet.zxid) + ", older than our committed " +
-                           hex(replica_.committed()));
+        return link_.fail_by_leader("sent a snapshot up to " + hex(packet.zxid) + ", older than our committed " +
+                                    hex(replica_.committed()));
     if (packet.zxid.epoch() > promise_.epoch())
-        return link_.blame("sent a snapshot up to " + hex(packet.zxid) + ", which is above its epoch " +
-                           std::to_string(promise_.epoch()));
+        return link_.fail_by_leader("sent a snapshot up to " + hex(packet.zxid) + ", which is above its epoch " +
+                                    std::to_string(promise_.epoch()));
     out.emplace_back(Note{"replacing our data up to " + hex(replica_.history().last()) + " with a snapshot up to " +
                           hex(packet.zxid) + " from the leader " + server_name(link_.leader())});
     phase_ = Phase::kReceiving;
     snapshot_ = Snapshot{.zxid = packet.zxid,
                          .fuzzy = !promise_.zabd_leader() || packet.data.view() == kFuzzySnapshot,
-                         .since_lived = replica_.lived()};
+                         .since_uptime = replica_.uptime()};
     out.emplace_back(ReceiveSnapshot{link_.id(), packet.zxid, snapshot_->fuzzy});
 }
 
-void Intake::on(const SnapshotProgress& progress, Outputs& out) {
+void ReplicationReceiver::on(const SnapshotProgress& progress, Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kReceiving);
     ZABD_ASSERT(snapshot_.has_value());
     snapshot_->bytes += progress.bytes;
-    if (progress.kind == SnapshotProgress::Kind::kBroken) return link_.blame("sent a broken snapshot");
-    if (progress.kind != SnapshotProgress::Kind::kWhole) return;
+    if (progress.kind == SnapshotProgress::Kind::kBroken) return link_.fail_by_leader("sent a broken snapshot");
+    if (progress.kind != SnapshotProgress::Kind::kComplete) return;
     phase_ = Phase::kSyncing;
     // This must be on disk before the snapshot replaces our history: a ZooKeeper leader's snapshot contains its tail,
     // committed or not, and is consistent only with the records that follow up to NEWLEADER.
@@ -85,7 +87,7 @@ void Intake::on(const SnapshotProgress& progress, Outputs& out) {
     replica_.install(snapshot_->zxid, out);
 }
 
-void Intake::save_fuzzy_until(Zxid until, Outputs& out) {
+void ReplicationReceiver::save_fuzzy_until(Zxid until, Outputs& out) {
     auto state = replica_.hard_state();
     state.fuzzy_until = until;
     if (until == kZxidUnknown) state.provisional = true;
@@ -94,7 +96,7 @@ void Intake::save_fuzzy_until(Zxid until, Outputs& out) {
 
 // --- records ---------------------------------------------------------------------------------------------------------
 
-void Intake::handle_proposal(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_proposal(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ < Phase::kSyncing) return link_.reject("PROPOSAL");
     const auto last = replica_.history().last();
     if (packet.zxid <= last) {
@@ -104,32 +106,32 @@ void Intake::handle_proposal(const wire::QuorumPacket& packet, Outputs& out) {
         if (phase_ < Phase::kFlushing && known) return;
         if (!promise_.zabd_leader() && packet.zxid == last && is_error(packet))
             return handle_repeated_zxid(packet, out);
-        return link_.blame("proposed " + hex(packet.zxid) + " after " + hex(last));
+        return link_.fail_by_leader("proposed " + hex(packet.zxid) + " after " + hex(last));
     }
     if (!follows(last, packet.zxid))
-        return link_.blame("proposed " + hex(packet.zxid) + " after " + hex(last) + ": a proposal is missing");
+        return link_.fail_by_leader("proposed " + hex(packet.zxid) + " after " + hex(last) + ": a proposal is missing");
     if (packet.zxid.epoch() > promise_.epoch())
-        return link_.blame("proposed " + hex(packet.zxid) + ", which is above its epoch " +
-                           std::to_string(promise_.epoch()));
+        return link_.fail_by_leader("proposed " + hex(packet.zxid) + ", which is above its epoch " +
+                                    std::to_string(promise_.epoch()));
     if (const auto appended = replica_.append({packet.zxid, packet.data}, out); !appended)
-        return link_.blame("proposed members that we cannot use: " + appended.error().where);
+        return link_.fail_by_leader("proposed members that we cannot use: " + appended.error().where);
     if (promise_.zabd_leader() && phase_ > Phase::kSyncing && packet.type == PacketType::kProposal) observes_ = false;
 }
 
 /// A ZooKeeper 3.9 leader that cannot parse a write proposes an error for it with the last zxid once more. Our log has no
 /// place for that, and needs none: it changes nothing. The leader expects an ACK, and the write's client an answer.
-void Intake::handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_repeated_zxid(const wire::QuorumPacket& packet, Outputs& out) {
     if (!observes_ && phase_ >= Phase::kAcked && acked_ >= packet.zxid)
         link_.send(PacketType::kAck, packet.zxid, {}, out);
     if (up_to_date())
         out.emplace_back(PacketForCore{link_.id(), link_.leader(), {PacketType::kProposal, packet.zxid, packet.data}});
 }
 
-void Intake::handle_commit(Zxid zxid, Outputs& out) {
+void ReplicationReceiver::handle_commit(Zxid zxid, Outputs& out) {
     if (phase_ < Phase::kSyncing) return link_.reject("COMMIT");
     if (zxid > commit_seen_) {
         if (!replica_.history().holds(zxid))
-            return link_.blame("sent COMMIT " + hex(zxid) + ", which was not proposed");
+            return link_.fail_by_leader("sent COMMIT " + hex(zxid) + ", which was not proposed");
         commit_seen_ = zxid;
     }
     ZABD_ASSERT(commit_seen_ <= replica_.history().last());
@@ -139,20 +141,20 @@ void Intake::handle_commit(Zxid zxid, Outputs& out) {
 }
 
 /// Our log is a prefix of the leader's. Only COMMITANDACTIVATE commits a reconfig, because it names the next leader.
-void Intake::follow_alive(Outputs& out) {
+void ReplicationReceiver::follow_alive(Outputs& out) {
     const auto committed = std::min(link_.last_alive().committed, replica_.history().last());
     if (up_to_date() && committed > commit_seen_ && !replica_.members().proposed()) handle_commit(committed, out);
 }
 
-void Intake::commit(Outputs& out) {
+void ReplicationReceiver::commit(Outputs& out) {
     ZABD_ASSERT(up_to_date());
     replica_.commit(commit_seen_, out);
-    if (designated_) return link_.blame("hands over to " + server_name(*designated_));
+    if (designated_) return link_.fail_by_leader("hands over to " + server_name(*designated_));
     if (!promise_.zabd_leader() && !replica_.members().proposed() && observes_ != is_observer())
         link_.fail("our role has changed");
 }
 
-void Intake::handle_activation(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_activation(const wire::QuorumPacket& packet, Outputs& out) {
     wire::Decoder in(packet.data.view());
     const auto designated = server_id(in.get_long());
     if (in.failed() || !designated) return link_.reject("COMMITANDACTIVATE or INFORMANDACTIVATE");
@@ -165,14 +167,15 @@ void Intake::handle_activation(const wire::QuorumPacket& packet, Outputs& out) {
 
 // --- the end of the synchronisation ----------------------------------------------------------------------------------
 
-void Intake::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
     if (replica_.members().fixed()) return;
     if (promise_.phase() != Promise::Phase::kGiven) return link_.reject("MEMBERS");
     auto members = Configuration::parse(packet.data.view());
-    if (!members) return link_.blame("has members that we cannot use: " + members.error().where);
-    if (replica_.members().outdate(members->text))
-        return link_.blame("goes by older members: it needs reconfigEnabled=true");
-    if (replica_.members().usurped_by(members->text)) return link_.blame("takes itself for the only voter");
+    if (!members) return link_.fail_by_leader("has members that we cannot use: " + members.error().where);
+    if (replica_.members().supersede(members->text))
+        return link_.fail_by_leader("goes by older members: it needs reconfigEnabled=true");
+    if (replica_.members().is_stale_sole_voter(members->text))
+        return link_.fail_by_leader("takes itself for the only voter");
     if (packet.type == PacketType::kMembers) {
         replica_.members().learn(std::move(*members));
     } else if (members->version() <=
@@ -182,7 +185,7 @@ void Intake::handle_members(const wire::QuorumPacket& packet, Outputs& out) {
     replica_.save_members(out);
 }
 
-void Intake::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
+void ReplicationReceiver::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
     if (phase_ != Phase::kSyncing || packet.zxid != start_of(promise_.epoch())) return link_.reject("NEWLEADER");
     handle_members(packet, out);
     if (link_.failure()) return;
@@ -195,7 +198,7 @@ void Intake::handle_newleader(const wire::QuorumPacket& packet, Outputs& out) {
     save_epoch_when_durable(out);
 }
 
-void Intake::handle_up_to_date(Outputs& out) {
+void ReplicationReceiver::handle_up_to_date(Outputs& out) {
     if (phase_ != Phase::kAcked) return link_.reject("UPTODATE");
     ZABD_ASSERT(replica_.hard_state().current_epoch == promise_.epoch());
     phase_ = Phase::kUpToDate;
@@ -210,13 +213,13 @@ void Intake::handle_up_to_date(Outputs& out) {
 
 // --- the disk --------------------------------------------------------------------------------------------------------
 
-void Intake::on_disk(Instant now, Outputs& out) {
+void ReplicationReceiver::on_disk(Instant now, Outputs& out) {
     if (phase_ == Phase::kFlushing) {
         save_epoch_when_durable(out);
     } else if (phase_ == Phase::kSavingEpoch && !replica_.disk().saving()) {
         ZABD_ASSERT(replica_.durable() >= flush_up_to_);
         ZABD_ASSERT(replica_.hard_state().current_epoch == promise_.epoch());
-        link_.excuse(now);
+        link_.reset_timeout(now);
         phase_ = Phase::kAcked;
         link_.send(PacketType::kAck, start_of(promise_.epoch()), {}, out);
         send_acks(out);
@@ -226,7 +229,7 @@ void Intake::on_disk(Instant now, Outputs& out) {
 }
 
 /// Saves the current epoch as soon as all records from before NEWLEADER are durable.
-void Intake::save_epoch_when_durable(Outputs& out) {
+void ReplicationReceiver::save_epoch_when_durable(Outputs& out) {
     ZABD_ASSERT(phase_ == Phase::kFlushing);
     if (replica_.disk().rewriting() || replica_.durable() < flush_up_to_) return;
     phase_ = Phase::kSavingEpoch;
@@ -239,7 +242,7 @@ void Intake::save_epoch_when_durable(Outputs& out) {
 }
 
 /// A ZooKeeper leader needs an ACK for each record. For a zabd leader, one ACK covers all records before it.
-void Intake::send_acks(Outputs& out) {
+void ReplicationReceiver::send_acks(Outputs& out) {
     ZABD_ASSERT(phase_ >= Phase::kAcked);
     if (observes_ || replica_.disk().saving_members()) return;
     if (promise_.zabd_leader()) {

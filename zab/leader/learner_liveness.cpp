@@ -1,4 +1,4 @@
-#include "zab/leader/learner_pulse.hpp"
+#include "zab/leader/learner_liveness.hpp"
 
 #include "base/assert.hpp"
 #include "wire/jute.hpp"
@@ -8,61 +8,62 @@
 
 namespace zabd::zab {
 
-void LearnerPulse::introduce(const wire::LearnerInfo& info) {
+void LearnerLiveness::introduce(const wire::LearnerInfo& info) {
     ZABD_ASSERT(pings_sent_ == 0);
     knows_alive_ = info.knows_alive;
     echoes_ = info.recorded.has_value();
 }
 
-void LearnerPulse::hear(Instant now) {
+void LearnerLiveness::note_activity(Instant now) {
     ZABD_ASSERT(now >= heard_);
     heard_ = now;
-    heard_lived_ = replica_.lived();
+    heard_uptime_ = replica_.uptime();
 }
 
-void LearnerPulse::on_alive(std::string_view data) {
+void LearnerLiveness::on_alive(std::string_view data) {
     if (auto alive = wire::decode_alive(data)) return heartbeats_.receive(std::move(*alive));
     disk_full_ = data == kDiskFull;
 }
 
-void LearnerPulse::on_heartbeat(std::string_view data) {
+void LearnerLiveness::on_heartbeat(std::string_view data) {
     if (auto alive = wire::decode_alive(data)) heartbeats_.receive_copy(std::move(*alive));
 }
 
-std::optional<wire::Alive> LearnerPulse::next_alive(Instant now) {
+std::optional<wire::Alive> LearnerLiveness::next_alive(Instant now) {
     auto alive = heartbeats_.next();
     if (!alive) return std::nullopt;
     disk_full_ = alive->disk_full;
-    contact_.on(now, *alive);
+    echo_.on(now, *alive);
     return alive;
 }
 
-void LearnerPulse::count_answer() { pings_answered_ = std::min(pings_answered_ + 1, pings_sent_); }
+void LearnerLiveness::count_answer() { pings_answered_ = std::min(pings_answered_ + 1, pings_sent_); }
 
-bool LearnerPulse::has_answered(std::uint64_t ping) const {
+bool LearnerLiveness::has_answered(std::uint64_t ping) const {
     ZABD_ASSERT(ping <= pings_sent_);
     return pings_answered_ >= ping;
 }
 
-void LearnerPulse::send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to, Outputs& out) {
+void LearnerLiveness::send_alive(Instant now, const QuorumContact& quorum, std::optional<ServerId> copy_to,
+                                 Outputs& out) {
     ZABD_ASSERT(knows_alive_);
     ZABD_ASSERT(quorum.confirmed_at <= now);
     if (!echoes_) return void(out.emplace_back(SendPacket{link_, {wire::PacketType::kAlive, Zxid{}, {}}}));
-    auto alive = contact_.next(now, quorum.confirmed_at);
+    auto alive = echo_.next(now, quorum.confirmed_at);
     alive.committed = replica_.committed();
     alive.partitioned = quorum.partitioned;
     heartbeats_.send(std::move(alive), copy_to, out);
 }
 
-bool LearnerPulse::heard_within(Instant now, Millis within) const {
+bool LearnerLiveness::heard_within(Instant now, Millis within) const {
     const auto silence = replica_.options().silence;
-    if (knows_alive_ && silence != Millis(0) && replica_.lived() - heard_lived_ > silence) return false;
+    if (knows_alive_ && silence != Millis(0) && replica_.uptime() - heard_uptime_ > silence) return false;
     return silent_for(now) <= within;
 }
 
 /// A learner that does not echo our clock counts when we have heard it. One without ALIVE speaks only twice a tick.
-std::optional<Instant> LearnerPulse::confirmed_at(Instant now) const {
-    if (echoes_) return contact_.confirmed_at();
+std::optional<Instant> LearnerLiveness::confirmed_at(Instant now) const {
+    if (echoes_) return echo_.confirmed_at();
     return std::min(heard_ + (knows_alive_ ? Millis(0) : replica_.options().tick / 2), now);
 }
 

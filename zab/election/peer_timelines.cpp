@@ -1,4 +1,4 @@
-#include "zab/election/kin.hpp"
+#include "zab/election/peer_timelines.hpp"
 
 #include "base/assert.hpp"
 #include "zab/branches.hpp"
@@ -13,62 +13,62 @@ constexpr Millis kForeignPause{600'000};  // between two log lines about the sam
 
 }  // namespace
 
-void Kin::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records) {
+void PeerTimelines::begin(const HistoryIdentity& identity, Epoch current_epoch, bool has_records) {
     identity_ = identity;
     current_epoch_ = current_epoch;
     has_records_ = has_records;
 }
 
-void Kin::established(const HistoryIdentity& identity, Epoch epoch) {
+void PeerTimelines::established(const HistoryIdentity& identity, Epoch epoch) {
     identity_ = identity;
-    identity_.branch = whole_epoch(identity.branch.timelines, epoch);
+    identity_.branch = epoch_branch(identity.branch.timelines, epoch);
     current_epoch_ = epoch;
     archived_.clear();
 }
 
-Kinship Kin::kinship_of(ServerId server) const {
+HistoryMatch PeerTimelines::match_of(ServerId server) const {
     const auto last = heard_.messages().find(server);
-    if (last == heard_.messages().end() || !has_records_) return Kinship::kSame;
-    return kinship(identity_, current_epoch_, last->second.notification);
+    if (last == heard_.messages().end() || !has_records_) return HistoryMatch::kSame;
+    return match_history(identity_, current_epoch_, last->second.notification);
 }
 
-const Branch* Kin::branch_of(ServerId server) const {
+const Branch* PeerTimelines::branch_of(ServerId server) const {
     if (server == self_) return &identity_.branch;
     const auto last = heard_.messages().find(server);
     if (last == heard_.messages().end()) return nullptr;
-    const auto& said = last->second.notification.zabd;
-    return said && !said->branch.timelines.empty() ? &said->branch : nullptr;
+    const auto& received = last->second.notification.zabd;
+    return received && !received->branch.timelines.empty() ? &received->branch : nullptr;
 }
 
 /// A server without timelines does not say what it has.
-bool Kin::behind_archive(ServerId server) const {
+bool PeerTimelines::behind_archive(ServerId server) const {
     const auto* branch = branch_of(server);
     return branch != nullptr && !why_behind_archive(*branch, archived_).empty();
 }
 
-bool Kin::refuses(ServerId voter, ServerId candidate) const {
+bool PeerTimelines::refuses(ServerId voter, ServerId candidate) const {
     const auto* branch = branch_of(voter);
     const auto* offered = branch_of(candidate);
     return branch != nullptr && offered != nullptr && !may_follow(*branch, *offered);
 }
 
-bool Kin::may_elect(const Vote& vote, const Vote& own) const {
+bool PeerTimelines::may_elect(const Vote& vote, const Vote& own) const {
     const auto leader = server_id(vote.leader);
     ZABD_ASSERT(leader.has_value());
     if (behind_archive(*leader)) return false;
-    const auto relation = kinship_of(*leader);
-    return relation == Kinship::kSame || (relation == Kinship::kSibling && vote.zxid == own.zxid);
+    const auto relation = match_of(*leader);
+    return relation == HistoryMatch::kSame || (relation == HistoryMatch::kSibling && vote.zxid == own.zxid);
 }
 
-bool Kin::outvoted() const {
+bool PeerTimelines::outvoted() const {
     return std::ranges::any_of(heard_.messages(), [&](const auto& entry) {
-        const auto& said = entry.second.notification.zabd;
-        return said && said->established && foreign(entry.first);
+        const auto& received = entry.second.notification.zabd;
+        return received && received->established && foreign(entry.first);
     });
 }
 
-void Kin::report(Instant now, ServerId server, std::vector<Output>& out) {
-    if (kinship_of(server) == Kinship::kSame) return;
+void PeerTimelines::report(Instant now, ServerId server, std::vector<Output>& out) {
+    if (match_of(server) == HistoryMatch::kSame) return;
     const auto reported = reported_at_.find(server);
     if (reported != reported_at_.end() && now - reported->second < kForeignPause) return;
     reported_at_[server] = now;
@@ -82,22 +82,22 @@ void Kin::report(Instant now, ServerId server, std::vector<Output>& out) {
     out.emplace_back(Note{why_foreign(server), true});
 }
 
-std::string Kin::why_foreign(ServerId server) const {
-    const auto said = heard_.messages().at(server).notification.zabd.value_or(wire::NotificationExtension{});
-    const bool forked = compare(identity_.branch, said.branch) == Relation::kForked &&
-                        !zab::foreign(identity_, {.ensemble = said.ensemble, .history = said.history});
+std::string PeerTimelines::why_foreign(ServerId server) const {
+    const auto received = heard_.messages().at(server).notification.zabd.value_or(wire::NotificationExtension{});
+    const bool forked = compare(identity_.branch, received.branch) == Relation::kForked &&
+                        !zab::foreign(identity_, {.ensemble = received.ensemble, .history = received.history});
     if (!forked) {
         return server_name(server) +
                " has the history of another ensemble, so it cannot work together with this server. To make one of "
                "them join the other, stop it and move zabd/ out of its dataDir";
     }
-    return "the history has forked: " + server_name(server) + " has " + branch_text(said.branch) +
+    return "the history has forked: " + server_name(server) + " has " + branch_text(received.branch) +
            ", and this server has " + branch_text(identity_.branch) +
            ". One of them was copied, rolled back or started alone. To give up a branch, stop its servers and run "
            "`mv zabd zabd.forked` in their dataDir and dataLogDir. To keep a minority's branch, use zabd recover";
 }
 
-std::string Kin::obstacles() const {
+std::string PeerTimelines::why_blocked() const {
     const auto& heard = heard_.messages();
     // A message without records may date from before the ensemble was founded, when each server had a key of its own.
     const auto other = std::ranges::find_if(

@@ -21,10 +21,10 @@
 
 namespace zabd::zab {
 
-class HandOver {
+class LeadershipTransfer {
 public:
     /// The arguments outlive this.
-    HandOver(const Replica& replica, const LeaderEpoch& epoch, const Learners& learners)
+    LeadershipTransfer(const Replica& replica, const LeaderEpoch& epoch, const Learners& learners)
         : replica_(replica), epoch_(epoch), learners_(learners) {}
 
     /// There is a follower that could lead.
@@ -32,12 +32,12 @@ public:
     /// While this holds, nothing may be proposed.
     [[nodiscard]] bool stepping_down() const { return step_down_by_.has_value(); }
     /// Our last own attempt to step down was not long ago.
-    [[nodiscard]] bool pauses(Instant now) const { return now < attempt_at_; }
+    [[nodiscard]] bool cooling_down(Instant now) const { return now < attempt_at_; }
     /// After we stepped down: the follower that has our whole history and shall lead next.
     [[nodiscard]] std::optional<ServerId> successor() const { return successor_; }
 
     /// Our disk is full. True: we shall step down, and the operator is told why.
-    [[nodiscard]] bool wanted_for_room(Instant now, Outputs& out);
+    [[nodiscard]] bool wanted_for_disk_space(Instant now, Outputs& out);
     /// True: we shall step down for a follower with a higher priority, and the operator is told why.
     [[nodiscard]] bool wanted_for_priority(Instant now, Outputs& out);
     void step_down(Instant now);

@@ -1,4 +1,4 @@
-#include "zab/member_review.hpp"
+#include "zab/peer_reports.hpp"
 
 #include "tests/catch.hpp"
 #include "wire/election_packets.hpp"
@@ -10,7 +10,7 @@ namespace {
 /// repairs itself. `lag`: by how much each is ahead of the one before.
 std::string repairs(const std::string& members, Counter lag) {
     std::set<ServerId> voters;
-    std::vector<MemberReview> reviews;
+    std::vector<PeerReports> reviews;
     for (std::uint32_t at = 0; at < members.size(); ++at)
         voters.insert(ServerId{at}), reviews.emplace_back(ServerId{at});
     std::string outcome(members.size(), '.');
@@ -18,11 +18,11 @@ std::string repairs(const std::string& members, Counter lag) {
         for (std::uint32_t at = 0; at < members.size(); ++at) {
             const auto tree = static_cast<std::uint64_t>(std::tolower(members[at]));
             const auto zxid = Zxid::of(1, 130 + at * lag);
-            const MemberReview::Own own{{7, 1, zxid},
-                                        {{Zxid::of(1, 128), tree}, {zxid, tree + zxid.value}},
-                                        std::isupper(members[at]) != 0,
-                                        voters};
-            reviews[at].next_round(members[at] == '-' ? MemberReview::Own{} : own);
+            const PeerReports::Own own{{7, 1, zxid},
+                                       {{Zxid::of(1, 128), tree}, {zxid, tree + zxid.value}},
+                                       std::isupper(members[at]) != 0,
+                                       voters};
+            reviews[at].next_round(members[at] == '-' ? PeerReports::Own{} : own);
             if (reviews[at].needs_repair()) outcome[at] = 'x';
             for (std::uint32_t to = 0; to < members.size(); ++to)
                 if (to != at) reviews[to].on_report(ServerId{at}, reviews[at].report_for(ServerId{to}));
@@ -54,7 +54,7 @@ TEST_CASE("a member repairs itself only if a majority without it is well", "[zab
 }
 
 TEST_CASE("a member hears how far it was before it started again", "[zab]") {
-    MemberReview other(ServerId{1});
+    PeerReports other(ServerId{1});
     other.on_report(ServerId{2}, {.sender = {7, 3, Zxid::of(3, 5)}});
     other.on_report(ServerId{2}, {});  // it has started again
     const auto report = other.report_for(ServerId{2});

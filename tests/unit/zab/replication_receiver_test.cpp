@@ -1,4 +1,4 @@
-#include "zab/learner/intake.hpp"
+#include "zab/learner/replication_receiver.hpp"
 
 #include "tests/catch.hpp"
 #include "tests/unit/zab/bench.hpp"
@@ -10,33 +10,33 @@ TEST_CASE("NEWLEADER is ACKed after history and epoch are durable, and UPTODATE 
     using enum wire::PacketType;
     constexpr auto kLacking = Zxid::of(1, 6);
     LearnerBench bench;
-    Intake intake(bench.replica, bench.link, bench.promise);
+    ReplicationReceiver receiver(bench.replica, bench.link, bench.promise);
     bench.promise_epoch(2);
-    intake.handle_sync_start({kDiff, kLacking}, bench.out);
-    intake.handle_proposal({kProposal, kLacking, Bytes::copy_of("txn")}, bench.out);
-    intake.handle_commit(kLacking, bench.out);
-    intake.handle_newleader({kNewLeader, start_of(2)}, bench.out);
+    receiver.handle_sync_start({kDiff, kLacking}, bench.out);
+    receiver.handle_proposal({kProposal, kLacking, Bytes::copy_of("txn")}, bench.out);
+    receiver.handle_commit(kLacking, bench.out);
+    receiver.handle_newleader({kNewLeader, start_of(2)}, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 1);
 
     bench.replica.on(LogDurable{kLacking});
-    intake.on_disk(bench.now, bench.out);
+    receiver.on_disk(bench.now, bench.out);
     CHECK(bench.replica.hard_state().current_epoch == 2);
     CHECK(bench.sent().empty());
     bench.finish_saves();
-    intake.on_disk(bench.now, bench.out);
+    receiver.on_disk(bench.now, bench.out);
     CHECK(bench.sent() == Types{kAck});
     CHECK(bench.replica.committed() == Bench::kHistoryEnd);
 
-    intake.handle_up_to_date(bench.out);
+    receiver.handle_up_to_date(bench.out);
     CHECK(bench.replica.delivered() == kLacking);
-    CHECK(intake.may_serve());
+    CHECK(receiver.may_serve());
 }
 
 TEST_CASE("no history is taken before the promise is given", "[zab][learner]") {
     LearnerBench bench;
-    Intake intake(bench.replica, bench.link, bench.promise);
+    ReplicationReceiver receiver(bench.replica, bench.link, bench.promise);
     bench.hear_of_epoch(2);
-    intake.handle_sync_start({wire::PacketType::kSnap, Zxid::of(1, 9)}, bench.out);
+    receiver.handle_sync_start({wire::PacketType::kSnap, Zxid::of(1, 9)}, bench.out);
     CHECK(bench.count<ReceiveSnapshot>() == 0);
     CHECK(bench.link.failure() == "server=2 sent an unexpected or malformed DIFF, TRUNC or SNAP");
 }

@@ -1,4 +1,4 @@
-// Whether this member may go on with the data that it has. It acts on what member_review.hpp concludes.
+// Whether this member may go on with the data that it has. It acts on what peer_reports.hpp concludes.
 //
 // Old copy  What a member has reported is committed and on its disk. If it starts with less than another member
 //           remembers of it, it was rolled back, and may have lost what it acknowledged (hazard Z-15). Reports come
@@ -11,7 +11,7 @@
 #pragma once
 
 #include "zab/events.hpp"
-#include "zab/member_review.hpp"
+#include "zab/peer_reports.hpp"
 #include "zab/replica.hpp"
 
 #include <optional>
@@ -20,10 +20,10 @@
 
 namespace zabd::zab {
 
-class SelfCheck {
+class ConsistencyCheck {
 public:
     /// `replica` outlives this.
-    explicit SelfCheck(const Replica& replica) : replica_(replica), review_(replica.options().self) {}
+    explicit ConsistencyCheck(const Replica& replica) : replica_(replica), reports_(replica.options().self) {}
 
     /// The log is recovered.
     void start();
@@ -32,19 +32,19 @@ public:
     /// Another kind of server may be at the end of the next link.
     void on(const ElectionLink& link) { reporting_.erase(link.peer); }
     /// A round of the review. Members that report get a report.
-    void on(Instant now, const OwnData& own, bool serving, Outputs& out);
+    void on(Instant now, const LocalDigests& own, bool serving, Outputs& out);
 
     [[nodiscard]] bool distrusts() const { return distrusts_; }
     /// Why this member must stop serving at once, and stay out with its data. Empty: it need not.
     [[nodiscard]] const std::string& claim() const { return claim_; }
-    [[nodiscard]] const MemberReview& review() const { return review_; }
+    [[nodiscard]] const PeerReports& peer_reports() const { return reports_; }
 
 private:
-    [[nodiscard]] MemberReview::Own reviewed(const OwnData& own) const;
+    [[nodiscard]] PeerReports::Own local_state(const LocalDigests& own) const;
     void distrust(DistrustData verdict, Outputs& out);
 
     const Replica& replica_;
-    MemberReview review_;
+    PeerReports reports_;
     struct AtStart {
         HardState state;
         Zxid last;

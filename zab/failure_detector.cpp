@@ -1,0 +1,117 @@
+#include "zab/failure_detector.hpp"
+
+#include "base/assert.hpp"
+#include "zab/membership.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace zabd::zab {
+namespace {
+
+constexpr Millis kNotifyInterval{1000};  // between two calls of a leader to absent members
+constexpr std::uint64_t kSilentRoundsPerProbe = 6;
+
+}  // namespace
+
+FailureDetector::FailureDetector(const Replica& replica, Voter& voter)
+    : replica_(replica),
+      voter_(voter),
+      pre_vote_(replica.options().self, replica.options().membership),
+      support_(replica.options().election_timeout()) {}
+
+void FailureDetector::on(Instant now, const ElectionMessage& message) {
+    pre_vote_.on(now, message);
+    support_.on(replica_.uptime(), message);
+    looking_zookeepers_.erase(message.from);
+    if (!message.notification.zabd && message.notification.state == wire::PeerState::kLooking)
+        looking_zookeepers_.insert(message.from);
+}
+
+void FailureDetector::update_members() {
+    pre_vote_ = PreVote(replica_.options().self, replica_.members().committed().membership);
+}
+
+void FailureDetector::begin(Instant now, ServerId winner) {
+    ZABD_ASSERT(voter_.has_role());
+    ZABD_ASSERT(voter_.election().winner() == winner);
+    support_.begin(replica_.uptime(), winner, voter_.election().notification().round);
+    notify_at_ = now;
+}
+
+std::optional<std::string> FailureDetector::check(Instant now, const Leader& leader, Outputs& out) {
+    notify_absent_members(now, leader.learners(), out);
+    if (check_silence(now, replica_.options().self, leader.learners().partitioned(), out) != Verdict::kStay)
+        return leader.learners().why_partitioned(now);
+    if (leader.epoch().established() || !poll_support(leader.learners().absent(), out)) return std::nullopt;
+    auto supporters = support_.supporters(replica_.uptime());
+    supporters.merge(leader.learners().voters_connected(now));
+    if (replica_.members().joint().has_quorum(supporters)) return std::nullopt;
+    return "this server was elected, but no quorum follows it";
+}
+
+std::optional<std::string> FailureDetector::check(Instant now, Learner& learner, Outputs& out) {
+    const auto leader = learner.leader();
+    ZABD_ASSERT(voter_.election().winner() == leader);
+    const auto verdict = check_silence(now, leader, learner.misses_leader(), out);
+    if (verdict == Verdict::kLeaderAbandoned) {
+        voter_.on(now, ElectionLink{leader, false}, out);  // nobody should wait for its vote
+        learner.leave_missed_leader("and a quorum misses it");
+    }
+    if (verdict == Verdict::kLinksDead) learner.leave_missed_leader("but a quorum of voters answers");
+    if (verdict == Verdict::kReadOnly) learner.leave_missed_leader("and read-only mode is enabled");
+    if (!learner.dialling() || !poll_support({leader}, out)) return std::nullopt;
+    if (support_.supporters(replica_.uptime()).contains(leader) || !support_.is_zabd(leader)) return std::nullopt;
+    return server_name(leader) + " was elected, but does not say that it leads";
+}
+
+void FailureDetector::notify(std::vector<ServerId> servers, Voter::NotificationFlags flags, Outputs& out) const {
+    if (replica_.members().joint().votes(replica_.options().self))
+        std::erase_if(servers, [&](ServerId server) { return looking_zookeepers_.contains(server); });
+    if (!servers.empty()) voter_.notify(std::move(servers), flags, out);
+}
+
+void FailureDetector::notify_absent_members(Instant now, const Learners& learners, Outputs& out) {
+    if (now < notify_at_) return;
+    notify_at_ = now + std::min(kNotifyInterval, replica_.ticks(1));
+    notify(learners.absent(), {}, out);
+}
+
+/// ZooKeeper sends no reports, and answers only servers that look for a leader.
+void FailureDetector::probe_silent_voters(bool serving, Outputs& out) {
+    auto before = std::exchange(silent_rounds_, {});
+    if (!serving || replica_.hard_state().mixed() || !replica_.members().joint().votes(replica_.options().self)) return;
+    for (const auto voter : voter_.election().other_voters()) {
+        const auto rounds = silent_rounds_[voter] = before[voter] + 1;
+        if (rounds % kSilentRoundsPerProbe == 0) notify({voter}, {.asks = true}, out);
+    }
+}
+
+std::set<ServerId> FailureDetector::unheard() const {
+    std::set<ServerId> voters;
+    for (const auto& [voter, rounds] : silent_rounds_)
+        if (rounds >= 2 * kSilentRoundsPerProbe) voters.insert(voter);
+    return voters;
+}
+
+FailureDetector::Verdict FailureDetector::check_silence(Instant now, ServerId leader, bool partitioned, Outputs& out) {
+    const auto& options = replica_.options();
+    if (!partitioned) return pre_vote_.contact_restored(), Verdict::kStay;
+    if (pre_vote_.by_quorum(now, leader)) return Verdict::kLeaderAbandoned;
+    if (pre_vote_.quorum_reachable_for(now) > options.silence) return Verdict::kLinksDead;
+    if (options.serves_read_only && pre_vote_.missed_for(now) > options.silence) return Verdict::kReadOnly;
+    if (pre_vote_.asks(now))
+        notify(voter_.election().other_voters(), {.misses_leader = leader != options.self, .asks = true}, out);
+    return Verdict::kStay;
+}
+
+bool FailureDetector::poll_support(std::vector<ServerId> servers, Outputs& out) {
+    if (replica_.options().election_timeout() == Millis(0)) return false;
+    if (support_.asks(replica_.uptime())) {
+        std::erase_if(servers, [&](ServerId server) { return !replica_.members().joint().votes(server); });
+        notify(std::move(servers), {.asks = true}, out);
+    }
+    return support_.due(replica_.uptime());
+}
+
+}  // namespace zabd::zab
