@@ -30,7 +30,7 @@ void ImportedState::load(znode::State state, session::Table sessions, Zxid zxid)
 }
 
 bool ImportedState::replay(const wire::TxnHeader& header, std::string_view body, znode::Author author) {
-    if (!znode::apply(header, body, *state_, changes_, znode::Fit::kFuzzy, author)) return false;
+    if (!znode::apply(header, body, *state_, changes_, znode::ApplyMode::kFuzzy, author)) return false;
     replay_session(header, body);
     zxid_ = std::max(zxid_, header.zxid);
     return true;
@@ -58,7 +58,7 @@ std::size_t ImportedState::settle() {
     const auto body = wire::encoded(wire::CloseSessionTxn{});
     for (const auto session : gone) {
         const wire::TxnHeader header{.session = session, .zxid = zxid_, .type = wire::OpCode::kCloseSession};
-        const bool applied = znode::apply(header, body, *state_, changes_, znode::Fit::kFuzzy);
+        const bool applied = znode::apply(header, body, *state_, changes_, znode::ApplyMode::kFuzzy);
         ZABD_ASSERT(applied);
     }
     refresh_quota_statistics();

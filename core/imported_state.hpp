@@ -3,7 +3,7 @@
 //
 // Use       take() every element, then load(), then replay() each transaction that follows, then settle(). After that
 //           state() and sessions() are those of a server that has applied all of it.
-// Exact     only when every transaction that the snapshot may have seen has been replayed (znode::Fit::kFuzzy).
+// Exact     only when every transaction that the snapshot may have seen has been replayed (znode::ApplyMode::kFuzzy).
 // Passwords sessions keep the passwords that ZooKeeper computes.
 // Errors    are return values. The object must not be used after an error.
 #pragma once

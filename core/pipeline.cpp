@@ -111,7 +111,8 @@ void Pipeline::carry_out_all(bool may_apply, Outputs& out) {
             if (!committed) break;
             ZABD_ASSERT(committed->zxid <= zab_.zxid_committed());
             if (machine_.evicted()) continue;
-            const auto fit = committed->zxid <= zab_.hard_state().fuzzy_until ? znode::Fit::kFuzzy : znode::Fit::kExact;
+            const auto fit =
+                committed->zxid <= zab_.hard_state().fuzzy_until ? znode::ApplyMode::kFuzzy : znode::ApplyMode::kExact;
             meter_.committed(committed->zxid, !is_behind());
             unapplied_.push({committed->zxid, std::move(committed->txn), fit});
         }

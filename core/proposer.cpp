@@ -54,7 +54,7 @@ std::string_view Proposer::prepare(const Asker& asker, const Operation& operatio
 std::uint64_t Proposer::prepare_write(const Asker& asker, const Write& write, Next next, Outputs& out) {
     auto context = write_context(asker, next.zxid);
     const auto state_bytes = machine_.memory_bytes() + in_flight_.growth_bytes();
-    context.room_bytes = state_room_.left(state_bytes);
+    context.growth_bytes_max = state_room_.left(state_bytes);
     context.memory_exhausted = state_bytes >= state_room_.reach();
     context.mixed = next.mixed;
     if (next.mixed) context.txn_bytes_max = options_.zookeeper.txn_bytes_max;

@@ -35,7 +35,7 @@ Applied StateMachine::apply(const Unapplied::Committed& committed, const HardSta
     wire::TxnHeader header;
     wire::decode(in, header);
     ZABD_ASSERT(!in.failed() && header.zxid == committed.zxid);
-    const bool exact = committed.fit == znode::Fit::kExact;
+    const bool exact = committed.fit == znode::ApplyMode::kExact;
 
     if (exact && !ending_) begin_slices_if_many(header, in.rest());
     if (ending_) {

@@ -3,7 +3,7 @@
 // History   The state is the ensemble's, whatever this server's role: it holds the committed transactions up to
 //           zxid_applied(), in order and without a gap. Proposals never touch it (proposer.hpp), so losing a leader or
 //           cutting the log undoes nothing here. A ZooKeeper leader's snapshot is the exception: it may hold later
-//           transactions too, until those are applied again (znode::Fit).
+//           transactions too, until those are applied again (znode::ApplyMode).
 // Slices    The end of a session with many ephemerals takes several calls of apply(). Meanwhile the state is not whole:
 //           nothing may be read from it, prepared against it, or put into the checkpoint.
 // Snapshot  A leader's snapshot replaces the state once it is durable on disk, and zxid_applied() may then go back.

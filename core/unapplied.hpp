@@ -22,7 +22,7 @@ public:
     struct Committed {
         Zxid zxid;
         Bytes txn;
-        znode::Fit fit{};  // as it was at the delivery
+        znode::ApplyMode fit{};  // as it was at the delivery
     };
 
     void push(Committed committed) { queue_.push_back(std::move(committed)); }

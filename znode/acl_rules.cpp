@@ -175,7 +175,7 @@ bool authenticated(const Id& identity) {
 }
 
 /// True for an entry that came before. Not a nested loop, because a list may have a hundred thousand entries.
-class Repeats {
+class Duplicates {
 public:
     bool operator()(const Acl& entry) { return !seen_.insert(&entry).second; }
 
@@ -238,7 +238,7 @@ std::optional<AclList> normalized_acl(std::optional<AclList> list, Identities wh
     if (list->size() == 1 && list->front().id.scheme != kAuth)
         return valid_entry(list->front().id, schemes) ? std::move(list) : std::nullopt;
     AclList fixed;
-    Repeats repeated;
+    Duplicates repeated;
     std::size_t expanded_bytes = 0;
     for (const auto& entry : *list) {
         if (list->size() > 1 && repeated(entry)) continue;

@@ -135,13 +135,14 @@ void prefetch_nodes(const std::vector<TypedOperation>& operations, const Tree& t
 /// Applies one transaction.
 class Step {
 public:
-    Step(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, Fit fit, Author author)
+    Step(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, ApplyMode mode,
+         Author author)
         : header_(header),
           body_(body),
           state_(state),
           tree_(state.tree),
           changes_(changes),
-          fuzzy_(fit == Fit::kFuzzy),
+          fuzzy_(mode == ApplyMode::kFuzzy),
           author_(author) {
         state_.acls.release_unused(changes_.acls);
     }
@@ -193,7 +194,7 @@ private:
     void remove(const Node& node, std::string_view path);
     void remove_ephemeral(std::string_view path);
     void remove_node(const Node& node, std::string_view path);
-    [[nodiscard]] bool make_room(std::string_view path);
+    [[nodiscard]] bool clear_path(std::string_view path);
     void remove_if_exists(std::string_view path);
     void remove_below(std::string_view path);
     void changed(const Node& node, Of of = Of::kRecord) { changes_.nodes.push_back({&node, node.id, of}); }
@@ -217,7 +218,7 @@ std::int64_t data_bytes(const Node& node) { return static_cast<std::int64_t>(nod
 
 void Step::on(const CreateNode& create, OperationResult& result) {
     const auto& txn = create.txn;
-    if (fuzzy_ && !make_room(txn.path)) return;
+    if (fuzzy_ && !clear_path(txn.path)) return;
     const Node& node = tree_.create({
         .path = txn.path,
         .data = Bytes::copy_of(txn.data),
@@ -321,7 +322,7 @@ bool has_parent(std::string_view path) {
 }
 
 /// Removes a node that exists at the path. False if no node can be created there.
-bool Step::make_room(std::string_view path) {
+bool Step::clear_path(std::string_view path) {
     if (!has_parent(path)) return false;
     const Node* parent = tree_.find(parent_path(path));
     if (!parent || kind_of(parent->owner()) == Kind::kEphemeral) return false;
@@ -431,13 +432,13 @@ bool decodes(const wire::TxnHeader& header, std::string_view body) {
     return decode_alone(header.type, body, header.session).has_value();
 }
 
-bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, Fit fit,
+bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes, ApplyMode mode,
            Author author) {
     changes.clear();
     if (header.type == OpCode::kMulti) {
         const auto operations = decode_multi(body, header.session);
         if (!operations) return false;
-        Step step(header, body, state, changes, fit, author);
+        Step step(header, body, state, changes, mode, author);
         const bool failed = std::ranges::any_of(
             *operations, [](const auto& entry) { return std::holds_alternative<wire::ErrorTxn>(entry.operation); });
         if (failed) {
@@ -451,7 +452,7 @@ bool apply(const wire::TxnHeader& header, std::string_view body, State& state, C
     }
     const auto operation = decode_alone(header.type, body, header.session);
     if (!operation) return false;
-    Step step(header, body, state, changes, fit, author);
+    Step step(header, body, state, changes, mode, author);
     step.perform(header.type, *operation);
     step.finish();
     return true;
@@ -473,7 +474,7 @@ bool SessionEnd::apply_slice(State& state, Changes& changes, std::size_t nodes_m
     } else {
         changes.paths = state.tree.ephemerals_of(header_.session, nodes_max, bytes_max);
     }
-    Step step(header_, {}, state, changes, Fit::kExact, Author::kByDigest);
+    Step step(header_, {}, state, changes, ApplyMode::kExact, Author::kByDigest);
     step.remove_ephemerals(changes.paths);
     step.finish();
     if (left > changes.paths.size()) return false;

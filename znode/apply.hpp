@@ -77,7 +77,7 @@ struct State {
 [[nodiscard]] bool decodes(const wire::TxnHeader& header, std::string_view body);
 
 /// How well the tree fits the transaction that is applied to it.
-enum class Fit : std::uint8_t {
+enum class ApplyMode : std::uint8_t {
     kExact,  // the tree is as the previous transaction left it
     /// The tree comes from a snapshot that was written while transactions were being applied, as ZooKeeper does it: any
     /// node may already be as a later transaction left it. All these transactions are replayed in order; after the last
@@ -101,7 +101,7 @@ enum class Author : std::uint8_t {
 
 /// Applies one transaction. Clears `changes` first. False: the bytes do not decode, and nothing has changed.
 [[nodiscard]] bool apply(const wire::TxnHeader& header, std::string_view body, State& state, Changes& changes,
-                         Fit fit = Fit::kExact, Author author = Author::kByDigest);
+                         ApplyMode mode = ApplyMode::kExact, Author author = Author::kByDigest);
 
 /// Applies the end of a session in slices, to a tree that fits exactly. All slices together have the effect of apply().
 /// Between two of them the tree holds half a transaction, which nobody may see.

@@ -12,7 +12,7 @@ constexpr std::size_t kSlotsPerNode = 32;     // so many free slots are passed i
 constexpr std::size_t kBytesPerSlot = 64;     // so many bytes are copied in the time of one slot
 constexpr std::size_t kPathBytesPerSlot = 4;  // a path may have a level for every two bytes
 /// Larger data have pages of their own, which went back when they were freed.
-constexpr std::size_t kRenewedBytesMax = 16 << 10;
+constexpr std::size_t kReallocatedBytesMax = 16 << 10;
 
 }  // namespace
 
@@ -37,7 +37,7 @@ bool Compaction::advance(NodeStore& store, Inventory& inventory, std::size_t nod
 std::size_t Compaction::pass_one_slot(NodeStore& store, Inventory& inventory) {
     const Slot slot = store.unlinked_from_;
     if (slot == store.nodes_.size()) return store.unlinked_from_ = kNoSlot, 1;
-    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, renew(store, inventory, slot);
+    if (store.at(slot).id != NodeId::kNone) return ++store.unlinked_from_, reallocate(store, inventory, slot);
     const auto last = static_cast<Slot>(store.nodes_.size() - 1);
     const auto effort = store.at(last).id == NodeId::kNone ? 1 : move(store, inventory, last, slot);
     store.nodes_.shrink();
@@ -90,7 +90,7 @@ void Compaction::relink(NodeStore& store, Slot from, Slot to) {
         store.at(child).parent = to;
 }
 
-std::size_t Compaction::renew(NodeStore& store, Inventory& inventory, Slot slot) {
+std::size_t Compaction::reallocate(NodeStore& store, Inventory& inventory, Slot slot) {
     Node& node = store.at(slot);
     if (node.node_name.heap_bytes() != 0) node.node_name = NodeName(node.name());
     if (!node.plain()) delete std::exchange(node.details_, new NodeDetails(*node.details_));
@@ -101,7 +101,7 @@ std::size_t Compaction::renew(NodeStore& store, Inventory& inventory, Slot slot)
         inventory.add(node, slot, path);
         effort += path.size() / kPathBytesPerSlot;
     }
-    if (node.data.size() == 0 || node.data.size() > kRenewedBytesMax) return effort;
+    if (node.data.size() == 0 || node.data.size() > kReallocatedBytesMax) return effort;
     node.data = Bytes::copy_of(node.data.view());
     return effort + node.data.size() / kBytesPerSlot;
 }

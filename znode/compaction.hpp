@@ -25,7 +25,7 @@ private:
     /// Each returns its effort, in slots that could have been looked at instead.
     static std::size_t pass_one_slot(NodeStore& store, Inventory& inventory);
     static std::size_t move(NodeStore& store, Inventory& inventory, Slot from, Slot to);
-    static std::size_t renew(NodeStore& store, Inventory& inventory, Slot slot);
+    static std::size_t reallocate(NodeStore& store, Inventory& inventory, Slot slot);
     static void relink(NodeStore& store, Slot from, Slot to);
 
     bool running_ = false;

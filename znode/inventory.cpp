@@ -98,17 +98,17 @@ void Inventory::remove_deadline(const Node& node) {
     ZABD_ASSERT(removed == 1);
 }
 
-void Inventory::check_against(const Inventory& anew) const {
-    const auto& usages = anew.ephemerals_.usages();
-    ZABD_ASSERT(ephemerals_.slots() == anew.ephemerals_.slots());
+void Inventory::check_against(const Inventory& recomputed) const {
+    const auto& usages = recomputed.ephemerals_.usages();
+    ZABD_ASSERT(ephemerals_.slots() == recomputed.ephemerals_.slots());
     ZABD_ASSERT(ephemerals_.usages().sessions() == usages.sessions());
     for (const auto& [key, slot] : ephemerals_.slots())
         ZABD_ASSERT(ephemerals_.usages().of(key.first) == usages.of(key.first));
-    ZABD_ASSERT(containers_ == anew.containers_);
-    ZABD_ASSERT(ttl_deadlines_ == anew.ttl_deadlines_);
-    ZABD_ASSERT(sequences_ == anew.sequences_);
-    ZABD_ASSERT(bytes_ == anew.bytes_);
-    ZABD_ASSERT(memory_bytes_ == anew.memory_bytes_);
+    ZABD_ASSERT(containers_ == recomputed.containers_);
+    ZABD_ASSERT(ttl_deadlines_ == recomputed.ttl_deadlines_);
+    ZABD_ASSERT(sequences_ == recomputed.sequences_);
+    ZABD_ASSERT(bytes_ == recomputed.bytes_);
+    ZABD_ASSERT(memory_bytes_ == recomputed.memory_bytes_);
 }
 
 }  // namespace zabd::znode

@@ -67,8 +67,8 @@ public:
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
 
-    /// O(n). `anew` has been given the same nodes as they are now, and no changes.
-    void check_against(const Inventory& anew) const;
+    /// O(n). `recomputed` has been given the same nodes as they are now, and no changes.
+    void check_against(const Inventory& recomputed) const;
 
 private:
     void add_sequence(const Node& node, Slot slot);

@@ -30,7 +30,7 @@ constexpr std::array<std::string_view, 3> kTenantKinds{"address", "identity", "s
 auto bad_rule(std::string why) { return failure(ErrorKind::kBadConfig, std::move(why)); }
 
 /// Removes it from `text`. Empty: there is none.
-std::string_view take_word(std::string_view& text) {
+std::string_view pop_word(std::string_view& text) {
     text = trimmed(text);
     const auto word = text.substr(0, text.find_first_of(" \t"));
     text = trimmed(text.substr(word.size()));
@@ -93,11 +93,11 @@ bool is_rule_name(std::string_view name) {
 
 Result<LimitRule> parse_limit_rule(std::string_view text) {
     LimitRule rule;
-    auto word = take_word(text);
-    for (; !word.empty() && word != "for"; word = take_word(text))
+    auto word = pop_word(text);
+    for (; !word.empty() && word != "for"; word = pop_word(text))
         if (auto set = set_limit(rule, word); !set) return std::unexpected(set.error());
     if (rule == LimitRule{}) return bad_rule("a rule begins with a limit, such as requests=1000");
-    const auto* kind = std::ranges::find(kTenantKinds, take_word(text));
+    const auto* kind = std::ranges::find(kTenantKinds, pop_word(text));
     if (kind == kTenantKinds.end())
         return bad_rule("a rule ends with 'for address ADDRESS', 'for identity SCHEME:NAME' or 'for subtree PATH'");
     rule.of = static_cast<LimitRule::Of>(kind - kTenantKinds.begin());

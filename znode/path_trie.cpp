@@ -30,7 +30,7 @@ void PathTrie::remove(std::string_view path) {
     ZABD_ASSERT(branches_[at].value);
     branches_[at].value.reset();
     for (; at != kTrunk && !branches_[at].value && branches_[at].children.empty(); above.pop_back()) {
-        take_child(above.back(), branches_[at].label.front());
+        detach_child(above.back(), branches_[at].label.front());
         at = above.back();
     }
     merge_if_needless(at);
@@ -55,7 +55,7 @@ PathTrie::Index PathTrie::add_child(Index parent, Branch child) {
     return index;
 }
 
-PathTrie::Branch PathTrie::take_child(Index parent, char initial) {
+PathTrie::Branch PathTrie::detach_child(Index parent, char initial) {
     const auto index = child_of(parent, initial);
     std::erase(branches_[parent].initials, initial);
     std::erase(branches_[parent].children, index);
@@ -73,7 +73,7 @@ void PathTrie::merge_if_needless(Index at) {
     auto& branch = branches_[at];
     if (at == kTrunk || branch.value || branch.children.size() != 1) return;
     if (branch.label.size() + branches_[branch.children.front()].label.size() > kLabelBytesMax) return;
-    auto lower = take_child(at, branch.initials.front());
+    auto lower = detach_child(at, branch.initials.front());
     lower.label = branch.label + lower.label;
     branch = std::move(lower);
 }

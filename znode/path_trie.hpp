@@ -61,7 +61,7 @@ private:
         return place == std::string::npos ? kNone : branch.children[place];
     }
     Index add_child(Index parent, Branch child);
-    Branch take_child(Index parent, char initial);
+    Branch detach_child(Index parent, char initial);
     void split(Index at, std::size_t label_bytes);
     void merge_if_needless(Index at);
 

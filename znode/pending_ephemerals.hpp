@@ -36,7 +36,7 @@ public:
     void undo(Zxid zxid) {
         while (!links_.empty() && links_.back().change.zxid == zxid) {
             const auto link = links_.pop_back();
-            const auto chain = take_out(link.change);
+            const auto chain = subtract(link.change);
             chain->second.newest = link.previous;
             if (link.previous < oldest_) drop(chain);
         }
@@ -44,7 +44,7 @@ public:
     /// The tree has the changes up to this zxid now.
     void applied(Zxid zxid) {
         for (; !links_.empty() && links_.front().change.zxid <= zxid; ++oldest_)
-            if (const auto chain = take_out(links_.pop_front().change); chain->second.newest == oldest_) drop(chain);
+            if (const auto chain = subtract(links_.pop_front().change); chain->second.newest == oldest_) drop(chain);
     }
 
     /// What the session's changes add to its usage in the tree.
@@ -71,7 +71,7 @@ private:
         const auto found = chains_.find(session);
         return found == chains_.end() ? Chain{} : found->second;
     }
-    Chains::iterator take_out(const Change& change) {
+    Chains::iterator subtract(const Change& change) {
         const auto chain = chains_.find(change.session);
         ZABD_ASSERT(chain != chains_.end());
         chain->second.usage += -change.usage;

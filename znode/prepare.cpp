@@ -421,7 +421,7 @@ bool Checker::may_add_details(std::string_view path, const PendingNode& node) {
 
 /// The operator may need a limit for a tenant just when that has filled the memory.
 bool Checker::grow(std::string_view path, std::uint64_t bytes) {
-    if (prepared_.growth_bytes + bytes > context_.room_bytes && path != kLimitsPath)
+    if (prepared_.growth_bytes + bytes > context_.growth_bytes_max && path != kLimitsPath)
         return hit(Limit::kMemory, path), false;
     prepared_.growth_bytes += bytes;
     return true;
@@ -447,10 +447,10 @@ ErrorCode put_operation(Checker& checker, OpCode op, std::string_view request, s
 void put_failed_multi(std::size_t operations, std::size_t failed, ErrorCode error, std::string& txn) {
     const auto before = wire::encoded(wire::ErrorTxn{ErrorCode::kOk});
     const auto at = wire::encoded(wire::ErrorTxn{error});
-    const auto behind = wire::encoded(wire::ErrorTxn{ErrorCode::kRuntimeInconsistency});
+    const auto after = wire::encoded(wire::ErrorTxn{ErrorCode::kRuntimeInconsistency});
     wire::MultiTxn multi;
     for (std::size_t i = 0; i < operations; ++i)
-        multi.operations.push_back({OpCode::kError, i < failed ? before : i == failed ? at : behind});
+        multi.operations.push_back({OpCode::kError, i < failed ? before : i == failed ? at : after});
     put(multi, txn);
 }
 
@@ -552,7 +552,7 @@ void Preparer::prepare_unlisted_close(const WriteContext& context, std::string& 
     put_header(OpCode::kCloseSession, context, txn);
 }
 
-std::vector<std::string_view> ephemerals_asked_for(OpCode op, std::string_view body) {
+std::vector<std::string_view> requested_ephemerals(OpCode op, std::string_view body) {
     std::vector<std::string_view> paths;
     if (op == OpCode::kSetData || op == OpCode::kDelete) return paths;  // frequent, and not worth decoding
     for (const auto& operation : decode_write(op, body)) {

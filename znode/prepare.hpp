@@ -47,7 +47,7 @@ struct WriteContext {
     /// Then the first change of a node fails too, because it adds NodeDetails.
     bool memory_exhausted = false;
     /// By so many bytes of memory the state may grow. An operation that needs more fails with SystemError.
-    std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
+    std::uint64_t growth_bytes_max = std::numeric_limits<std::uint64_t>::max();
     /// Lowers PrepareOptions::txn_bytes_max, for servers that take less.
     std::size_t txn_bytes_max = std::numeric_limits<std::size_t>::max();
     bool mixed = false;  // a ZooKeeper server is a member
@@ -95,7 +95,7 @@ private:
 };
 
 /// The paths, as the client wrote them, at which this write would create ephemerals. None if it is malformed.
-[[nodiscard]] std::vector<std::string_view> ephemerals_asked_for(wire::OpCode op, std::string_view body);
+[[nodiscard]] std::vector<std::string_view> requested_ephemerals(wire::OpCode op, std::string_view body);
 
 /// The write without its czxid conditions (wire/czxid_conditions.hpp), for a leader that may not know them. If one does
 /// not hold in `tree`, its operation gets a version that the node does not have, so the leader refuses it as usual.

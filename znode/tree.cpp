@@ -330,7 +330,7 @@ void Tree::restore_next_id(NodeId next) {
 void Tree::check_invariants() const {
     std::uint64_t digest = 0;
     std::size_t nodes = 0;
-    Inventory anew;
+    Inventory recomputed;
     const Node* root = find(kRootPath);
     ZABD_ASSERT(root);
     for_each_in_subtree(*root, [&](const Node& node) {
@@ -341,13 +341,13 @@ void Tree::check_invariants() const {
         ZABD_ASSERT(digest_of(node, path) == compute_digest(node, path));
         ZABD_ASSERT(kind_of(node.owner()) != Kind::kEphemeral || node.first_child() == kNoSlot);
         store_.check_children(node);
-        anew.add(node, slot, path);
+        recomputed.add(node, slot, path);
         ++nodes;
         digest += digest_of(node, path);
     });
     ZABD_ASSERT(nodes == store_.size());
     ZABD_ASSERT(digest == digest_);
-    inventory_.check_against(anew);
+    inventory_.check_against(recomputed);
 }
 
 }  // namespace zabd::znode

@@ -90,15 +90,15 @@ Slot Watches::add_path(std::string_view path) {
 
 void Watches::fire(EventType type, std::string_view path, Fired& fired) {
     fired.once.clear();
-    fired.audiences.clear();
+    fired.groups.clear();
     if (empty()) return;
     if (const auto slot = slot_of(path); slot != kNoSlot) {
-        add_audience(slot, WatchKind::kPersistent, fired);
+        add_group(slot, WatchKind::kPersistent, fired);
         fire_once(slot, kinds_fired_once_by(type), fired.once);
     }
     if (type == EventType::kNodeChildrenChanged) return;
     recursive_.for_each_covering(
-        path, [&](std::string_view, Slot slot) { add_audience(slot, WatchKind::kPersistentRecursive, fired); });
+        path, [&](std::string_view, Slot slot) { add_group(slot, WatchKind::kPersistentRecursive, fired); });
 }
 
 void Watches::fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified) {
@@ -111,13 +111,13 @@ void Watches::fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& noti
     sweep(slot);
 }
 
-void Watches::add_audience(Slot slot, WatchKind kind, Fired& fired) const {
-    if (paths_[slot].any(bit(kind))) fired.audiences.push_back(Audience{std::uint64_t{slot} << 8 | bit(kind)});
+void Watches::add_group(Slot slot, WatchKind kind, Fired& fired) const {
+    if (paths_[slot].any(bit(kind))) fired.groups.push_back(WatcherGroup{std::uint64_t{slot} << 8 | bit(kind)});
 }
 
-void Watches::for_each_in(Audience audience, const std::function<void(ConnectionId)>& visit) const {
-    const auto kinds = static_cast<Kinds>(audience);
-    for (const auto& watcher : paths_[std::to_underlying(audience) >> 8].watchers)
+void Watches::for_each_in(WatcherGroup group, const std::function<void(ConnectionId)>& visit) const {
+    const auto kinds = static_cast<Kinds>(group);
+    for (const auto& watcher : paths_[std::to_underlying(group) >> 8].watchers)
         if ((watcher.kinds & kinds) != 0) visit(watcher.connection);
 }
 

@@ -41,15 +41,15 @@ public:
     void add(const Watch& watch);
 
     /// The connections that have a persistent watch of one kind on one path. Valid while revision() stays the same.
-    enum class Audience : std::uint64_t {};
+    enum class WatcherGroup : std::uint64_t {};
     /// Who is to be told of an event. A connection may be there more than once.
     struct Fired {
         std::vector<ConnectionId> once;  // their standard watches are removed
-        std::vector<Audience> audiences;
+        std::vector<WatcherGroup> groups;
     };
     /// Clears `fired` first.
     void fire(wire::EventType type, std::string_view path, Fired& fired);
-    void for_each_in(Audience audience, const std::function<void(ConnectionId)>& visit) const;
+    void for_each_in(WatcherGroup group, const std::function<void(ConnectionId)>& visit) const;
     /// Changes whenever a persistent watch comes or goes.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
@@ -110,7 +110,7 @@ private:
     [[nodiscard]] Slot slot_of(std::string_view path) const;
     Slot add_path(std::string_view path);
     void fire_once(Slot slot, Kinds firing, std::vector<ConnectionId>& notified);
-    void add_audience(Slot slot, WatchKind kind, Fired& fired) const;
+    void add_group(Slot slot, WatchKind kind, Fired& fired) const;
     void change_kinds(Slot slot, Watcher& watcher, Kinds kinds);
     void count_kinds(Slot slot, Owner& owner, Kinds before, Kinds after);
     /// After watchers have gone. References to the path and to its watchers are invalid then.

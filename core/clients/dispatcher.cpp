@@ -76,7 +76,7 @@ void Dispatcher::handle_write(Client& client, const Request& request, Outputs& o
         out.items.emplace_back(client.hit(Limit::kTransactionBytes));
         return order_.add_refusal(client, request, ErrorCode::kMarshallingError, out);
     }
-    if (lacks_ephemerals(core_.options, client.session) && !znode::ephemerals_asked_for(op, request.body).empty())
+    if (lacks_ephemerals(core_.options, client.session) && !znode::requested_ephemerals(op, request.body).empty())
         return order_.add_refusal(client, request, ErrorCode::kEphemeralOnLocalSession, out);
     if (!tenants_.admits_write(client, request, out))
         return order_.add_refusal(client, request, ErrorCode::kSystemError, out);

@@ -21,14 +21,14 @@ const std::vector<Client*>& EventQueues::add(const Applied& applied) {
     if (std::exchange(revision_, watches_.revision()) != watches_.revision()) seal();
     for (const auto& trigger : core_.pipeline.changes().triggers) {
         watches_.fire(trigger.type, trigger.path, fired_);
-        if (fired_.once.empty() && fired_.audiences.empty()) continue;
+        if (fired_.once.empty() && fired_.groups.empty()) continue;
         add_event(applied, trigger);
         auto watchers = fired_.once.size();
         if (watchers != 0) {
             const auto link = add_link();
             for (const auto connection : fired_.once) share(connection, link);
         }
-        for (const auto audience : fired_.audiences) watchers += tell(audience);
+        for (const auto audience : fired_.groups) watchers += tell(audience);
         core_.status.counters.watches_fired.at(static_cast<std::size_t>(trigger.type) - 1).add(watchers);
     }
     return begun_;
@@ -59,7 +59,7 @@ std::uint32_t EventQueues::add_link() {
     return static_cast<std::uint32_t>(open_->links.size() - 1);
 }
 
-std::size_t EventQueues::tell(znode::Watches::Audience audience) {
+std::size_t EventQueues::tell(znode::Watches::WatcherGroup audience) {
     const auto link = add_link();
     const auto [entry, fresh] = lists_.try_emplace(audience);
     auto& list = entry->second;

@@ -83,7 +83,7 @@ private:
     void add_event(const Applied& applied, const znode::Trigger& trigger);
     [[nodiscard]] std::uint32_t add_link();
     /// Returns how many watchers the audience has.
-    std::size_t tell(znode::Watches::Audience audience);
+    std::size_t tell(znode::Watches::WatcherGroup audience);
     void share(ConnectionId connection, std::uint32_t first_link);
     void count(std::size_t bytes);
     void pop_share(Client& client);
@@ -94,7 +94,7 @@ private:
 
     std::shared_ptr<Fanout> open_;  // events are still added to it
     std::uint64_t revision_ = 0;    // of the watches, to which lists_ belong
-    boost::unordered_flat_map<znode::Watches::Audience, List> lists_;
+    boost::unordered_flat_map<znode::Watches::WatcherGroup, List> lists_;
     std::size_t bytes_ = 0;   // of all fanouts
     std::size_t shares_ = 0;  // of all clients
 

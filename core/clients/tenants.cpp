@@ -254,7 +254,7 @@ std::uint64_t Tenants::watches_of(Account& account) const {
 
 bool Tenants::admits_write(const Client& client, const Request& request, Outputs& out) {
     if (!any()) return true;
-    const auto paths = znode::ephemerals_asked_for(request.header.op, request.body);
+    const auto paths = znode::requested_ephemerals(request.header.op, request.body);
     if (paths.empty()) return true;
     std::vector<Membership::InFlight> charges;
     const bool admitted = all_accounts(client, [&](Account& account) {

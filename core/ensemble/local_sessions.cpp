@@ -31,7 +31,7 @@ bool LocalSessions::admits(const wire::ForwardedRequest& request, ServerId membe
     const auto has_opened_it = [&](ServerId server) { return began_at(request.session, server); };
     if (request.session == SessionId::kNone || ended_.contains(request.session)) return false;
     if (!has_opened_it(member) && std::ranges::none_of(membership.observers(), has_opened_it)) return false;
-    return request.op != wire::OpCode::kCloseSession && znode::ephemerals_asked_for(request.op, request.body).empty();
+    return request.op != wire::OpCode::kCloseSession && znode::requested_ephemerals(request.op, request.body).empty();
 }
 
 }  // namespace zabd::core

@@ -3,7 +3,7 @@
 
 #include "leader.hpp"
 #include "tests/catch.hpp"
-#include "tests/unit/znode/told.hpp"
+#include "tests/unit/znode/fired.hpp"
 #include "znode/owner.hpp"
 #include "znode/watches.hpp"
 

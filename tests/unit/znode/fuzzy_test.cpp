@@ -228,7 +228,7 @@ struct Loaded {
     template <class T>
     void replay(OpCode type, std::uint64_t zxid, const T& txn, SessionId session = SessionId{0x100}) {
         const wire::TxnHeader header{.session = session, .zxid = Zxid{zxid}, .time_ms = 1, .type = type};
-        REQUIRE(apply(header, wire::encoded(txn), state, changes, Fit::kFuzzy));
+        REQUIRE(apply(header, wire::encoded(txn), state, changes, ApplyMode::kFuzzy));
         state.check_invariants();
     }
     [[nodiscard]] const Node* find(std::string_view path) const { return state.tree.find(path); }
@@ -247,7 +247,7 @@ TEST_CASE("whatever a snapshot had seen of later transactions, replaying them ma
     auto& [state, changes] = loaded_one;
     for (auto i = replay_from; i < history.txns().size(); ++i) {
         const auto& [header, body] = history.txns()[i];
-        REQUIRE(apply(header, body, state, changes, Fit::kFuzzy));
+        REQUIRE(apply(header, body, state, changes, ApplyMode::kFuzzy));
         state.check_invariants();
     }
     CHECK(content_of(state) == content_of(history.state()));
@@ -275,7 +275,7 @@ TEST_CASE("replayed images make the checkpoint of the state that they left", "[z
     ChangedNodes changed;
     for (auto i = replay_from; i < history.txns().size(); ++i) {
         const auto& [header, body] = history.txns()[i];
-        REQUIRE(apply(header, body, replayed.state, replayed.changes, Fit::kFuzzy));
+        REQUIRE(apply(header, body, replayed.state, replayed.changes, ApplyMode::kFuzzy));
         for (const auto& change : replayed.changes.nodes) changed.add(change);
     }
     StateImages images;

@@ -51,9 +51,9 @@ TEST_CASE("an inventory follows the data and the deadline of a node that changes
     REQUIRE(inventory.ttl_deadlines().size() == 1);
     CHECK(inventory.ttl_deadlines().begin()->first.first == WallTime{205});
 
-    Inventory anew;
-    anew.add(node, 9, "/a");
-    CHECK(inventory.memory_bytes() == anew.memory_bytes());
+    Inventory recomputed;
+    recomputed.add(node, 9, "/a");
+    CHECK(inventory.memory_bytes() == recomputed.memory_bytes());
 }
 
 }  // namespace zabd::znode

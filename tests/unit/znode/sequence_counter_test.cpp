@@ -74,7 +74,7 @@ TEST_CASE("a count that has wrapped is applied as its author applies it", "[znod
         std::int32_t after;
         Zxid pzxid;
     };
-    const auto fit = GENERATE(Fit::kExact, Fit::kFuzzy);
+    const auto fit = GENERATE(ApplyMode::kExact, ApplyMode::kFuzzy);
     for (const auto c : {Case{true, Author::kByDigest, INT32_MAX, Zxid{}},
                          {false, Author::kZookeeper, INT32_MAX, Zxid{}},
                          {false, Author::kByDigest, INT32_MIN + 1, Zxid{2}}}) {

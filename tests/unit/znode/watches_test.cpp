@@ -1,7 +1,7 @@
 #include "znode/watches.hpp"
 
 #include "tests/catch.hpp"
-#include "tests/unit/znode/told.hpp"
+#include "tests/unit/znode/fired.hpp"
 
 #include <map>
 #include <random>
